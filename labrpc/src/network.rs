@@ -32,8 +32,8 @@ use crate::{ClientEnd, Knobs, Name, Server};
 /// delays are enabled. Each call reads the fault modes and the connections once, when its request
 /// is sent. A later change does not stop a request that is already in flight.
 ///
-/// The test chooses the names of client ends and servers. An unknown name is therefore a bug in the
-/// test, and causes a panic in the methods that document it.
+/// The test chooses the names of client ends and servers, so an unknown name is a bug in the test.
+/// Some methods panic on an unknown name, as their documentation states.
 ///
 /// ```
 /// use labrpc::{Network, Server, Service};

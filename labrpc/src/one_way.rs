@@ -56,9 +56,9 @@ impl Request<'_> {
     /// apply to a reply.
     fn send_as_reply(&self, question: Packet) {
         let (network, end) = (&self.end.network, self.end.id);
-        // A reply to a call needs only the client end of its request. In the same way, deliver an
-        // answer if the end of the original message is enabled, even if the answering end is
-        // disabled.
+        // The reply to a call travels back through the client end that sent the request. Treat an
+        // answer in the same way. If the end that sent the original message is enabled, deliver the
+        // answer even if the answering end is disabled.
         let route = {
             let table = network.routing_table();
             table

@@ -12,7 +12,7 @@ pub(crate) fn follower() -> State {
 }
 
 /// Returns the state of a leader in term 1, whose log has `count` entries from that term. The
-/// leader was elected by itself and server 1.
+/// leader won the election with its own vote and the vote of server 1.
 pub(crate) fn leader(count: LogIndex) -> State {
     let mut state = follower();
     state.become_candidate();

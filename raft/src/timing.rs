@@ -21,9 +21,9 @@ pub const ELECTION_TIMEOUT: RangeInclusive<Duration> =
 
 /// Time without a message to a follower after which the leader sends a heartbeat (§5.2).
 ///
-/// Unacknowledged entries are also resent after this interval. On a network without message loss,
-/// it is the maximum time that a follower waits to learn of a commit. One course allows at most ten
-/// heartbeats per second to each peer.
+/// Unacknowledged entries are also resent after this interval. On a network without message loss, a
+/// follower learns of a commit within about one interval. One course allows at most ten heartbeats
+/// per second to each peer.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
 /// Interval at which a candidate resends RequestVote to servers that have not replied (§5.1).

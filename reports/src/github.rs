@@ -78,8 +78,9 @@ pub struct Mistake {
     pub what: String,
 }
 
-/// Returns the annotation lines for a submission whose tests were not run. They show `reason`, and
-/// the first `mistakes` at their source locations. File paths are relative to the repository root.
+/// Returns the annotation lines for a submission whose tests were not run. The lines show `reason`,
+/// and the first few of the `mistakes` at their source locations. The file paths in `mistakes` must
+/// be relative to the repository root.
 pub fn failure(reason: &str, mistakes: &[Mistake]) -> String {
     let reason_line = annotation(
         "error",

@@ -193,7 +193,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
             seed: report.seed,
             started: report.started,
         }),
-        ..parse_results(points, &summary(report, score, options))
+        ..results_without_tests(points, &summary(report, score, options))
     };
     serialize_results(&results)
 }
@@ -203,10 +203,10 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
 pub fn render_failure(reason: &str, details: &str) -> String {
     let details = details.trim_end();
     let gap = if details.is_empty() { "" } else { "\n\n" };
-    serialize_results(&parse_results(0.0, &format!("{reason}{gap}{details}")))
+    serialize_results(&results_without_tests(0.0, &format!("{reason}{gap}{details}")))
 }
 
-fn parse_results(score: f64, output: &str) -> Results {
+fn results_without_tests(score: f64, output: &str) -> Results {
     Results {
         score,
         execution_time: None,

@@ -55,8 +55,9 @@ impl Key {
     /// Computes the key that groups failures of different tests by their common cause.
     ///
     /// A failed check is keyed without its location, because each test checks on a different line.
-    /// A crash is keyed without its message, because one line can crash with many messages.
-    /// Failures with a diagnosis are grouped by the code that the diagnosis points to.
+    /// A crash with a known location is keyed without its message, because one line can crash with
+    /// many messages. Failures with a hint of the form "Look at …" are grouped by the code that the
+    /// hint names.
     pub fn across_tests(failure: &Failure) -> Self {
         let key = Self::of(failure);
         let mut texts = std::iter::once(&failure.message).chain(failure.details.first());

@@ -216,8 +216,8 @@ impl<'de> Deserialize<'de> for Seed {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Totals {
-    /// Number of tests for the contracts that the submission provides. It is the sum of `pass`,
-    /// `flaky`, `fail`, `not_implemented` and `undetermined`.
+    /// Number of tests for the contracts (traits) that the submission provides. It is the sum of
+    /// `pass`, `flaky`, `fail`, `not_implemented` and `undetermined`.
     pub tests: u64,
     /// Number of tests that passed in every run.
     pub pass: u64,
@@ -232,8 +232,8 @@ pub struct Totals {
     /// Number of undetermined tests for which no run finished.
     #[serde(default)]
     pub not_run: u64,
-    /// Number of tests for contracts that the submission does not provide. These tests are not
-    /// included in any other count.
+    /// Number of tests for contracts (traits) that the submission does not provide. These tests are
+    /// not included in any other count.
     #[serde(default)]
     pub absent: u64,
     /// Number of runs that passed or failed.

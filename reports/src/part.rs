@@ -58,7 +58,8 @@ pub struct Plan {
     pub count: u64,
     /// Whether the user selected the suites by name. If so, a suite that is not implemented fails.
     pub is_named: bool,
-    /// The inputs of the runs by name, such as the submission's sources and the toolkit.
+    /// The inputs that the runs depend on, such as the submission's sources and the toolkit. The
+    /// key is the name of the input.
     pub made_with: BTreeMap<String, String>,
 }
 
@@ -102,8 +103,8 @@ pub struct End {
     pub planned: BTreeMap<String, u64>,
     /// Full IDs of the tests that the shard abandoned because their runs hung.
     pub given_up: Vec<String>,
-    /// Number of runs whose result was replaced by a second run, keyed by full test ID. Tests
-    /// without such runs are omitted.
+    /// Number of runs whose failure did not recur when the seed was repeated, keyed by full test
+    /// ID. Tests without such runs are omitted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disturbed: BTreeMap<String, u64>,
     /// Notes about the whole shard.

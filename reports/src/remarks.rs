@@ -34,7 +34,8 @@ pub enum Subject {
     Session,
     /// The note warns about a weakness of the submission that costs no points.
     Warning,
-    /// The note is about parts of the submission that were not graded in their uploaded form.
+    /// The note is about submitted files that were not graded as uploaded, for example because they
+    /// were replaced or ignored.
     Files,
     /// The note may concern the runs of any test. It is hidden if any test is hidden.
     Runs,

@@ -25,7 +25,7 @@ pub const COMMAND: &str = "grader";
 #[doc(hidden)]
 pub const WAS: &str = "--was";
 
-/// Relative path of the course's settings file in a starter. The path is the same in every
+/// Relative path of the course's settings file in the starter code. The path is the same in every
 /// student's folder.
 #[doc(hidden)]
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";

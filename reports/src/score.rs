@@ -210,8 +210,8 @@ impl Scheme {
         let Some(points) = self.suites.get(&suite.suite) else { return f64::from(test.weight) };
         let others = suite.tests.iter().filter(|test| !self.tests.contains_key(&test.test));
         let weights: u32 = others.map(|test| test.weight).sum();
-        // Give all the suite's points to an exploration that is the suite's only test. In labs in
-        // Go, this test has no weight.
+        // Give all the suite's points to an exploration that is the suite's only test. This special
+        // case is needed because the exploration has no weight in Go labs.
         if let [_] = suite.tests[..]
             && suite.suite == "explore"
         {

@@ -1,5 +1,5 @@
 //! Reports properties that were not observed although a run could have checked them. Also defines
-//! the course's scoring rule for tests in which the submission's design caused this.
+//! how a test is scored if the submission's design prevented the observation.
 
 use protocol::{NOT_REACHED, NOT_SHOWN, Observation, Watched};
 use raft_trace::{AFTER_A_VIOLATION, Property};

@@ -16,8 +16,8 @@ pub enum TestVerdict {
     Flaky,
     /// At least one run failed, and no run passed.
     Fail,
-    /// The submission does not provide the tested contract, or every run reached code that is not
-    /// implemented.
+    /// The submission does not provide the tested contract (trait), or every run reached code that
+    /// is not implemented.
     NotImplemented,
     /// No run was executed, or the verdict may depend on a run that produced no result. This
     /// verdict never counts as a pass.

@@ -30,7 +30,7 @@ fn render_results(report: &Report, scheme: &Scheme) -> String {
 }
 
 /// Parses a Gradescope results file, and asserts that it matches the JSON schema.
-fn parse_results(text: &str) -> Value {
+fn results_without_tests(text: &str) -> Value {
     schemas::parse_and_validate(
         &schemas::load_schema(include_str!("../schema/gradescope.schema.json")),
         text,
@@ -60,9 +60,9 @@ fn what_is_written_obeys_the_schema() {
         pct,
         broken,
     ] {
-        parse_results(&render_results(&report, &Scheme::default()));
+        results_without_tests(&render_results(&report, &Scheme::default()));
     }
-    parse_results(&render_failure(
+    results_without_tests(&render_failure(
         "`me` does not build",
         "error: expected `;`\n --> src/lib.rs:1:1\n",
     ));
@@ -74,7 +74,7 @@ fn a_note_that_names_a_hidden_test_is_left_out() {
     let ids: Vec<String> = report.tests().map(|test| test.id.clone()).collect();
     report.notes = vec![format!("not run: {}", ids[0]), format!("not run: {}", ids[2])];
     let hides = |id: &str| if id == ids[2] { Visibility::Hidden } else { Visibility::Visible };
-    let results = parse_results(&render(&report, options(&Scheme::default(), &hides)));
+    let results = results_without_tests(&render(&report, options(&Scheme::default(), &hides)));
     let output = results["output"].as_str().unwrap();
     assert!(output.contains(&ids[0]) && !output.contains(&ids[2]), "{output}");
 }
@@ -87,7 +87,7 @@ fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
     report.add_note("one test was odd", Subject::Tests(vec![id.clone()]));
     report.add_note("a lock is unseen", Subject::Warning);
     let hides = |test: &str| if test == id { Visibility::Hidden } else { Visibility::Visible };
-    let results = parse_results(&render(&report, options(&Scheme::default(), &hides)));
+    let results = results_without_tests(&render(&report, options(&Scheme::default(), &hides)));
     let output = results["output"].as_str().unwrap();
     assert!(output.contains("note: the file ") && output.contains("warning: a lock"), "{output}");
     assert!(!output.contains("was odd"), "{output}");
@@ -95,26 +95,29 @@ fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
 
 #[test]
 fn only_what_passed_in_every_run_has_points() {
-    let all = parse_results(&render_results(&passing_report(), &Scheme::default()));
+    let all = results_without_tests(&render_results(&passing_report(), &Scheme::default()));
     assert_eq!(all["score"], 30.0);
-    let some = parse_results(&render_results(&flaky_report(), &Scheme::default()));
+    let some = results_without_tests(&render_results(&flaky_report(), &Scheme::default()));
     assert_eq!(some["score"], 10.0);
     let statuses: Vec<_> = some["tests"].as_array().unwrap().iter().map(|t| &t["status"]).collect();
     assert_eq!(statuses, ["passed", "failed", "failed"]);
     let scheme = Scheme { flaky: Flaky::Proportional, ..Scheme::default() };
-    assert_eq!(parse_results(&render_results(&flaky_report(), &scheme))["tests"][2]["score"], 9.4);
+    assert_eq!(
+        results_without_tests(&render_results(&flaky_report(), &scheme))["tests"][2]["score"],
+        9.4
+    );
     // A test must not count as passed if one of its runs ended with an error of the grader.
     let broken =
         build_report(vec![part2_suite(1)], 2, [passed_run(0, 0), internal_error_run(0, 1)], false);
     assert_eq!(
-        parse_results(&render_results(&broken, &Scheme::default()))["tests"][0]["status"],
+        results_without_tests(&render_results(&broken, &Scheme::default()))["tests"][0]["status"],
         "failed"
     );
 }
 
 #[test]
 fn what_was_read_is_told_without_runs() {
-    let read = parse_results(&render_results(&style_report(), &Scheme::default()));
+    let read = results_without_tests(&render_results(&style_report(), &Scheme::default()));
     let name_and_output =
         |test: usize| (&read["tests"][test]["name"], read["tests"][test]["output"].as_str());
     let (name, formatting) = name_and_output(1);
@@ -128,7 +131,8 @@ fn what_was_read_is_told_without_runs() {
 
 #[test]
 fn suites_that_took_too_long_stand_beside_the_tests() {
-    let slow = parse_results(&render_results(&unsafe_and_slow_report(), &Scheme::default()));
+    let slow =
+        results_without_tests(&render_results(&unsafe_and_slow_report(), &Scheme::default()));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["name"], "time limit of COMP385 Raft as a whole");
     assert_eq!((&last["status"], &last["max_score"]), (&"failed".into(), &0.0.into()));
@@ -142,24 +146,26 @@ fn nothing_beside_the_tests_tells_of_hidden_ones() {
         _ => Visibility::AfterPublished,
     };
     let options = Options { leaderboard: true, ..options(&scheme, &hides) };
-    let slow = parse_results(&render(&unsafe_and_slow_report(), options));
+    let slow = results_without_tests(&render(&unsafe_and_slow_report(), options));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["visibility"], "after_published", "{last}");
     // The leaderboard must not depend on whether the hidden tests pass.
-    let figures = |report: &Report| parse_results(&render(report, options))["leaderboard"].clone();
+    let figures =
+        |report: &Report| results_without_tests(&render(report, options))["leaderboard"].clone();
     assert_eq!(figures(&flaky_report())[1]["name"], "RPCs");
     assert_eq!(figures(&flaky_report())[1]["value"], figures(&passing_report())[1]["value"]);
 }
 
 #[test]
 fn what_is_hidden_is_marked_and_told_nowhere_else() {
-    let some = parse_results(&render_results(&flaky_report(), &Scheme::default()));
+    let some = results_without_tests(&render_results(&flaky_report(), &Scheme::default()));
     let visibility = |test: usize| some["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(2)), ("visible".into(), "hidden".into()));
     let output = some["output"].as_str().unwrap();
     assert!(!output.contains("flaky") && !output.contains("points"), "{output}");
     let scheme = Scheme::default();
-    let all = parse_results(&render(&flaky_report(), options(&scheme, &|_| Visibility::Visible)));
+    let all =
+        results_without_tests(&render(&flaky_report(), options(&scheme, &|_| Visibility::Visible)));
     assert!(all["output"].as_str().unwrap().contains("1 flaky"), "{all}");
 }
 
@@ -170,7 +176,7 @@ fn what_is_seen_later_says_when() {
         _ if id.ends_with("no-failure") => Visibility::AfterDueDate,
         _ => Visibility::AfterPublished,
     });
-    let json = parse_results(&render(&flaky_report(), later));
+    let json = results_without_tests(&render(&flaky_report(), later));
     let visibility = |test: usize| json["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(1)), ("after_due_date".into(), "after_published".into()));
 }
@@ -179,10 +185,14 @@ fn what_is_seen_later_says_when() {
 fn tests_are_told_with_colours_or_in_markdown() {
     let scheme = Scheme::default();
     let all = options(&scheme, &|_| Visibility::Visible);
-    let ansi = parse_results(&render(&flaky_report(), Options { output: Output::Ansi, ..all }));
+    let ansi =
+        results_without_tests(&render(&flaky_report(), Options { output: Output::Ansi, ..all }));
     assert_eq!(ansi["test_output_format"], "ansi");
     assert!(ansi["tests"][2]["output"].as_str().unwrap().starts_with("\u{1b}["));
-    let md = parse_results(&render(&flaky_report(), Options { output: Output::Markdown, ..all }));
+    let md = results_without_tests(&render(
+        &flaky_report(),
+        Options { output: Output::Markdown, ..all },
+    ));
     assert_eq!(md["test_output_format"], "md");
     assert!(md["tests"][2]["output"].as_str().unwrap().contains("```text"));
 }
@@ -191,18 +201,19 @@ fn tests_are_told_with_colours_or_in_markdown() {
 fn who_passes_everything_is_compared() {
     let scheme = Scheme::default();
     let all = Options { leaderboard: true, ..options(&scheme, &|_| Visibility::Visible) };
-    let rows = parse_results(&render(&passing_report(), all))["leaderboard"].clone();
+    let rows = results_without_tests(&render(&passing_report(), all))["leaderboard"].clone();
     assert_eq!(rows[1]["name"], "RPCs");
     assert_eq!((&rows[1]["value"], &rows[1]["order"]), (&612.0.into(), &"asc".into()));
-    assert!(parse_results(&render(&flaky_report(), all)).get("leaderboard").is_none());
+    assert!(results_without_tests(&render(&flaky_report(), all)).get("leaderboard").is_none());
 }
 
 #[test]
 fn a_submission_that_does_not_build_has_no_points_and_a_reason() {
-    let failure = parse_results(&render_failure("`me` does not build: expected `;`", "error: …\n"));
+    let failure =
+        results_without_tests(&render_failure("`me` does not build: expected `;`", "error: …\n"));
     assert_eq!(failure["score"], 0.0);
     assert_eq!(failure["output"], "`me` does not build: expected `;`\n\nerror: …");
-    let long = parse_results(&render_failure("no", &"x".repeat(1 << 20)));
+    let long = results_without_tests(&render_failure("no", &"x".repeat(1 << 20)));
     assert!(long["output"].as_str().unwrap().len() < 10_000);
 }
 
@@ -224,7 +235,7 @@ proptest! {
         let texts =
             [render_results(&report, &Scheme::default()), render_failure(&hostile, &detail)];
         for text in texts {
-            let json = parse_results(&text);
+            let json = results_without_tests(&text);
             let outputs = [&json["output"], &json["tests"][0]["output"]];
             for output in outputs.into_iter().filter_map(Value::as_str) {
                 prop_assert!(!output.chars().any(|c| c.is_control() && c != '\n'), "{output:?}");
@@ -243,7 +254,7 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
     };
     let runs = [printed(0, "for everybody"), printed(1, "for the judge")];
     let report = build_report(vec![part2_suite(2)], 1, runs, false);
-    let json = parse_results(&render_results(&report, &Scheme::default()));
+    let json = results_without_tests(&render_results(&report, &Scheme::default()));
     let output_of = |test: usize| json["tests"][test]["output"].as_str().unwrap();
     assert!(output_of(0).ends_with("\n  its last output:\n  > for everybody"));
     assert!(!output_of(0).contains("for the judge") && output_of(1).contains("> for the judge"));
@@ -267,7 +278,7 @@ fn a_test_that_fails_in_many_ways_tells_of_some() {
         )
     });
     let report = build_report(vec![part2_suite(1)], 20, runs, false);
-    let json = parse_results(&render_results(&report, &Scheme::default()));
+    let json = results_without_tests(&render_results(&report, &Scheme::default()));
     let output = json["tests"][0]["output"].as_str().unwrap();
     assert!(output.contains("It also failed in other ways."), "{output}");
     assert!(output.len() < 10_000);

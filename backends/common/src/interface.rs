@@ -21,8 +21,8 @@ pub trait Buildable {
     /// rejected, adds all of its files.
     fn hash(&self, hash: &mut Sha256);
 
-    /// Like [`hash`](Self::hash), but uses the algorithm of version 1.1. Classes that were stored
-    /// by that version identify submissions by this hash.
+    /// Like [`hash`](Self::hash), but uses the algorithm of version 1.1. The grading records that
+    /// version 1.1 stored for a class identify submissions by this hash.
     fn former_hash(&self, hash: &mut Sha256) {
         self.hash(hash);
     }

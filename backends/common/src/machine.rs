@@ -238,8 +238,8 @@ impl RequiredLimit {
 
 /// Checks that `count` additional threads can exist at the same time, by starting them.
 fn check_threads(count: usize) -> Result<()> {
-    // Also check the process limit explicitly. It does not apply to root, but it applies to the
-    // users that root's runs switch to.
+    // Also check the process limit explicitly. The limit does not apply to root. But if `grader`
+    // runs as root, its test runs switch to other users, and the limit applies to those users.
     RequiredLimit {
         resource: Resource::Nproc,
         minimum: count as u64,

@@ -165,8 +165,8 @@ impl Screen {
     }
 
     /// Like [`render`](Self::render), but uses `layout` and leaves `other_rows` rows of the screen
-    /// for other output. A session that stopped at its first failure is limited to an 80x24 screen
-    /// even if the stream is not a terminal.
+    /// for other output. If the session stopped at its first failure and the stream is not a
+    /// terminal, the text is limited to an 80x24 screen.
     pub fn render_in(
         self,
         report: &Report,

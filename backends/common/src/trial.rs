@@ -7,8 +7,8 @@
 //! machine can break while a class is being graded.
 //!
 //! If no points are awarded, the trial runs only when a build error suggests a problem with the
-//! machine. Grading a class in Go also starts with a trial, which uses the clock and the number of
-//! jobs of that class.
+//! machine. Grading a class in Go also starts with a trial, which uses the same clock and the same
+//! number of jobs as the grading.
 
 use std::{fs, io};
 

@@ -54,9 +54,9 @@ pub struct Launcher {
 /// The purpose of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// A normal test run, which produces a verdict. The number `n` controls random event delays.
-    /// Events are delayed as often as a thread that is delayed at one in `n` scheduling points. A
-    /// value of 0 disables the delays.
+    /// A normal test run, which produces a verdict. The field controls random event delays. With a
+    /// value of `n`, events are delayed about as often as in a Rust server whose threads are
+    /// delayed at one in `n` scheduling points. A value of 0 disables the delays.
     Test(u32),
     /// A check that the server follows the protocol. This mode also rejects questionable lines that
     /// a normal test accepts.

@@ -18,7 +18,7 @@ use crate::message::{self, Direction, ProtocolError};
 /// Decodes an RPC `body` to the JSON value that its sender wrote. Returns `None` if the body cannot
 /// be decoded.
 pub(super) fn decode_body(method: &str, direction: Direction, body: &[u8]) -> Option<Value> {
-    fn encode_as<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
+    fn decode_as<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
     }
     // Trying JSON first is safe. A binary-encoded contract type is never valid JSON, because its
@@ -27,17 +27,17 @@ pub(super) fn decode_body(method: &str, direction: Direction, body: &[u8]) -> Op
         return Some(value);
     }
     match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => encode_as::<RequestVoteArgs>(body),
-        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => encode_as::<RequestVoteReply>(body),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => decode_as::<RequestVoteArgs>(body),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => decode_as::<RequestVoteReply>(body),
         (APPEND_ENTRIES, Direction::Request) => {
-            let mut args = encode_as::<AppendEntriesArgs>(body)?;
+            let mut args = decode_as::<AppendEntriesArgs>(body)?;
             for entry in args["entries"].as_array_mut()? {
                 let command = serde_json::from_value(entry["command"].take()).ok()?;
                 entry["command"] = command_to_json(&command);
             }
             Some(args)
         }
-        (APPEND_ENTRIES, Direction::Reply) => encode_as::<AppendEntriesReply>(body),
+        (APPEND_ENTRIES, Direction::Reply) => decode_as::<AppendEntriesReply>(body),
         _ => None,
     }
 }
@@ -126,13 +126,13 @@ fn encode_as_contract(
     direction: Direction,
     value: &Value,
 ) -> serde_json::Result<Vec<u8>> {
-    fn encode_as<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
+    fn decode_as<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
         let body = T::deserialize(value)?;
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
     match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => encode_as::<RequestVoteArgs>(value),
-        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => encode_as::<RequestVoteReply>(value),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => decode_as::<RequestVoteArgs>(value),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => decode_as::<RequestVoteReply>(value),
         (APPEND_ENTRIES, Direction::Request) => {
             // Use `Cow`, so that a heartbeat, which has no commands to convert, is not cloned.
             let mut converted = Cow::Borrowed(value);
@@ -142,9 +142,9 @@ fn encode_as_contract(
                         json!(command_from_json(command)?);
                 }
             }
-            encode_as::<AppendEntriesArgs>(&converted)
+            decode_as::<AppendEntriesArgs>(&converted)
         }
-        (APPEND_ENTRIES, Direction::Reply) => encode_as::<AppendEntriesReply>(value),
+        (APPEND_ENTRIES, Direction::Reply) => decode_as::<AppendEntriesReply>(value),
         _ => Ok(Vec::new()),
     }
 }

@@ -73,7 +73,7 @@ pub(super) enum Action {
     Timer { name: String, after: Option<f64> },
     /// Persists `value` under `key`, so that it survives a restart. A null value removes the key.
     Save { key: String, value: Value },
-    /// Reports an event that the lab's contract defines to the test.
+    /// Reports an event to the test. The lab's contract defines the possible events.
     Emit { event: Value },
     /// Passes a committed command to the state machine.
     Apply { index: u64, command: Value },

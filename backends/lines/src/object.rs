@@ -35,7 +35,7 @@ struct ProcessObject {
     codec: Codec,
 }
 
-/// Adds each contract that the launcher's command implements to `submission`.
+/// Extends `submission` with each contract that the launcher's command implements.
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
     let kinds = launcher.command.implements.clone();
     submission.bridged(
@@ -119,8 +119,8 @@ impl ProcessObject {
 
 impl Process for ProcessObject {
     fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Returned> {
-        // Answer all other calls with `Done`, because an external program cannot report on its
-        // threads.
+        // Answer every call other than `Call::Object` with `Done`, because an external program
+        // cannot report on its threads.
         let Call::Object(call) = call else { return Some(Returned::Done) };
         let answer = self.start_call(&call);
         let answer =

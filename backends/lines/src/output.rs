@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-/// Number of bytes that are retained at the start, and at least at the end, of overlong output.
-/// This is enough for the stack trace of an infinite recursion.
+/// Number of bytes that are kept at the start of overlong output. At least as many bytes are kept
+/// at the end. This is enough for the stack trace of an infinite recursion.
 const RETAINED_BYTES: usize = 1 << 20;
 const TRUNCATION_MARKER: &[u8] = "\n… too much was printed, and a part is left out\n".as_bytes();
 

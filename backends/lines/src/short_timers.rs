@@ -13,8 +13,8 @@ use protocol::{cut, harmless};
 
 use crate::sources::Sources;
 
-/// Timers shorter than this many milliseconds are tracked. No timeout in a lab is longer than this
-/// many seconds, so the threshold catches timeouts that were given in seconds by mistake.
+/// Timers shorter than this many milliseconds are tracked. The timeouts in a lab last at most a few
+/// seconds, so this threshold catches timeouts that were given in seconds by mistake.
 pub(super) const SHORT_TIMER_MS: f64 = 5.0;
 /// Minimum number of expiries before a short timer is reported.
 const MIN_EXPIRIES: u64 = 200;

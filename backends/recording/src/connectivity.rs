@@ -9,8 +9,8 @@ use raft_checkers::ServerId;
 /// A link counts as cut if a request has been in transit for this many nanoseconds, and no other
 /// request has arrived on the link since.
 const MAX_TRANSIT_NS: u64 = 200_000_000;
-/// Maximum time, in nanoseconds, before a disconnected server tries to send again. At the latest,
-/// the server starts an election.
+/// Maximum time, in nanoseconds, before a disconnected server tries to send again. Even a follower
+/// sends within this time, because it starts an election.
 const MAX_RETRY_INTERVAL_NS: u64 = 2_000_000_000;
 /// Maximum number of consecutive lost requests that is attributed to an unreliable network instead
 /// of a cut link.
@@ -113,9 +113,9 @@ impl Connectivity {
             let is_late = |(_, ns): (u32, u64)| now_ns.saturating_sub(ns) > MAX_TRANSIT_NS;
             a != b && link(a, b).undelivered.is_some_and(is_late)
         };
-        // Followers do not send requests to each other, so the information that a link is cut may
-        // be outdated. Ignore it if both servers have exchanged requests with other servers much
-        // later.
+        // Followers do not send requests to each other, so a link that looks cut may have been
+        // restored. Treat the link as working if both servers have exchanged requests with other
+        // servers much later.
         let arrived_ns = |server| running().map(|other| link(server, other).last_arrived_ns).max();
         let is_separated = |a, b| {
             let retry_deadline_ns =

@@ -86,8 +86,8 @@ impl Dialect {
     /// Returns the format of `method`, or `None` if the method is not a standard Raft RPC. If the
     /// method was not seen during inference, guesses the format from the field names in the request
     /// `json`.
-    fn method_format(&self, method_format: &str, json: &[u8]) -> Option<Cow<'_, MethodFormat>> {
-        if let Some(format) = self.methods.get(strip_service(method_format)) {
+    fn method_format(&self, method: &str, json: &[u8]) -> Option<Cow<'_, MethodFormat>> {
+        if let Some(format) = self.methods.get(strip_service(method)) {
             return format.as_ref().map(Cow::Borrowed);
         }
         // A Raft has only one method for each standard RPC, so an unknown method cannot be an RPC
@@ -95,8 +95,7 @@ impl Dialect {
         let is_new = |kind: &&str| self.methods.values().flatten().all(|other| other.kind != *kind);
         // Do not guess if the Raft uses separate indices for its log and for clients, because a
         // field name does not show which kind of index it contains.
-        let kind =
-            kind_from_name(method_format).filter(|kind| is_new(kind) && !self.renumbers_entries)?;
+        let kind = kind_from_name(method).filter(|kind| is_new(kind) && !self.renumbers_entries)?;
         Some(Cow::Owned(infer_from_names(kind, &Fields::parse(json)?, self.index_offset)))
     }
 

@@ -18,8 +18,8 @@ use crate::values::{
     strip_service,
 };
 
-/// Approximate maximum memory for the collected events, in bytes. No trace viewer shows this many
-/// events.
+/// Approximate maximum memory for the collected events, in bytes. This is enough for more events
+/// than any trace viewer shows.
 const MAX_TOTAL_BYTES: usize = 256 << 20;
 /// Estimated memory use of an event in bytes, not counting the fields of its record.
 const EVENT_OVERHEAD_BYTES: usize = 200;

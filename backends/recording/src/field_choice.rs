@@ -23,9 +23,9 @@ impl Evidence {
         *(if agrees { &mut self.agree } else { &mut self.disagree }) += 1;
     }
 
-    /// Returns whether the observations contradict the interpretation, which requires that the
-    /// first one and the majority disagree. A bug usually appears later or only occasionally, and
-    /// must not change how a field is interpreted.
+    /// Returns whether the observations contradict the interpretation. For that, both the first
+    /// observation and the majority must speak against it. A bug usually appears later or only
+    /// occasionally, and must not change how a field is interpreted.
     pub(crate) fn contradicts(self) -> bool {
         self.first_agrees == Some(false) && self.disagree > self.agree
     }

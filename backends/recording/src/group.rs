@@ -95,8 +95,9 @@ pub(crate) struct Group {
     crashed_senders: Senders,
     /// The senders of requests that were sent after a crash and whose content may not be persisted.
     unsaved_senders: Senders,
-    /// Describes the first delivery of a possibly unpersisted request or a reply from a crashed
-    /// server. Any later violation may be the fault of the course's tester.
+    /// Describes the first time that the course's tester delivered an unsafe message from a crashed
+    /// server. Such a message is a reply, or a request whose content may not be persisted. Any
+    /// later violation may be the tester's fault.
     tainted_at: Option<String>,
     /// Whether a valid `AppendEntries` request has referred to an existing entry, which confirms
     /// how the Raft numbers its log.
@@ -132,8 +133,9 @@ struct ServerState {
     /// Whether the server's storage has been copied, which testers do to prepare a restart.
     is_storage_copied: bool,
     skip: SkipPermission,
-    /// The highest term and log index that the server has sent as leader, or has accepted and
-    /// persisted, while it was running.
+    /// The highest term and log index that the server has claimed as leader while it was running. A
+    /// claim comes from a request that the server sent, or from an entry that `Start` created and
+    /// persisted.
     max_claim: LeaderClaim,
 }
 
@@ -476,8 +478,8 @@ impl Group {
         check_log_length(&request)?;
         self.is_numbering_known |=
             matches!(&*request, Request::Append(append) if append.prev.index > 0);
-        // Do not pass a request that a Raft sends to itself to the checkers, because it is an
-        // internal step of that server.
+        // If a Raft sends a request to itself, do not report the send to the checkers. Such a
+        // request is an internal step of that server.
         if to == from.server {
             return Ok(());
         }

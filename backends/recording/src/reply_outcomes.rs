@@ -153,8 +153,9 @@ impl ParsedRequests<'_> {
     /// Infers for each vote request whether the vote was granted. An element is `None` if the
     /// outcome is unknown.
     ///
-    /// A candidate of the same term is assumed to refuse. The last reply that a candidate receives
-    /// before it switches from the `vote_methods` to other methods is assumed to grant the vote.
+    /// A receiver that is itself a candidate in the same term is assumed to refuse. A candidate has
+    /// won when it switches from the `vote_methods` to other methods. The last reply before that
+    /// switch is assumed to grant the vote.
     pub(crate) fn infer_granted(
         &self,
         facts: &Observations<'_>,

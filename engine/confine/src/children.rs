@@ -149,8 +149,8 @@ pub fn end_orphans() {
         }
         for pid in orphans {
             let _ = kill_process(pid, Signal::KILL);
-            // Wait for the killed process, because this process adopts its children only after it
-            // has exited.
+            // Wait until the killed orphan has exited. Only then does this process adopt the
+            // orphan's children.
             let _ = waitpid(Some(pid), WaitOptions::empty());
         }
     }

@@ -83,7 +83,7 @@ fn open_nonblocking(path: &Path, links: Links) -> Result<File, Unreadable> {
     }
 }
 
-/// Formats a size limit in MiB or KiB. All limits in use are multiples of 1 KiB.
+/// Formats a size limit in MiB or KiB, rounded down to a multiple of 1 KiB.
 fn format_size(max_bytes: u64) -> String {
     if max_bytes >= 1 << 20 && max_bytes.is_multiple_of(1 << 20) {
         format!("{} MiB", max_bytes >> 20)

@@ -241,9 +241,11 @@ impl Job {
     }
 
     /// Returns a command that starts one of the toolkit's trusted programs, and the sandbox
-    /// configuration to pass to that program. The program starts unconfined, and must
-    /// [apply](crate::obey) the configuration before it does anything else. This is faster than
-    /// starting a launcher.
+    /// configuration to pass to that program. The configuration is `None` if programs are not
+    /// confined.
+    ///
+    /// The program starts unconfined, and must [apply](crate::obey) the configuration before it
+    /// does anything else. This is faster than starting a launcher.
     pub fn command_of_ours(&self, program: &Path, rules: &Rules) -> (Command, Option<String>) {
         (with_env_and_folder(Command::new(program), rules), self.config_for_program(program, rules))
     }

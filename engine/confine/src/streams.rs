@@ -1,5 +1,5 @@
-//! Sends stdin, stdout and stderr for a new process over a Unix socket to the process that will
-//! fork it.
+//! Sends the stdin, stdout and stderr of a new process over a Unix socket. The receiver is the fork
+//! server that will create the new process.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;

@@ -8,7 +8,7 @@ use crate::{Harness, bench, cli, serve, trials};
 /// Runs the process in the role that its environment or its arguments select.
 ///
 /// Environment variables take precedence over arguments. If a submission starts this binary again,
-/// the new process is therefore treated as a run that has no request.
+/// the new process inherits the variables. It is therefore treated as a run that has no request.
 pub(crate) fn main(harness: Harness) -> ExitCode {
     if std::env::var_os(protocol::RUN_MARKER).is_some() {
         serve::serve(harness);

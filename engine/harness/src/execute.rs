@@ -129,7 +129,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         lacks_log: !tally.has_log,
         steps: stats.steps,
         // The trace hash is left empty on the real clock. It is also empty if the simulation had to
-        // be interrupted, which reports the hash as 0.
+        // be interrupted. In that case, `stats.hash` is 0.
         trace_hash: match (request.clock, stats.hash) {
             (Clock::Real, _) | (_, 0) => String::new(),
             (Clock::Sim, hash) => format!("{hash:016x}"),

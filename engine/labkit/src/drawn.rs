@@ -26,8 +26,8 @@ pub const TEST: Test = Test {
 pub fn play(ctx: &Context, explorer: Explorer, options: Options, count: u32) -> Result {
     let count = if world::clock() == Clock::Real || ctx.has_slow_starts { 1 } else { count };
     let mut rng = labrt::rand::rng();
-    // Use the same cluster size for all scenarios, because they share the per-server columns of the
-    // log.
+    // Use the same cluster size for all scenarios, because they are printed in the same log output,
+    // which has one column for each server.
     let servers = vec![options.servers[rng.random_range(0..options.servers.len())]];
     let options = Options { servers, contract: Some(explorer.needs.to_owned()), ..options };
     let scenarios = std::iter::repeat_with(|| Scenario::draw(rng.random(), &options));

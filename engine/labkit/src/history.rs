@@ -163,9 +163,9 @@ impl<M: Model> Recorder<M> {
     /// Performs one call by running `run`, records it in the history as `call`, and returns the
     /// result of `run`.
     ///
-    /// `client` is the caller's ID in messages and timelines. `run` returns the answer, or `None`
-    /// if the outcome is unknown, for example after a timeout. A call with an unknown outcome may
-    /// take effect at any later time, or never.
+    /// `client` is the caller's ID in failure messages and timelines. `run` returns the answer, or
+    /// `None` if the outcome is unknown, for example after a timeout. A call with an unknown
+    /// outcome may take effect at any later time, or never.
     ///
     /// ```
     /// use labkit::history::Recorder;
@@ -197,9 +197,9 @@ impl<M: Model> Recorder<M> {
     /// [`call`](Self::call), this method does not return the answer, so the answer need not be
     /// `Clone`.
     ///
-    /// `client` is the caller's ID in messages and timelines. `run` returns the answer, or `None`
-    /// if the outcome is unknown. A call with an unknown outcome may take effect at any later time,
-    /// or never.
+    /// `client` is the caller's ID in failure messages and timelines. `run` returns the answer, or
+    /// `None` if the outcome is unknown. A call with an unknown outcome may take effect at any
+    /// later time, or never.
     pub fn record(&self, client: ServerId, call: M::Call, run: impl FnOnce() -> Option<M::Answer>) {
         let now = || world::elapsed().as_nanos() as u64;
         let call_text = match M::key(&call) {

@@ -1,5 +1,5 @@
 //! Functions that help the toolkit explain a failure in a simulation. They are not scheduling
-//! points, and they have no effect on the real clock.
+//! points. In a run on the real clock, they have no effect.
 
 use std::panic::Location;
 

@@ -96,7 +96,7 @@ pub fn stand_still<T>(work: impl FnOnce() -> T) -> T {
 /// Advances the clock by `time`, the length of a guest's time slice. `worked` is the part of `time`
 /// during which the guest's threads were running and not waiting.
 ///
-/// This is not a scheduling point. It has no effect on the real clock.
+/// This is not a scheduling point. In a run on the real clock, this function does nothing.
 pub fn pass(time: Duration, worked: Duration) {
     if let Some(sim) = context::sim_in_task() {
         sim.advance_clock(to_nanos(time), to_nanos(worked));
@@ -115,8 +115,8 @@ pub fn next_event() -> Option<Duration> {
 /// Blocks until no other thread is runnable at the current time. Threads that are woken in the
 /// meantime also run first. The clock advances only by the steps of those threads.
 ///
-/// If several threads wait in this function, they continue one at a time. It has no effect on the
-/// real clock.
+/// If several threads wait in this function, they continue one at a time. In a run on the real
+/// clock, this function does nothing.
 #[track_caller]
 pub fn go_last() {
     if let Some(sim) = context::sim_in_task() {

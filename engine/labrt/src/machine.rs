@@ -3,7 +3,7 @@
 //!
 //! A thread runs on the machine of the [server](crate::thread::Builder::server) that it belongs to.
 //! A thread without a server uses the simulation's global clock and is never paused. Machines exist
-//! only in a simulation, so these functions have no effect on the real clock.
+//! only in a simulation. In a run on the real clock, these functions have no effect.
 //!
 //! ```
 //! use labrt::thread::{Builder, sleep};

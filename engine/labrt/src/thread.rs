@@ -157,8 +157,8 @@ impl Builder {
         let result_slot = result.clone();
         let is_in_world = context::is_lab_thread();
         let job = Box::new(move || {
-            // Inside a run, a panic must end the whole run, so it is not caught and stored as the
-            // thread's result.
+            // Catch a panic and store it as the thread's result only outside a run. Inside a run, a
+            // panic must end the whole run.
             let body = AssertUnwindSafe(body);
             result_slot.set(if is_in_world { Ok((body.0)()) } else { panic::catch_unwind(body) });
         });

@@ -46,8 +46,9 @@ fn exec() -> Result<Infallible, String> {
 
 /// Returns the path of the `grader` command.
 ///
-/// The first choice is the command that linked the package to this toolkit. The second is the
-/// newest binary in the toolkit's `target` folder. The fallback is `grader` in `PATH`.
+/// The first choice is the `grader` binary whose path is stored in the toolkit's `grader.path`
+/// file. The second is the newest binary in the toolkit's `target` folder. The fallback is `grader`
+/// in `PATH`.
 fn grader() -> PathBuf {
     let toolkit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let linked_grader = fs::read(toolkit.join("grader.path")).map(path);

@@ -15,8 +15,8 @@ use crate::Model;
 use crate::history::{History, Operation};
 use crate::search::{Outcome, Search, Span};
 
-/// Maximum number of operations that the summary sentence mentions, in addition to the operation at
-/// which the search failed.
+/// Maximum number of operations that the summary sentence mentions, in addition to the operation
+/// whose answer could not be explained.
 const MAX_MENTIONED_OPERATIONS: usize = 2;
 /// Maximum number of operations in `Violation::lines`.
 const MAX_LISTED_OPERATIONS: usize = 20;
@@ -27,8 +27,8 @@ const MAX_REPETITIONS: usize = 8;
 /// `TIMING_STEPS_PER_OPERATION` to the budget.
 const TIMING_BASE_STEPS: u64 = 4_000_000;
 const TIMING_STEPS_PER_OPERATION: u64 = 1_000;
-/// Number of recent operations whose timing is examined if examining all operations exceeds the
-/// step budget.
+/// If the timing of all operations cannot be examined within the step budget, only this many recent
+/// operations are examined.
 const MAX_RECENT_OPERATIONS: usize = 16;
 
 /// An explanation of why a history is not linearizable.
@@ -116,9 +116,9 @@ struct RelaxedChecks<'a, M: Model> {
 }
 
 impl<M: Model> RelaxedChecks<'_, M> {
-    /// Searches a copy of the history in which only `retained` and the last operation have known
-    /// outcomes. The operations in `repeated` may take effect several times. Returns `None` if the
-    /// search reaches a limit.
+    /// Searches a copy of the history in which only `retained` and `self.last` have known outcomes.
+    /// The operations in `repeated` may take effect several times. Returns `None` if the search
+    /// reaches a limit.
     fn run(&mut self, retained: &[usize], repeated: &[usize]) -> Option<Outcome> {
         let [sorted_retained, repeated] = [retained, repeated].map(|numbers| {
             let mut sorted = numbers.to_vec();
@@ -144,9 +144,11 @@ impl<M: Model> RelaxedChecks<'_, M> {
         search.ok()?.run(max_steps, &mut self.steps_left)
     }
 
-    /// Returns the `candidates` that are needed to make the last answer impossible, if the return
-    /// times of all other operations from `end` on are ignored. Returns `None` if the search takes
-    /// too many steps.
+    /// Returns the `candidates` that are needed to make the answer of `self.last` impossible. The
+    /// other operations lose their return time if they returned at or after the event position
+    /// `end`. If `end` is `None`, they all lose it.
+    ///
+    /// Returns `None` if the search takes too many steps.
     fn reduce_with_timing(
         &mut self,
         candidates: &[usize],
@@ -164,8 +166,8 @@ impl<M: Model> RelaxedChecks<'_, M> {
         (!gave_up).then_some(needed)
     }
 
-    /// Finds an operation that would explain the answers of `retained` and of the last operation if
-    /// it took effect more than once.
+    /// Finds an operation that may have taken effect more than once. Repeating it must explain the
+    /// answers of `retained` and of `self.last`.
     fn find_repeated(&mut self, retained: &[usize]) -> Option<usize> {
         let last = self.last;
         let others: Vec<usize> =

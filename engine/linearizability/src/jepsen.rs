@@ -313,8 +313,8 @@ impl Decode for Register {
 
     fn answer(event: &Event) -> Result<Option<Answer>, String> {
         Ok(match (&*event.kind, &*event.f) {
-            // A failed compare-and-set has found a different value only if it has no error. After
-            // an error such as a refused connection, no comparison took place.
+            // A failed compare-and-set proves that the value was different only if the event has no
+            // error. After an error such as a refused connection, no comparison took place.
             ("fail", "cas") if event.value.is_array() && !event.has_error => Some(Answer::Differs),
             ("fail", _) => None,
             (_, "read") => Some(Answer::Read(register_value(&event.value)?)),

@@ -5,8 +5,9 @@
 //! without losing a valid order:
 //!
 //! - A read takes effect as soon as its answer matches the state.
-//! - If two configurations differ only in the unknown operations that they have applied, and the
-//!   first has applied a subset of the second's operations, then the second is redundant.
+//! - If two configurations differ only in which operations with an unknown outcome they have
+//!   applied, and the first set is a subset of the second set, then the second configuration is
+//!   redundant.
 //! - Among identical operations with an unknown outcome, the earliest is applied first.
 
 use std::rc::Rc;

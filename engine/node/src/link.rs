@@ -36,9 +36,9 @@ struct Connection {
 }
 
 impl Connection {
-    fn send_report(&mut self, send_report: Report) -> Result<(), Broken> {
+    fn send_report(&mut self, report: Report) -> Result<(), Broken> {
         let ticket = self.ticket;
-        match self.pipes.send(&Report { ticket, ..send_report }) {
+        match self.pipes.send(&Report { ticket, ..report }) {
             Err(Broken::TooLong(bytes)) => {
                 self.pipes.send(&Report { ticket, ..verdict::oversize_failure_report(bytes) })
             }

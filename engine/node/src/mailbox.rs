@@ -18,8 +18,9 @@ use crate::answer;
 use crate::template::exit_node;
 use crate::verdict;
 
-/// A node ends its time slice early after one in this many messages to other servers, on average.
-/// The other servers can then reply, or the test can crash this server, before it continues.
+/// After each message to another server, a node ends its time slice early with a probability of one
+/// in this number. The other servers can then reply, or the test can crash this server, before this
+/// server continues.
 const EARLY_YIELD_ONE_IN: u64 = 8;
 
 /// The incoming events, the outgoing messages and the pending RPCs of one server incarnation.
@@ -84,10 +85,10 @@ impl OutputBuffer {
         }
     }
 
-    fn push_save(&mut self, push_save: Output) {
+    fn push_save(&mut self, save: Output) {
         let is_save = |output: &mut Output| matches!(output, Output::Save(_));
         self.entries.extract_if(self.final_len.., is_save).for_each(drop);
-        self.entries.push(push_save);
+        self.entries.push(save);
         if self.separate_saves > 0 {
             self.separate_saves -= 1;
             self.final_len = self.entries.len();

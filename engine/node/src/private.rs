@@ -74,9 +74,9 @@ pub fn close_input() -> io::Result<()> {
     Ok(dup2_stdin(&dev_null)?)
 }
 
-/// Makes this process exit when its parent exits, and makes it non-dumpable. Its memory, which
-/// contains the nonce, then cannot be read through `/proc`. Errors are ignored, because they do not
-/// affect the run.
+/// Makes this process exit when its parent exits, and makes this process non-dumpable. The memory
+/// of this process, which contains the nonce, then cannot be read through `/proc`. Errors are
+/// ignored, because they do not affect the run.
 #[cfg(target_os = "linux")]
 pub fn harden() {
     use rustix::process::{DumpableBehavior, set_dumpable_behavior};

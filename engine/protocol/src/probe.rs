@@ -40,8 +40,8 @@ impl Probe {
     }
 }
 
-/// A record that a thread passed a line of the submission's code that locks, waits, sends or does a
-/// similar operation.
+/// One step of a thread. At this step, the thread executed a line of the submission's code that
+/// locks, waits, sends or does a similar operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ThreadStep {

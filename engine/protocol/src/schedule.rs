@@ -43,8 +43,8 @@ impl Schedule {
         self.threads.iter().all(|thread| thread.worked_ns == 0)
     }
 
-    /// Returns the CPU usage since the snapshot `before`, for the processes whose ID `is_selected`
-    /// accepts.
+    /// Returns the CPU usage since the snapshot `before`. A process is counted only if
+    /// `is_selected` returns `true` for its ID.
     pub fn used(&self, before: &Self, is_selected: impl Fn(u32) -> bool) -> Used {
         let interval_ns = self.at_ns.saturating_sub(before.at_ns).max(1) as f64;
         let (mut worked, mut waited) = (0.0, 0.0);

@@ -20,8 +20,8 @@ use crate::{Allowance, CancelToken};
 pub enum Overrun {
     /// The process group has exceeded its time limit.
     Time,
-    /// The process group has been suspended or waiting for the machine for several times its time
-    /// limit. This does not mean that its own work is too slow.
+    /// The process group has been suspended, or has waited for a CPU or a disk, for much longer
+    /// than its time limit. This does not mean that the group's own work is too slow.
     Starved,
     /// The process group uses too much memory or disk space. The string describes the problem, and
     /// begins with the word "it".

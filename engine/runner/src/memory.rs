@@ -27,7 +27,8 @@ pub(crate) fn limit_per_run() -> u64 {
     MAX_RUN_BYTES.min(*TOTAL_BYTES_FOR_RUNS)
 }
 
-/// Returns the number of cores for whose runs there is enough memory. The result is at least 1.
+/// Returns how many cores can execute runs at the same time without running out of memory. The
+/// result is at least 1.
 pub fn room_for_cores() -> usize {
     usize::try_from(*TOTAL_BYTES_FOR_RUNS / BYTES_PER_CORE).unwrap_or(usize::MAX).max(1)
 }

@@ -19,11 +19,11 @@ use crate::fork_server::ForkServers;
 pub struct Judge {
     /// Path of the judge's executable.
     pub path: PathBuf,
-    /// The locks that were found in the submission's code during compilation. See
-    /// [`NodeProgram::locks`].
+    /// The locks in the submission's code that the runtime cannot see, such as `std::sync::Mutex`.
+    /// They are found during the build. See [`NodeProgram::locks`].
     pub locks: Locks,
-    /// Whether the submission may have code that runs before `main`, so that each node must be
-    /// executed separately. See [`NodeProgram::anew`].
+    /// Whether the submission may have code that runs before `main`. If so, each node process must
+    /// be started from the executable instead of being forked. See [`NodeProgram::anew`].
     pub anew: bool,
     /// Whether the judge applies the sandbox configuration to itself. Otherwise, the launcher
     /// confines the judge.
@@ -118,8 +118,8 @@ impl Program {
     /// separate binary for such runs.
     pub(crate) fn single_process_variant(&self) -> Option<Self> {
         let (path, judge) = (self.joined.clone()?, self.judge.clone()?);
-        // If the submission may have code before `main`, use the launcher. That code would run
-        // before the judge could confine itself.
+        // If the submission may have code that runs before `main`, let the launcher confine the
+        // judge. That code would run before the judge could confine itself.
         let judge = Judge { path: path.clone(), obeys: judge.obeys && !judge.anew, ..judge };
         Some(Self { path, judge: Some(judge), ..self.clone() })
     }

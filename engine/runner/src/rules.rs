@@ -30,8 +30,8 @@ const MAX_STARTED_PROGRAMS: u64 = 100;
 /// merges many files.
 const MAX_OPEN_FILES: u64 = 1_000;
 /// Maximum number of open files and sockets per process, for a run that may use sockets. The limit
-/// is high because a test in the weather lab of the course CS350 has a hundred stations and never
-/// closes a connection.
+/// is high because of the weather lab of the course CS350. One of its tests has a hundred weather
+/// stations and never closes a connection.
 const MAX_OPEN_FILES_WITH_SOCKETS: u64 = 10_000;
 
 /// Maximum size of a trace file, in bytes.

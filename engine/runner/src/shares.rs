@@ -221,9 +221,9 @@ impl PoolState {
     /// must fit in the free shares.
     ///
     /// A request is eligible if the holder stays within its equal part of all `count` shares. A
-    /// holder without shares may request more, because some runs need the whole machine. Such a
-    /// request waits until the holder has released all its shares, and it blocks the holder's later
-    /// requests.
+    /// holder that has no shares may request more than its part, because some runs need the whole
+    /// machine. Such a large request waits until the holder has released all its shares, and it
+    /// blocks the holder's later requests.
     fn next_to_grant(&self, count: usize) -> Option<ShareRequest> {
         let fair_part = count / self.holders.len().max(1);
         let mut seen = BTreeSet::new();

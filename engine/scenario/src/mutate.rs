@@ -17,7 +17,8 @@ enum Mutation {
     ShiftEvent,
     /// Replaces all events from a random time on with the events of another scenario.
     Splice,
-    /// Copies the network conditions and the state machine settings from another scenario.
+    /// Copies the network conditions, the apply delay and the snapshot interval from another
+    /// scenario.
     CopyConditions,
     /// Ends the safety phase earlier.
     Shorten,

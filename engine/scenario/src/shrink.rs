@@ -15,9 +15,10 @@ use crate::{Network, Scenario};
 
 /// Returns a measure of the scenario's size, which every shrinking candidate reduces.
 ///
-/// The tuple is compared lexicographically. Its elements count the events, the servers and clients,
-/// the commands, the conditions, and the targets in groups. The last two elements are the end time
-/// and the sum of the event times, in milliseconds.
+/// The tuple is compared lexicographically. Its first four elements count the events, the servers
+/// and clients, the commands, and the conditions such as message loss. The fifth element counts the
+/// members of partition groups, and targets such as `all` that can be simplified. The last two
+/// elements are the end time and the sum of the event times, in milliseconds.
 pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),

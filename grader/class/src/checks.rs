@@ -36,8 +36,8 @@ fn has_upload(member: &Member, ledger: &Ledger) -> bool {
 
 /// Fails if the download contains no submission, or if the student list matches too few of the
 /// uploads.
-pub(crate) fn check_roster(check_roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
-    let members = &check_roster.members;
+pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
+    let members = &roster.members;
     let found_count = members.iter().filter(|member| has_upload(member, ledger)).count();
     if let Some(list) = plan.list.as_ref().filter(|list| list.has_paths()) {
         let description = format!("of the submissions that {} names", list.file.display());
@@ -53,13 +53,12 @@ pub(crate) fn check_roster(check_roster: &Roster, ledger: &Ledger, plan: &ClassP
              came, or add --accept-missing to give everybody 0 points"
         )));
     }
-    let uploads = check_roster.download.uploads.len();
+    let uploads = roster.download.uploads.len();
     match &plan.list {
         Some(list)
-            if uploads.saturating_sub(check_roster.unlisted.len()) * MAX_EXPECTED_PER_FOUND
-                < uploads =>
+            if uploads.saturating_sub(roster.unlisted.len()) * MAX_EXPECTED_PER_FOUND < uploads =>
         {
-            let remedy = check_roster.download.advice_on_names().unwrap_or_else(|| {
+            let remedy = roster.download.advice_on_names().unwrap_or_else(|| {
                 "name a list with their ids, logins or addresses, or a column `path`".to_owned()
             });
             Err(Stop::usage(format!(

@@ -188,14 +188,14 @@ impl DecidedClass {
     /// Recomputes the grades if there is a new repair.
     fn begin_repairs(&mut self, grades: &RecordedGrades) -> Result<()> {
         let Self { plan, state, recorder, roster, decision, repairs, .. } = self;
-        let rows = crate::repairs::RepairContext {
+        let repair_context = crate::repairs::RepairContext {
             members: &roster.members,
             decision,
             ledger: &state.ledger,
             recorder,
             grades,
         };
-        if repairs.begin_from_manual_edits(&rows)? {
+        if repairs.begin_from_manual_edits(&repair_context)? {
             repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
             self.decide_again()?;
         }

@@ -26,8 +26,8 @@ pub trait Examiner: Sync {
     /// Checks that the submission `source` builds and starts, without running a test.
     fn try_start(&self, source: &Source, tests: &TestPlan) -> Result<()>;
 
-    /// Checks that the machine can run the tests of `plan`, and that the course's tests in
-    /// `catalogue` pass their [`Proof`], which validates them with the reference solution.
+    /// Checks that the machine can run the tests of `plan`. Also runs the [`Proof`], which
+    /// validates the course's tests in `catalogue` with the reference solution and the starter.
     fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()>;
 
     /// Builds the submission `source` and runs its tests. See [`Environment::grade`].
@@ -62,13 +62,13 @@ impl Examiner for Environment<'_> {
     }
 
     fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
-        let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
+        let (tests, scheme, time) = (&plan.tests, &plan.scoring.scheme, plan.submission_time);
         machine::check_jobs(tests.jobs.max_parallel_simulated())?;
         if let Builder::Go(course) = &self.builder {
             course
                 .tests
                 .builder
-                .trial_with(tests.world.clock, tests.jobs.max_parallel_simulated())?;
+                .trial_with(tests.environment.clock, tests.jobs.max_parallel_simulated())?;
         }
         Proof { environment: self, catalogue, tests, scheme, time_limit: time }.check()
     }

@@ -48,8 +48,8 @@ impl Exports {
         for importer in platforms::importers() {
             let is_wanted = requested.iter().any(|other| other.name == importer.name);
             if !is_wanted && !folders.folder().join(importer.file()).is_file() {
-                // Withdraw the feedback files, because they are not updated after the export file
-                // has been deleted.
+                // Rename any old feedback files as outdated. They are no longer updated after the
+                // export file has been deleted.
                 feedback::write_files(importer, &Feedback::default(), folders)?;
                 continue;
             }

@@ -16,8 +16,9 @@ use reports::class::{Class, Row, Topic};
 use crate::exit::{Result, Stop};
 use crate::terminal;
 
-/// The keys that identify a student in another lab, from most to least reliable: exact identifiers,
-/// loosely matched logins, and names.
+/// The keys that identify a student in another lab. From most to least reliable, the three sets
+/// contain exact identifiers, possible logins (such as the part of an email address before the
+/// `@`), and the student's name.
 type StudentKeys = [BTreeSet<String>; 3];
 
 /// Returns the grace days that each of `members` has used in the labs whose grades folders are

@@ -113,14 +113,14 @@ impl SubmissionGrader<'_> {
         logs: PathBuf,
         turn: TaskContext<'_>,
     ) -> Result<Report> {
-        let (order, pictures) = (RunOrder::TestByTest, self.plan.html);
+        let (order, with_timelines) = (RunOrder::TestByTest, self.plan.html);
         let mut tracker = self.progress.track(row);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
-        let confirms = Some(self.plan.submission_time);
+        let confirmation_budget = Some(self.plan.submission_time);
         let options = GradeOptions {
             order,
-            save_timelines: pictures,
-            real_clock_budget: confirms,
+            save_timelines: with_timelines,
+            real_clock_budget: confirmation_budget,
             reporter,
             is_for_points: true,
             ..GradeOptions::default()
@@ -131,15 +131,17 @@ impl SubmissionGrader<'_> {
                        the command again when the machine is less busy";
             return Err(Stop::new(SETUP, message));
         }
-        // Discard the report after an interrupt if it has disputed tests, because the interrupt may
-        // have stopped the real-clock runs that confirm the failures.
+        // After an interrupt, discard the report if it has simulated failures that the real clock
+        // did not confirm. The interrupt may have stopped the real-clock runs that would confirm
+        // them.
         let interrupt = self.interrupt;
         let was_cut_short = interrupt.signal().is_some() && report.disputes().is_some();
         if was_cut_short { Err(interrupt.stop()) } else { Ok(report) }
     }
 
-    /// Returns a remark about the whole `report`, such as a timeout or tests that were given up. A
-    /// cancellation after the last run is not mentioned, because it affected no test.
+    /// Returns a remark about the whole `report`, such as a timeout, or tests that were abandoned
+    /// because their runs hung. A cancellation after the last run is not mentioned, because it
+    /// affected no test.
     fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
             let time = humantime::format_duration(self.plan.submission_time);

@@ -89,14 +89,14 @@ pub fn show_questions(class: LoadedClass) -> Result<u8> {
 pub fn begin_repairs(class: LoadedClass) -> Result<()> {
     let (mut class, grades) = decide_without_runs(class)?;
     let DecidedClass { plan, state, recorder, roster, decision, repairs, .. } = &mut class;
-    let rows = RepairContext {
+    let repair_context = RepairContext {
         members: &roster.members,
         decision,
         ledger: &state.ledger,
         recorder,
         grades: &grades,
     };
-    repairs.begin_named(&plan.repair, &rows)
+    repairs.begin_named(&plan.repair, &repair_context)
 }
 
 /// The context that one invocation of `grader class` needs to grade a loaded class.
@@ -108,7 +108,7 @@ pub struct Invocation<'a> {
     pub interrupt: &'a Interrupt,
     pub progress: ProgressMode,
     /// Additional folders of the instructor's machine whose paths are removed from the students'
-    /// reports. The folders of the class itself are always removed.
+    /// reports. The paths of the download and of the grades folder are always removed.
     pub private_folders: Vec<PathBuf>,
     /// The time at which the command started.
     pub start: Instant,
@@ -339,7 +339,7 @@ impl Invocation<'_> {
 /// The recorded suites may have had different tests than the current suites.
 fn known_full_score(plan: &ClassPlan, grades: &RecordedGrades) -> Option<f64> {
     let tested_entry = grades.rows().find(|entry| !entry.counts.is_empty());
-    let full_score = tested_entry.map(|entry| plan.marking.scheme.score(&entry.counts).of);
+    let full_score = tested_entry.map(|entry| plan.scoring.scheme.score(&entry.counts).of);
     full_score.or_else(|| grades.rows().next().map(|entry| entry.row.score.of))
 }
 
@@ -383,7 +383,7 @@ fn full_score_of_tests(
     catalogue: &Catalogue,
     grades: &RecordedGrades,
 ) -> Result<f64> {
-    plan.tests.world.limits.check(catalogue)?;
+    plan.tests.environment.limits.check(catalogue)?;
     let selection = &plan.tests.selection;
     let suites = selection.apply(catalogue)?;
     let allows_many_labs = selection.is_restricted() || grades.is_version_1;
@@ -398,8 +398,8 @@ fn full_score_of_tests(
     let session = reports::Session {
         tool: metadata::tool_info(),
         seed: plan.tests.seed,
-        clock: plan.tests.world.clock,
-        policy: plan.tests.world.policy,
+        clock: plan.tests.environment.clock,
+        policy: plan.tests.environment.policy,
         submission: reports::SubmissionInfo { name: catalogue.submission.clone(), path: None },
         started: Timestamp::now(),
         logs: None,
@@ -409,7 +409,7 @@ fn full_score_of_tests(
     };
     let empty_report =
         Aggregate::new(suites, plan.tests.count).report(&session, Duration::ZERO, false);
-    let full_score = plan.marking.scheme.score(&SuiteCounts::of(&empty_report)).of;
+    let full_score = plan.scoring.scheme.score(&SuiteCounts::of(&empty_report)).of;
     if full_score > 0.0 {
         Ok(full_score)
     } else {

@@ -32,8 +32,8 @@ const SCHEMA: &str = "lab-class-journal/2";
 /// journal.
 const SCHEMA_1: &str = "lab-class-journal/1";
 
-/// Names of the settings that affect the class summary. The other settings matter only for new test
-/// runs.
+/// Names of the settings that must match the journal even if another version of the grader created
+/// it, because they affect the class summary. The other settings matter only for new test runs.
 const SELECTION_SETTINGS: [&str; 6] =
     ["suite", "test", "count", "explore", "clock", "the course's tests"];
 

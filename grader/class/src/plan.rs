@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use go_labs::plan::course::Course;
 use grader_core::plan::TestPlan;
-use grader_core::plan::marking::ScoringRules;
+use grader_core::plan::scoring::ScoringRules;
 use grader_intake::exceptions::Exceptions;
 use grader_intake::list::List;
 use grader_intake::platforms::pattern::NamePattern;
@@ -105,7 +105,7 @@ pub struct ClassPlan {
     /// Whether the user specified the base seed. Otherwise the seed is random.
     pub(crate) seed_given: bool,
     /// The scoring rules, and the tests that are hidden from students.
-    pub marking: ScoringRules,
+    pub scoring: ScoringRules,
     /// Whether HTML reports are written in addition to the text reports.
     pub html: bool,
     /// Wall-clock time limit for the tests of one submission.
@@ -161,8 +161,8 @@ impl ClassPlan {
         let mut tests = TestPlan::new(args.tests, settings)?;
         tests.selection.selects_whole_labs = true;
         tests.reject_fail_fast()?;
-        let marking = ScoringRules::new(settings)?;
-        marking.check_run_count(tests.count)?;
+        let scoring = ScoringRules::new(settings)?;
+        scoring.check_run_count(tests.count)?;
         let span = |span: TimeSpan| span.0;
         let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
         let list = args.list.or_else(|| class.list.clone());
@@ -242,7 +242,7 @@ impl ClassPlan {
             accept_missing: args.accept_missing,
             tests,
             seed_given,
-            marking,
+            scoring,
             html: args.html.unwrap_or(class.html),
             submission_time: args
                 .submission_time
@@ -259,7 +259,7 @@ impl ClassPlan {
         &self,
         build_settings: Vec<(&'static str, String)>,
     ) -> BTreeMap<String, String> {
-        let TestPlan { selection, count, explore, world, .. } = &self.tests;
+        let TestPlan { selection, count, explore, environment, .. } = &self.tests;
         let test = selection.test_pattern.as_ref().map_or_else(String::new, ToString::to_string);
         let settings = [
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
@@ -267,14 +267,14 @@ impl ClassPlan {
             ("test", test),
             ("count", count.to_string()),
             ("explore", explore.map_or_else(String::new, |extent| extent.to_string())),
-            ("clock", world.clock.to_string()),
-            ("policy", world.policy.to_string()),
-            ("limits", world.limits.to_string()),
-            ("vlevel", world.vlevel.to_string()),
+            ("clock", environment.clock.to_string()),
+            ("policy", environment.policy.to_string()),
+            ("limits", environment.limits.to_string()),
+            ("vlevel", environment.vlevel.to_string()),
             ("submission-time", humantime::format_duration(self.submission_time).to_string()),
         ];
-        let isolation = (world.isolation != Isolation::Full)
-            .then(|| ("isolation", world.isolation.to_string()));
+        let isolation = (environment.isolation != Isolation::Full)
+            .then(|| ("isolation", environment.isolation.to_string()));
         let settings = settings.into_iter().chain(isolation).chain(build_settings);
         reports::terms::from(settings)
     }

@@ -157,8 +157,8 @@ pub(crate) fn build(
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
-        // Move the stated times and manual grades to the student's current ID. Before the first
-        // upload, they were stored under the ID from the student list.
+        // Move the records of the specified submission times and manual grades to the student's
+        // current ID. Before the first upload, they were stored under the ID from the student list.
         let statements = &mut state.ledger.statements;
         if let Some(moved_statements) = member
             .listed_as
@@ -170,7 +170,7 @@ pub(crate) fn build(
         }
     }
     Ok(Policy {
-        scheme: plan.marking.scheme.clone(),
+        scheme: plan.scoring.scheme.clone(),
         full_score: 0.0,
         late: plan.late.clone(),
         grace_days: plan.grace_days,

@@ -43,7 +43,7 @@ impl<'a> Publisher<'a> {
     fn writer(&self, grade: &Grade, adjustment: &'a Adjustment) -> ReportWriter<'a> {
         let DecidedClass { plan, policy, .. } = self.class;
         ReportWriter {
-            marking: &plan.marking,
+            scoring: &plan.scoring,
             html: plan.html,
             folders: self.folders,
             full_score: policy.full_score,
@@ -172,8 +172,8 @@ impl<'a> Publisher<'a> {
         })
     }
 
-    /// Applies the current points and hidden tests to the previous result of a row whose new
-    /// submission has not been tested yet. Returns whether anything was written.
+    /// Updates a row whose new submission has not been tested yet. Applies the current settings for
+    /// points and hidden tests to the row's previous result. Returns whether anything was written.
     pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<bool> {
         let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
         let exception = &self.class.policy.students[grade.student].exception;
@@ -206,8 +206,7 @@ impl<'a> Publisher<'a> {
         grades: &RecordedGrades,
     ) -> Result<Option<String>> {
         let folder = reports_of(&grade.row);
-        let counted_name =
-            grade.package().map(|counted_name| other_report(&counted_name.work.digest));
+        let counted_name = grade.package().map(|counted| other_report(&counted.work.digest));
         if name == "report" || counted_name.as_deref() == Some(name) {
             return Ok(Some(format!("{folder}/report.txt")));
         }
@@ -261,25 +260,25 @@ fn submission_metadata(
     counted: Option<&Counted>,
     old_entry: Option<&JournalEntry>,
 ) -> HandedIn {
-    let mut facts = counted.map(|counted| counted.handed_in.clone()).unwrap_or_default();
+    let mut metadata = counted.map(|counted| counted.handed_in.clone()).unwrap_or_default();
     let current = &member.handed_in;
     let recorded = old_entry
         .map(|entry| &entry.row.handed_in)
         .filter(|_| member.upload_paths.is_empty() && counted.is_some());
     let HandedIn { user, email, .. } = recorded.unwrap_or(current).clone();
-    facts.notes.extend(
+    metadata.notes.extend(
         current
             .notes
             .iter()
-            .filter(|note| !facts.notes.contains(note))
+            .filter(|note| !metadata.notes.contains(note))
             .cloned()
             .collect::<Vec<_>>(),
     );
     HandedIn {
-        platform: current.platform.or(facts.platform),
+        platform: current.platform.or(metadata.platform),
         origin: current.origin.clone(),
         user,
         email,
-        ..facts
+        ..metadata
     }
 }

@@ -59,7 +59,8 @@ fn question_id_for<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> 
 type ChosenLine = (String, Line);
 
 /// Returns the branch in `offer` that the instructor's answer selects. If there is no such answer,
-/// falls back to `legacy_answer`, which looks up an answer to a question of version 1.1.
+/// falls back to `legacy_answer`, which looks up the answer to a question that version 1.1 of the
+/// grader asked.
 fn chosen_line(
     doubt: &Doubt,
     offer: &BranchOffer,

@@ -81,9 +81,9 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
     Ok(())
 }
 
-/// Gives each member the ID under which an earlier version graded the submission. That ID is the
-/// path of the package or its folder, or the name of a file for which no file name pattern was
-/// configured yet.
+/// Gives each member the ID under which an earlier version of the grader graded the submission.
+/// That ID is the path of the package or of its folder. It can also be the name of an uploaded
+/// file, if no file name pattern was configured at that time.
 pub(crate) fn restore_former_ids(
     roster: &mut Roster,
     recorder: &Recorder,
@@ -173,8 +173,9 @@ impl Conversion<'_> {
         Ok(())
     }
 
-    /// Finds the submission that `entry` was graded from in the ledger, or adds it. Returns a `Pin`
-    /// that ties the row to this submission, if the submission is still the one to grade.
+    /// Looks up the graded submission of `entry` in the ledger, and adds the submission if it is
+    /// missing. Returns a `Pin` that ties the row to this submission, if the submission is still
+    /// the one to grade.
     fn find_or_add_hand_in(
         &mut self,
         entry: &mut JournalEntry,

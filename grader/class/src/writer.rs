@@ -18,14 +18,14 @@ use crate::journal::JournalEntry;
 use crate::redaction::PathRedactor;
 use crate::results::{self, JSON_REPORT};
 use crate::{feedback, student_view, terminal};
-use grader_core::plan::marking::ScoringRules;
+use grader_core::plan::scoring::ScoringRules;
 use grader_intake::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
 use grader_ledger::penalty::Adjustment;
 
 /// Computes the points and writes the reports for one summary row.
 pub(crate) struct ReportWriter<'a> {
     /// The scoring rules, and the tests that are hidden from students.
-    pub marking: &'a ScoringRules,
+    pub scoring: &'a ScoringRules,
     /// Whether HTML reports are written in addition to the text reports.
     pub html: bool,
     /// The grades folder, to which the reports are written.
@@ -61,7 +61,7 @@ impl ReportWriter<'_> {
     /// Computes the points from the test results in `entry`, and stores them in `entry` with an
     /// explanation.
     fn compute_score(&self, entry: &mut JournalEntry) {
-        let scheme = &self.marking.scheme;
+        let scheme = &self.scoring.scheme;
         let (row, mut counts) = (entry.row.clone(), entry.counts.clone());
         if self.overrules_real_clock {
             let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
@@ -98,8 +98,8 @@ impl ReportWriter<'_> {
     /// Returns a hash of the settings that determine the points and the hidden tests.
     pub(crate) fn settings_hash(&self) -> String {
         hash_json(&json!([
-            self.marking.points_key(),
-            self.marking.hidden.as_strings(),
+            self.scoring.points_key(),
+            self.scoring.hidden.as_strings(),
             self.full_score
         ]))
     }
@@ -178,13 +178,13 @@ impl ReportWriter<'_> {
         let options = Options { width: REPORT_WIDTH, color: false };
         let mut full_report = report.clone();
         full_report.overrule_real_clock(self.overrules_real_clock);
-        self.marking.scheme.mark(&mut full_report);
+        self.scoring.scheme.mark(&mut full_report);
         if let Some(marks) = &mut full_report.score {
             let points = entry.row.earned.map(|_| entry.row.score.points);
             marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
         }
         let student_report =
-            student_view::for_student(&full_report, |test| self.marking.hidden.is_match(test));
+            student_view::for_student(&full_report, |test| self.scoring.hidden.is_match(test));
         let student_report = self.redactor.redact_report(student_report, &entry.row);
         let group_report = is_shared(&entry.row).then(|| student_view::for_group(&student_report));
         let marks = student_report.score.as_ref();
@@ -284,7 +284,7 @@ impl ReportWriter<'_> {
     /// total score and its explanation, because they would reveal information about those tests.
     fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
         let row = &entry.row;
-        let has_hidden_tests = !self.marking.hidden.is_empty();
+        let has_hidden_tests = !self.scoring.hidden.is_empty();
         let points = match visible_marks {
             Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
                 Some(format!("{points} of {full_score} points for the tests shown"))
@@ -297,8 +297,8 @@ impl ReportWriter<'_> {
         };
         let mut heading = self.heading(entry);
         if let Some(points) = points {
-            // Omit the remark for a graded row, because a remark about given-up tests may name
-            // hidden tests. The report body lists those tests without the hidden ones.
+            // Omit the remark for a graded row, because a remark about abandoned tests may name
+            // hidden tests. The report body already lists the abandoned tests that are not hidden.
             let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
             let adjustment_reason = self.adjustment.why.clone();
             let reasons = cause

@@ -19,8 +19,8 @@ use crate::explore::plan::SearchConfig;
 use crate::explore::progress;
 use crate::explore::runs::ExploreWorkers;
 use crate::lab::Labs;
+use crate::plan::environment::RunEnvironment;
 use crate::plan::submission::Source;
-use crate::plan::world::RunEnvironment;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::session::collect::Collector;
 use crate::session::deadline::{self, Deadline};
@@ -84,7 +84,7 @@ impl<'a> Grading<'a> {
         harness: &'a Harness,
         base: &BaseConfig,
     ) -> Result<Self> {
-        plan.world.limits.check(&harness.catalogue)?;
+        plan.environment.limits.check(&harness.catalogue)?;
         let suites = plan.selection.apply(&harness.catalogue)?;
         if source.has_contracts() && suites.iter().any(|suite| suite.kind == SuiteKind::Explores) {
             check_explorer(Labs::default_to_explore(), &harness.catalogue)?;
@@ -97,7 +97,7 @@ impl<'a> Grading<'a> {
             return Err(Stop::of_submission(Defect::NoTests, message));
         }
         let suites =
-            suites.into_iter().map(|suite| plan.world.limits.apply_to_suite(suite)).collect();
+            suites.into_iter().map(|suite| plan.environment.limits.apply_to_suite(suite)).collect();
         Ok(Self {
             plan,
             source,
@@ -151,20 +151,21 @@ impl<'a> Grading<'a> {
     pub fn session(&self) -> Session {
         let plan = self.plan;
         let (program, programs) = (self.harness.program(), self.harness.programs());
-        let plan_tests = |world: &RunEnvironment| {
-            let mut tests = PlannedTest::from_suites(&self.suites, world);
+        let plan_tests = |environment: &RunEnvironment| {
+            let mut tests = PlannedTest::from_suites(&self.suites, environment);
             for test in &mut tests {
                 if programs.get(&test.id).unwrap_or(&program).shares_network() {
-                    // Run the test alone, because such runs would conflict over network ports. The
-                    // time that a run waits for its share of the machine is not charged to the run.
+                    // Run the test alone, because runs that share the machine's network would
+                    // conflict over ports. The time that a run waits for its share of the machine
+                    // is not charged to the run.
                     test.load = Load::Alone;
                 }
             }
             tests
         };
-        let mut tests = plan_tests(&plan.world);
-        let on_real_clock = match (self.source.has_contracts(), plan.world.clock) {
-            (false, Clock::Sim) => plan_tests(&plan.world.with_clock(Clock::Real)),
+        let mut tests = plan_tests(&plan.environment);
+        let on_real_clock = match (self.source.has_contracts(), plan.environment.clock) {
+            (false, Clock::Sim) => plan_tests(&plan.environment.with_clock(Clock::Real)),
             _ => Vec::new(),
         };
         // Raise the time limits for Go tests. A simulated Go test may need as much CPU time as on
@@ -196,15 +197,15 @@ impl<'a> Grading<'a> {
             fail_fast: plan.fail_fast,
             seed: plan.seed,
             shard: plan.shard,
-            policy: plan.world.policy,
+            policy: plan.environment.policy,
             isolation: self.harness.isolation,
-            vlevel: plan.world.vlevel,
+            vlevel: plan.environment.vlevel,
         }
     }
 
     /// Returns the section of the report that describes the session as a whole.
     pub fn session_info(&self, logs: &LogFolder, base: &BaseConfig) -> reports::Session {
-        let world = &self.plan.world;
+        let environment = &self.plan.environment;
         let Harness { notes, subjects, .. } = self.harness;
         let to_note = |text: &String| {
             let session_note = Note::new(text, Subject::Session);
@@ -216,11 +217,12 @@ impl<'a> Grading<'a> {
         };
         let mut notes: Vec<Note> = notes.iter().map(to_note).collect();
         notes.extend(self.suites.iter().filter_map(|suite| self.clock_mismatch_note(suite)));
-        let simulated = self.suites.iter().filter(|suite| suite.clock(world.clock) == Clock::Sim);
+        let simulated =
+            self.suites.iter().filter(|suite| suite.clock(environment.clock) == Clock::Sim);
         let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
         let warning = lock_rules::warning(self.harness, contracts);
         notes.extend(warning.map(|text| Note::new(&text, Subject::Warning)));
-        if let (Clock::Sim, Err(reason)) = (world.clock, runner::addresses::fix()) {
+        if let (Clock::Sim, Err(reason)) = (environment.clock, runner::addresses::fix()) {
             let text = format!("{reason}; a run may differ where a hash depends on addresses");
             notes.push(Note::new(&text, Subject::Session));
         }
@@ -234,12 +236,12 @@ impl<'a> Grading<'a> {
         reports::Session {
             tool: metadata::tool_info(),
             seed: self.plan.seed,
-            clock: world.clock,
-            policy: world.policy,
+            clock: environment.clock,
+            policy: environment.policy,
             submission: metadata::submission_info(self.source, self.harness, base),
             started: Timestamp::now(),
             logs: Some(logs.folder().to_owned()),
-            sandbox: Some(metadata::harness_sandbox_info(self.harness, world.clock)),
+            sandbox: Some(metadata::harness_sandbox_info(self.harness, environment.clock)),
             subjects: subjects.iter().chain(other_notes).cloned().collect(),
             notes: notes.into_iter().map(|note| note.text).collect(),
         }
@@ -247,7 +249,7 @@ impl<'a> Grading<'a> {
 
     /// Returns a note for the report if `suite` runs on a different clock than the user requested.
     fn clock_mismatch_note(&self, suite: &SuiteInfo) -> Option<Note> {
-        let requested_clock = self.plan.world.clock;
+        let requested_clock = self.plan.environment.clock;
         let clock = suite.clock(requested_clock);
         let text = format!("{} runs on the {} clock only", suite.id, clock.name());
         let subject = Subject::Suites(vec![suite.id.clone()]);

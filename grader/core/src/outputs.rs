@@ -22,7 +22,7 @@ use reports::{Report, Writer, github_classroom, gradescope, junit, visible};
 
 use crate::cli::OutputArgs;
 use crate::exit::{self, Defect, Result, Stop};
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::settings::Settings;
 use crate::terminal::{self, Screen};
 use lateness::LatePenalty;
@@ -39,7 +39,8 @@ pub struct Outputs {
     /// Which result is used if a test fails in simulation but passes on the real clock.
     disputes: Disputes,
     github: bool,
-    /// Whether the final report has been written to every destination that accepted it.
+    /// Whether the final report has been written. This is `true` even if some destinations could
+    /// not be written.
     is_final: Cell<bool>,
 }
 
@@ -113,7 +114,7 @@ impl Outputs {
     }
 
     /// Computes the points, subtracts the late penalty and stores the score in `report`.
-    pub fn apply_score(&self, report: &mut Report, marking: &ScoringRules) {
+    pub fn apply_score(&self, report: &mut Report, scoring: &ScoringRules) {
         // Resolve disputed runs here, because merged shards and stored reports have not been
         // through the second-opinion step on the real clock.
         match self.disputes {
@@ -121,7 +122,7 @@ impl Outputs {
             Disputes::Real if self.gives_points() => report.dispute_replaced_runs(),
             Disputes::Real => {}
         }
-        marking.scheme.mark(report);
+        scoring.scheme.mark(report);
         if let (Some(lateness), Some(marks)) = (&self.lateness, &mut report.score) {
             lateness.apply(marks);
         }
@@ -143,8 +144,8 @@ impl Outputs {
 
     /// Returns the version of `report` to print on the terminal. Hidden tests are removed if
     /// students can read the terminal output.
-    pub fn for_screen<'a>(&self, report: &'a Report, marking: &ScoringRules) -> Cow<'a, Report> {
-        let is_hidden = |id: &str| marking.visibility(id) != gradescope::Visibility::Visible;
+    pub fn for_screen<'a>(&self, report: &'a Report, scoring: &ScoringRules) -> Cow<'a, Report> {
+        let is_hidden = |id: &str| scoring.visibility(id) != gradescope::Visibility::Visible;
         if !self.has_public_log() || !report.tests().any(|test| is_hidden(&test.id)) {
             return Cow::Borrowed(report);
         }
@@ -169,14 +170,14 @@ impl Outputs {
     /// Fails if a destination cannot be written. The other destinations are still written. If a
     /// file with points cannot be written, it is removed, so that an earlier result is not mistaken
     /// for the new result.
-    pub fn write(&self, report: &Report, marking: &ScoringRules) -> Result<()> {
+    pub fn write(&self, report: &Report, scoring: &ScoringRules) -> Result<()> {
         let unjudged_tests = report.not_judged().count() as u64;
         let mut overall_result = Ok(());
         for (format, writer) in &self.files {
             let result = if unjudged_tests > 0 && format.gives_points() {
                 writer.withdraw().map_err(exit::write_failed)
             } else {
-                exit::unless_closed(writer.write(self.render(format, report, marking).as_bytes()))
+                exit::unless_closed(writer.write(self.render(format, report, scoring).as_bytes()))
             };
             if result.is_err() && format.gives_points() {
                 // Ignore a failure to remove the old file, because the cause of the write error may
@@ -194,7 +195,7 @@ impl Outputs {
             ));
         }
         if self.github {
-            let report = &*self.for_screen(report, marking);
+            let report = &*self.for_screen(report, scoring);
             let root = path_in_repository(report.submission.path.as_deref());
             let lines = annotations(&go_places::resolve_locations(report), &root);
             overall_result = overall_result.and(self.screen().command(&lines));
@@ -226,13 +227,13 @@ impl Outputs {
 
     /// Writes an interim report to each destination that a later report overwrites. Write errors
     /// are ignored here and reported with the final report.
-    pub fn write_interim(&self, report: &Report, marking: &ScoringRules) {
+    pub fn write_interim(&self, report: &Report, scoring: &ScoringRules) {
         let is_judged = report.not_judged().next().is_none();
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
             let _ = if format.gives_points() && !is_judged {
                 writer.withdraw()
             } else {
-                writer.write(self.render(format, report, marking).as_bytes())
+                writer.write(self.render(format, report, scoring).as_bytes())
             };
         }
     }
@@ -273,12 +274,12 @@ impl Outputs {
         Ok(())
     }
 
-    fn render(&self, format: &Format, report: &Report, marking: &ScoringRules) -> String {
+    fn render(&self, format: &Format, report: &Report, scoring: &ScoringRules) -> String {
         let points = gradescope::Options {
-            scheme: &marking.scheme,
-            visibility: &|id| marking.visibility(id),
-            output: marking.output,
-            leaderboard: marking.has_leaderboard,
+            scheme: &scoring.scheme,
+            visibility: &|id| scoring.visibility(id),
+            output: scoring.output,
+            leaderboard: scoring.has_leaderboard,
         };
         let assignment = self.assignment.as_ref();
         (format.render)(report, &Options { points, flaky: self.flaky, assignment })

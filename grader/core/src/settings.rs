@@ -195,8 +195,8 @@ impl Settings {
         if let Some(file) = explicit_file {
             return Self::read(file, true, None, profile);
         }
-        // A command that gives points warns about every file that it ignores, so it must also see
-        // files that contain no settings.
+        // A command that gives points warns about every file that it ignores. It must therefore
+        // also see the files that contain only a student's own tests.
         let is_relevant = |file: &PathBuf| {
             matches!(discovered, DiscoveredFiles::OutsideSubmissions)
                 || !in_submission::has_only_author_tests(file)
@@ -223,8 +223,8 @@ impl Settings {
         }
     }
 
-    /// Returns the nearest settings file in `folder` or its parents. Skips a submission's file that
-    /// contains no settings.
+    /// Returns the nearest settings file in `folder` or its parents. Skips a file inside a
+    /// submission if that file contains nothing except the author's own tests.
     pub(crate) fn nearest_file(folder: &Path) -> Option<PathBuf> {
         files_above(folder).find(|file| !in_submission::has_only_author_tests(file))
     }

@@ -1,5 +1,5 @@
-//! Manages the instructor's answers to the questions about a class. An answer is either stored from
-//! an earlier invocation or passed on the command line.
+//! Manages the instructor's answers to the review questions that the grader asks about a class. An
+//! answer is either stored from an earlier invocation or passed on the command line.
 
 mod rulings;
 mod shared;
@@ -178,8 +178,9 @@ impl Answers {
     /// Returns the instructor's answer to `question`, if there is an answer and `is_valid` accepts
     /// it.
     ///
-    /// The choice [`ACCEPT`] excludes the students in `ruled_out`, which must be sorted. A stored
-    /// `accept` expires when `ruled_out` contains a new student.
+    /// The choice [`ACCEPT`] confirms that an upload belongs to none of the students in
+    /// `ruled_out`, which must be sorted. A stored `accept` expires when `ruled_out` contains a new
+    /// student.
     pub(crate) fn choice_if(
         &self,
         question: &Question,

@@ -376,9 +376,9 @@ pub fn of<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&
     matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
 }
 
-/// Checks that every submission in `before`, which had an exception earlier, still has one. A
-/// missing exception is an error, because the points would change and the instructor may only have
-/// forgotten to pass the file.
+/// Checks that every submission in `before` still has an exception. `before` lists the submissions
+/// that had one earlier. A missing exception is an error, because the points would change, and the
+/// instructor may simply have forgotten to pass the file.
 pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
     let missing_ids = before.iter().filter(|id| of(exceptions, id).is_none());
     let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();

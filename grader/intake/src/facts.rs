@@ -1,5 +1,5 @@
-//! Reads and writes `facts.json`. The file records the content of the uploads that each stated
-//! submission time, exception and export of a class was based on.
+//! Reads and writes `facts.json`. The file records which version of an upload each submission time,
+//! manual score and export of a class refers to.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -44,8 +44,8 @@ impl List {
     /// Returns the platform's class list that is stored in the summary in the output folder `out`,
     /// if there is such a list.
     ///
-    /// Without the stored list, a later invocation would match students differently than the first
-    /// invocation did when it exports grades.
+    /// A later invocation that exports grades needs the stored list. Without it, that invocation
+    /// would match students differently than the first invocation did.
     pub fn remembered(out: &Path) -> Option<Self> {
         Self::of_summary(&Class::read(out).ok()?, out)
     }

@@ -57,7 +57,8 @@ impl Ids<'_> {
     }
 
     /// Returns `true` if the set contains `id`, a parent folder of `id`, or a path inside `id`. The
-    /// last two cases occur if a student changes between one submission and several.
+    /// last two cases occur if a student had one submission (`ann`) and now has several (`ann/a`,
+    /// `ann/b`), or the reverse.
     pub fn overlap(&self, id: &str) -> bool {
         let prefix = format!("{id}/");
         let next = self.0.range(prefix.as_str()..).next();

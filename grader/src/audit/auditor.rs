@@ -109,8 +109,8 @@ impl EntryAuditor<'_> {
 
     /// Returns the number of iterations for each suite of `lab`. `count` is the number for the
     /// simulated clock, and may be reduced if the lab runs on the real clock.
-    pub(crate) fn iteration_count(&self, lab: &Lab, iteration_count: u64) -> u64 {
-        self.plan.count_for_clock(iteration_count, self.clock(lab))
+    pub(crate) fn iteration_count(&self, lab: &Lab, count: u64) -> u64 {
+        self.plan.count_for_clock(count, self.clock(lab))
     }
 
     /// Returns the suites that belong to `lab`.
@@ -149,7 +149,7 @@ impl EntryAuditor<'_> {
     ) -> Result<Option<Explored>> {
         let harness = self.environment.build(
             &Source::Package(packaged.package.clone()),
-            Needs::all(self.plan.world.isolation),
+            Needs::all(self.plan.run_environment.isolation),
         )?;
         // Stop at the first warning, too. The reference solutions produce no warnings, so a warning
         // reveals the bug just as a failure does.

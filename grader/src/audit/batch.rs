@@ -23,8 +23,9 @@ use crate::workers::{self, Message, TaskContext, WorkerPool};
 const TIME_PER_BLOCK: Duration = Duration::from_mins(20);
 const ITERATIONS_PER_BLOCK: u64 = 50;
 
-/// The factor by which an audit runs more solutions concurrently than the grading of a class does.
-/// Solutions whose runs sleep leave much of the machine idle.
+/// Multiplies the number of solutions that are tested at once, compared with the grading of a
+/// class. An audit can test more solutions at once, because solutions whose runs sleep leave much
+/// of the machine idle.
 const CONCURRENCY_FACTOR: usize = 2;
 
 /// The results of all audited solutions, in the order of the corpus entries.
@@ -61,9 +62,9 @@ impl EntryAuditor<'_> {
             return Ok(());
         }
         let mut tests = self.plan.test_plan(suites, count);
-        tests.world.limits = LimitRules::new(Limits::default(), settings);
-        tests.world.limits.set_suite_time_limit(settings.suite_time_limit);
-        tests.world.limits.check(self.catalogue)?;
+        tests.environment.limits = LimitRules::new(Limits::default(), settings);
+        tests.environment.limits.set_suite_time_limit(settings.suite_time_limit);
+        tests.environment.limits.check(self.catalogue)?;
         let (environment, catalogue) = (&self.environment, self.catalogue);
         let (scheme, time) = (&Scheme::default(), self.entry_time_limit());
         Proof { environment, catalogue, tests: &tests, scheme, time_limit: time }.check()

@@ -36,8 +36,8 @@ impl Outputs {
         Ok(Self(files))
     }
 
-    /// Returns the stream for human-readable output. It is separate from standard output if a
-    /// report is written there.
+    /// Returns the stream for human-readable output. This is standard error if a report is written
+    /// to standard output.
     pub(crate) fn screen(&self) -> Screen {
         let on_stdout = self.0.iter().find(|(_, writer)| writer.is_stdout());
         Screen::beside(on_stdout.map(|(_, writer)| writer))

@@ -275,8 +275,9 @@ impl Packages {
         self.references.keys().filter_map(breakable).collect()
     }
 
-    /// Adds the names of the entries that have extra dependencies to the build error `stop`. One of
-    /// those dependencies may be the cause, instead of the library that the message mentions.
+    /// Extends the build error `stop` with the names of the entries that have extra dependencies.
+    /// One of those dependencies may have caused the error, instead of the library that the message
+    /// mentions.
     pub(crate) fn annotate_build_error(&self, stop: Stop) -> Stop {
         let with_extras =
             self.entries.iter().filter(|entry| !entry.extra_dependencies().is_empty());

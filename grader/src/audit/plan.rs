@@ -11,9 +11,9 @@ use crate::cli::values::Count;
 use crate::cli::{AuditArgs, WorldArgs};
 use crate::exit::Result;
 use crate::lab::Labs;
+use crate::plan::environment::RunEnvironment;
 use crate::plan::jobs::Jobs;
 use crate::plan::select::Selection;
-use crate::plan::world::RunEnvironment;
 use crate::plan::{self, TestPlan};
 use crate::settings::Settings;
 
@@ -43,7 +43,7 @@ pub(crate) struct AuditPlan {
     /// Maximum time for exploring each faulty solution, or `None` to skip exploration.
     pub(crate) explore_time: Option<Duration>,
     /// The configuration of each run, such as its clock, isolation and limits.
-    pub(crate) world: RunEnvironment,
+    pub(crate) run_environment: RunEnvironment,
     /// Maximum number of concurrent runs.
     pub(crate) jobs: Jobs,
     /// The base seed, from which the seed of each run is derived.
@@ -76,14 +76,14 @@ impl AuditPlan {
         let shard_file =
             |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
         let world_args = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
-        let mut world = RunEnvironment::new(&world_args, &Settings::default());
+        let mut run_environment = RunEnvironment::new(&world_args, &Settings::default());
         // Treat the code as trusted, because the corpus contains no student code. This applies only
         // if the audit is neither sharded nor merged.
         if shard.is_none() && args.merge.is_empty() {
-            world.mark_trusted();
+            run_environment.mark_trusted();
         }
         Ok(Self {
-            world,
+            run_environment,
             labs: match args.lab {
                 Some(name) => Labs::from_name(&name)?,
                 None => Labs::course_labs().unwrap_or_else(Labs::built_in),
@@ -124,7 +124,7 @@ impl AuditPlan {
             jobs: self.jobs,
             seed: self.seed,
             shard: Shard::ALL,
-            world: self.world.clone(),
+            environment: self.run_environment.clone(),
         }
     }
 

@@ -27,10 +27,10 @@ use crate::explore::plan::SearchConfig;
 use crate::explore::runs::ExploreWorkers;
 use crate::grading::Grading;
 use crate::intake;
+use crate::plan::environment::RunEnvironment;
 use crate::plan::jobs::Jobs;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
-use crate::plan::world::RunEnvironment;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::process::{self, End, Line};
 use crate::session::event::Reporter;
@@ -231,7 +231,7 @@ fn run_tests(
         jobs,
         seed: SEED,
         shard: Shard::ALL,
-        world: RunEnvironment::new(&WorldArgs::default(), &Settings::default()),
+        environment: RunEnvironment::new(&WorldArgs::default(), &Settings::default()),
     };
     let grading = Grading::new(&plan, source, harness, base)?;
     let session = grading.session();

@@ -60,7 +60,7 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
         artifacts.node_side()?;
     }
     let catalogue = &builder.suites()?;
-    plan.marking.check(catalogue)?;
+    plan.scoring.check(catalogue)?;
     if no_run {
         return invocation::show_questions(class);
     }

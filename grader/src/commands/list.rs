@@ -13,7 +13,7 @@ use crate::files::current_folder;
 use crate::intake;
 use crate::plan::BaseConfig;
 use crate::plan::limits::LimitRules;
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::plan::select::Selection;
 use crate::plan::submission::{self, Source};
 use crate::settings::{BuildSettings, FILE_NAME};
@@ -24,10 +24,10 @@ use crate::terminal::{self, Detail, Screen};
 /// settings.
 pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
     let source = find_submission(&args.submission, &base)?;
-    let marking = ScoringRules::new(&base.settings)?;
+    let scoring = ScoringRules::new(&base.settings)?;
     if let Some(own_source) = source
         .as_ref()
-        .filter(|source| !marking.has_point_settings && base.is_started_inside(source))
+        .filter(|source| !scoring.has_point_settings && base.is_started_inside(source))
     {
         base.add_own_tests(own_source)?;
     }
@@ -36,7 +36,7 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
     let interrupt = &Interrupt::listen()?;
     let mut limits = LimitRules::new(Limits::default(), &base.settings);
     limits.set_suite_time_limit(base.settings.suite_time_limit);
-    let check = |catalogue: &Catalogue| marking.check(catalogue).and(limits.check(catalogue));
+    let check = |catalogue: &Catalogue| scoring.check(catalogue).and(limits.check(catalogue));
     let catalogue = match &source {
         Some(source) => {
             let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
@@ -66,8 +66,8 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
 
 /// Finds the submission whose tests are listed.
 ///
-/// Returns `None` if the user specified no submission, and the current folder contains only a
-/// course's settings or no submission at all.
+/// Returns `None` if the user specified no submission and the current folder has none. An example
+/// is a folder that contains only a course's settings.
 fn find_submission(args: &SubmissionArgs, base: &BaseConfig) -> Result<Option<Source>> {
     let folder = current_folder()?;
     let is_specified =

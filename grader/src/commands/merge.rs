@@ -9,7 +9,7 @@ use crate::cli::MergeArgs;
 use crate::exit::{Result, SETUP, Stop};
 use crate::outputs::Outputs;
 use crate::plan::BaseConfig;
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::terminal;
 
 /// Merges the result files of a session's shards, and writes the report as if the whole session had
@@ -39,11 +39,11 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     if !missing.is_empty() && !args.accept_missing {
         return Err(Stop::new(SETUP, missing_shards_message(&missing)));
     }
-    let marking = ScoringRules::new(&base.settings)?;
-    let report = report::with_points(&report, &outputs, &marking)?;
-    let text = outputs.screen().render(&outputs.for_screen(&report, &marking), base.detail);
+    let scoring = ScoringRules::new(&base.settings)?;
+    let report = report::with_points(&report, &outputs, &scoring)?;
+    let text = outputs.screen().render(&outputs.for_screen(&report, &scoring), base.detail);
     let print_result = outputs.screen().print(&text);
-    let write_result = outputs.write(&report, &marking);
+    let write_result = outputs.write(&report, &scoring);
     if !base.settings.history.off {
         run::save_to_history(&report, base);
     }

@@ -95,8 +95,9 @@ fn choose_advice(
     Some(advice.to_owned())
 }
 
-/// Returns the ID of the suite that tests Raft's rules one at a time. Returns `None` unless a Raft
-/// cluster behaved incorrectly and that suite is implemented but was not run.
+/// Returns the ID of the unit suite, which tests Raft's rules one at a time. The suite is suggested
+/// only if a Raft cluster behaved incorrectly. The submission must also implement the suite, and
+/// the suite must not have run in this session.
 fn unit_suite_to_suggest<'a>(
     suites: &'a [SuiteInfo],
     suites_run: &BTreeMap<&str, bool>,

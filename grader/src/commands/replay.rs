@@ -23,10 +23,10 @@ use crate::files::current_folder;
 use crate::intake;
 use crate::lab::Labs;
 use crate::plan::BaseConfig;
+use crate::plan::environment::RunEnvironment;
 use crate::plan::isolation;
 use crate::plan::select::{Selection, mentions_unbuilt_lab};
 use crate::plan::submission::Source;
-use crate::plan::world::RunEnvironment;
 use crate::session::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 use crate::session::{PlannedTest, metadata};
 use crate::settings::Settings;
@@ -49,8 +49,8 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let views = TraceViews::open(&args)?;
     // Use the default settings for the simulation, because a replay's command line contains
     // everything that affects the run. Only the build options of the settings file apply.
-    let world = RunEnvironment::new(&args.world, &Settings::default());
-    views.check_clock(world.clock)?;
+    let run_environment = RunEnvironment::new(&args.world, &Settings::default());
+    views.check_clock(run_environment.clock)?;
     let source = find_submission(&args, &mut base)?;
     let debugger = args.debug.then(|| Debugger::for_submission(&source, &base)).transpose()?;
 
@@ -58,27 +58,29 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         code_origin::print_source_folder(&source)?;
     }
     let interrupt = Interrupt::listen()?;
-    let harness = build_harness(&source, &args, &world, &base, &interrupt)?;
-    warn_of_missing_protections(&harness, world.clock);
+    let harness = build_harness(&source, &args, &run_environment, &base, &interrupt)?;
+    warn_of_missing_protections(&harness, run_environment.clock);
     fix_addresses();
 
-    let mut planned = plan_test(&harness, &args, &world)?;
+    let mut planned = plan_test(&harness, &args, &run_environment)?;
     let mut program = select_program(&harness, &args, &source, &mut planned)?;
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check_debuggable(&planned, &source))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
     screen.print(&format_heading(&title, planned.clock, recorded.as_ref()))?;
-    let request = Request { trace: views.trace_path(), ..create_request(&planned, &args, &world)? };
+    let request =
+        Request { trace: views.trace_path(), ..create_request(&planned, &args, &run_environment)? };
     let switches = env_switches::forwarded_variables(&source);
     program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
         Some(observer) if !observer.wants(&request) => views.without_trace()?,
         _ => views,
     };
-    // The `--log` view contains the submission's output, except for the extra output of `--vlevel`
-    // and the output of an old harness. In those cases, also print the output live.
-    let prints_more = world.vlevel > 0 || matches!(source, Source::Harness(_));
+    // The `--log` view contains the submission's output. It lacks the extra output of `--vlevel`,
+    // and may lack the output of a prebuilt harness (`--harness`). In those two cases, also print
+    // the output live.
+    let prints_more = run_environment.vlevel > 0 || matches!(source, Source::Harness(_));
     let live_log = (prints_more && program.observer.is_none()) || !views.is_log_on_screen();
     let allowance = Allowance { live_log: live_log && !args.why, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
@@ -91,12 +93,12 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
-        // Show the result of the run without a debugger first, so that the user sees whether it
-        // still fails before spending time on it. Afterwards, the same result shows whether the
-        // debugger changed the run.
+        // First show the result of the run without a debugger. The user then knows whether the run
+        // still fails before spending time on debugging. This result is later compared with the
+        // debugged run, to detect whether the debugger changed the run.
         screen.print(&screen.wrapped(&summary::preview_outcome(&result, args.was)))?;
         base.for_debugger = true;
-        let rebuilt = build_harness(&source, &args, &world, &base, &interrupt)?;
+        let rebuilt = build_harness(&source, &args, &run_environment, &base, &interrupt)?;
         let debugged = debugger.run(run, &rebuilt, &interrupt)?;
         changed_by_debugger = summary::debugger_divergence_warning(&result, &debugged);
         result = debugged;
@@ -106,7 +108,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
 
     let is_log_shown = views.is_log_on_screen();
     let origin = RunOrigin::new(&source, &harness, &base);
-    let line = replay_command(&origin, &planned, &args, &world, result.mark());
+    let line = replay_command(&origin, &planned, &args, &run_environment, result.mark());
     let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
     views.show(&title, &result, &with_switches(line.to_string()), |trace| {
         let full = reports::replay::within(&line.to_string(), &current_folder()?);
@@ -165,8 +167,8 @@ fn select_program(
     Ok(harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program()))
 }
 
-/// Finds the submission to replay. If the submission's author defined the requested test in the
-/// submission, adds that test to `base`.
+/// Finds the submission to replay. If the submission's own settings file defines the requested
+/// test, adds that test to `base`.
 fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
     let source = intake::resolve_source(&args.submission, base)?;
     if args.date.is_some() && !source.has_date() {
@@ -183,7 +185,7 @@ fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
 fn build_harness(
     source: &Source,
     args: &ReplayArgs,
-    world: &RunEnvironment,
+    run_environment: &RunEnvironment,
     base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
@@ -194,8 +196,8 @@ fn build_harness(
         }
         find_test(catalogue, test).into_iter().map(|(suite, _)| suite.id.clone()).collect()
     };
-    isolation::validate(world.isolation, source)?;
-    let needs = build::Needs { suites: &needed_suites, isolation: world.isolation };
+    isolation::validate(run_environment.isolation, source)?;
+    let needs = build::Needs { suites: &needed_suites, isolation: run_environment.isolation };
     if args.scenario.is_none() {
         build::check_names(source, base, interrupt, |catalogue| {
             find_test(catalogue, test).map(drop)
@@ -238,8 +240,8 @@ fn short_command(args: &ReplayArgs) -> Option<String> {
         .then(|| format!("grader replay{}", failure.unwrap_or_default()))
 }
 
-/// Returns `args` unchanged if it has a seed. Otherwise, looks up a failure in a report, and
-/// returns the arguments that replay this failure together with the recorded failure.
+/// Returns the arguments for the replay. If `args` has a seed, they are `args` itself. Otherwise,
+/// they come from a failure that is recorded in a report, and that failure is returned too.
 fn resolve_args(
     args: ReplayArgs,
     base: &BaseConfig,
@@ -280,7 +282,7 @@ fn replay_command<'a>(
     origin: &'a RunOrigin,
     planned: &'a PlannedTest,
     args: &'a ReplayArgs,
-    world: &RunEnvironment,
+    run_environment: &RunEnvironment,
     mark: Mark,
 ) -> ReplayLine<'a> {
     let target =
@@ -290,7 +292,7 @@ fn replay_command<'a>(
         target,
         seed: args.seed.map_or(0, |Seed(seed)| seed),
         clock: planned.clock,
-        policy: world.policy,
+        policy: run_environment.policy,
         isolation: origin
             .exploration_isolation
             .map(|isolation| planned.run_isolation(isolation, true)),
@@ -349,9 +351,13 @@ fn find_test<'a>(
 
 /// Returns the `PlannedTest` for the scenario or test that `args` specifies, with the limits that
 /// apply to it.
-fn plan_test(harness: &Harness, args: &ReplayArgs, world: &RunEnvironment) -> Result<PlannedTest> {
+fn plan_test(
+    harness: &Harness,
+    args: &ReplayArgs,
+    run_environment: &RunEnvironment,
+) -> Result<PlannedTest> {
     if let Some(scenario) = &args.scenario {
-        return Ok(PlannedTest::from_scenario(scenario, world));
+        return Ok(PlannedTest::from_scenario(scenario, run_environment));
     }
     let (suite, test) = find_test(&harness.catalogue, args.test.as_deref().unwrap_or_default())?;
     if suite.kind != SuiteKind::Runs {
@@ -363,21 +369,25 @@ fn plan_test(harness: &Harness, args: &ReplayArgs, world: &RunEnvironment) -> Re
     }
     let single_test_suite =
         SuiteInfo { tests: vec![test.clone()], implemented: true, ..suite.clone() };
-    Ok(PlannedTest::from_suites(&[world.limits.apply_to_suite(single_test_suite)], world).remove(0))
+    Ok(PlannedTest::from_suites(
+        &[run_environment.limits.apply_to_suite(single_test_suite)],
+        run_environment,
+    )
+    .remove(0))
 }
 
 /// Creates the request that tells the harness to run the `planned` test.
 fn create_request(
     planned: &PlannedTest,
     args: &ReplayArgs,
-    world: &RunEnvironment,
+    run_environment: &RunEnvironment,
 ) -> Result<Request> {
     let nonce = runner::secret::nonce()
         .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
     Ok(Request {
         clock: planned.clock,
-        policy: world.policy,
-        vlevel: world.vlevel,
+        policy: run_environment.policy,
+        vlevel: run_environment.vlevel,
         scenario: args.scenario.as_ref().map(ToString::to_string),
         limits: planned.limit_overrides,
         ..Request::new(&planned.id, args.seed.map_or(0, |Seed(seed)| seed), nonce)

@@ -18,7 +18,7 @@ use crate::cli::{ExportArgs, ReportArgs};
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
 use crate::outputs::Outputs;
 use crate::plan::BaseConfig;
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::terminal;
 
 /// Prints a saved report, or writes it in the requested formats. If `args.report` is a folder, it
@@ -101,13 +101,13 @@ pub(super) fn output_saved_report(
     outputs: &Outputs,
     base: &BaseConfig,
 ) -> Result<u8> {
-    let marking = ScoringRules::new(&base.settings)?;
-    let report = with_points(report, outputs, &marking)?;
+    let scoring = ScoringRules::new(&base.settings)?;
+    let report = with_points(report, outputs, &scoring)?;
     if outputs.is_empty() {
         let screen = outputs.screen();
         screen.print(&screen.render(&report, base.detail))?;
     } else {
-        outputs.write(&report, &marking)?;
+        outputs.write(&report, &scoring)?;
     }
     Ok(PASSED)
 }
@@ -117,25 +117,25 @@ pub(super) fn output_saved_report(
 pub(super) fn with_points(
     report: &Report,
     outputs: &Outputs,
-    marking: &ScoringRules,
+    scoring: &ScoringRules,
 ) -> Result<Report> {
     let mut report = report.clone();
     // Keep the points that the report already has, unless an output format awards points. In that
     // case, compute them again.
-    if outputs.gives_points() || (marking.has_point_settings && report.score.is_none()) {
-        outputs.apply_score(&mut report, marking);
+    if outputs.gives_points() || (scoring.has_point_settings && report.score.is_none()) {
+        outputs.apply_score(&mut report, scoring);
     }
     if outputs.gives_points() {
         let planned = report.tests().map(|test| test.planned).max().unwrap_or(0);
-        marking.check_run_count(planned.max(1))?;
+        scoring.check_run_count(planned.max(1))?;
         // Only warn about unknown IDs in the settings, because the report may cover just some of
         // the tests.
         let tests: Vec<&str> = report.tests().map(|test| test.id.as_str()).collect();
         let suites: Vec<&str> = report.suites.iter().map(|suite| suite.id.as_str()).collect();
-        if let Some((table, id)) = marking.first_unknown_id(&suites, &tests) {
+        if let Some((table, id)) = scoring.first_unknown_id(&suites, &tests) {
             terminal::warn(&format!("[{table}] in grader.toml: this report has no `{id}`"));
         }
-        if let Some((key, pattern)) = marking.first_unmatched_pattern(&tests) {
+        if let Some((key, pattern)) = scoring.first_unmatched_pattern(&tests) {
             let message = format!("`{key}` in grader.toml: no test of this report matches");
             terminal::warn(&format!("{message} {pattern:?}"));
         }

@@ -116,11 +116,11 @@ impl RunCommand<'_> {
         // A shard counts as a graded run, because its runs get points when the shards are merged.
         let is_graded = outputs.gives_points() || plan.part_file.is_some();
         let mut harness = self.build_harness(is_graded, &interrupt)?;
-        if plan.tests.world.is_trusted {
+        if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
         }
         let is_for_points = is_graded || plan.scoring.has_point_settings;
-        if is_for_points || plan.tests.world.is_strict() {
+        if is_for_points || plan.tests.environment.is_strict() {
             harness = harness.checking_determinism();
         }
         let mut grading = Grading::new(&plan.tests, &plan.source, &harness, base)?;
@@ -182,10 +182,10 @@ impl RunCommand<'_> {
 
     /// Builds the submission and its judge.
     fn build_harness(&self, is_graded: bool, interrupt: &Interrupt) -> Result<Harness> {
-        let Self { plan: RunPlan { source, tests, scoring: marking, .. }, base, .. } = *self;
+        let Self { plan: RunPlan { source, tests, scoring, .. }, base, .. } = *self;
         let needs = Needs {
             suites: &|catalogue| tests.selection.suite_ids(catalogue),
-            isolation: tests.world.isolation,
+            isolation: tests.environment.isolation,
         };
         if is_graded {
             return build::harness_for_points(source, needs, base, interrupt)
@@ -194,13 +194,18 @@ impl RunCommand<'_> {
         build::check_names(source, base, interrupt, |catalogue| tests.selection.check(catalogue))?;
         // If the course configures points, build all suites. The total points must not depend on
         // which suites happen to be built already.
-        if marking.has_point_settings {
+        if scoring.has_point_settings {
             return build::harness_for(source, needs, base, interrupt);
         }
         let build = |needs| {
             build::minimal_harness(source, needs, &tests.selection, base, interrupt, |catalogue| {
                 tests.selection.is_covered_by(catalogue)
-                    && tests.world.limits.check(catalogue).and(marking.check(catalogue)).is_ok()
+                    && tests
+                        .environment
+                        .limits
+                        .check(catalogue)
+                        .and(scoring.check(catalogue))
+                        .is_ok()
             })
         };
         let first_harness = build(needs)?;
@@ -363,8 +368,9 @@ impl RunCommand<'_> {
     fn print_report(&self, report: &Report, is_saved: bool, advice: &str) -> Result<()> {
         let Self { plan, base, outputs } = *self;
         let screen = outputs.screen();
-        // Shorten commands with the current folder only on a terminal. A log file may be read on
-        // another machine, which has neither this folder nor the session history.
+        // Printed commands are shortened by relying on the current folder and the session history.
+        // Do this only on a terminal, because a log file may be read on another machine, which has
+        // neither.
         let folder = current_folder().ok().filter(|_| screen.is_terminal());
         let is_latest_in = |folder: &Path| {
             let latest = base

@@ -41,11 +41,12 @@ pub struct AboutBug {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum BugStatus {
-    /// The bug's suites catch it with a probability of 99 % within the audit's number of
-    /// iterations. The tests that are intended for the bug also do.
+    /// The bug's suites catch the bug with a probability of at least 99 % within the audit's number
+    /// of iterations. If specific tests are intended for the bug, those tests also reach this
+    /// probability.
     Caught,
-    /// The bug's suites catch it with a probability of 99 %, but the tests that are intended for
-    /// the bug do not.
+    /// The bug's suites catch the bug with a probability of at least 99 %, but the tests that are
+    /// intended for the bug do not reach this probability.
     Elsewhere,
     /// The bug's suites sometimes catch it, but with a probability below 99 %.
     Seldom,
@@ -203,7 +204,7 @@ impl Bug {
     }
 
     /// Returns whether the bug is almost certain to remain [caught](BugStatus::Caught), so that no
-    /// further iterations are needed. "Caught" means a probability of 99 % within `count`
+    /// further iterations are needed. "Caught" means a probability of at least 99 % within `count`
     /// iterations.
     pub fn is_settled(&self, count: u64) -> bool {
         let settled =
@@ -212,8 +213,8 @@ impl Bug {
         settled(self.together) && intended_settled
     }
 
-    /// Returns the IDs of the tests that catch the bug with a probability of 99 % within `count`
-    /// iterations.
+    /// Returns the IDs of the tests that catch the bug with a probability of at least 99 % within
+    /// `count` iterations.
     pub fn caught_by(&self, count: u64) -> impl Iterator<Item = &str> {
         let is_reliable = move |test: &&TestDetection| {
             test.detection.is_some_and(|detection| detection.is_sure_in(count))

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::bug::Bug;
 
-/// The bugs that one test catches with a probability of 99 % within the audit's number of
+/// The bugs that one test catches with a probability of at least 99 % within the audit's number of
 /// iterations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -78,7 +78,8 @@ pub struct Origin {
     pub file_id: u64,
     /// The name that the student gave to the file that `file_id` identifies.
     pub file_name: String,
-    /// Whether the download also contains the same file under other IDs.
+    /// Whether the download also lists the same file for other students, such as the members of a
+    /// group.
     pub is_shared: bool,
 }
 

@@ -17,8 +17,8 @@ pub struct Question {
     pub text: String,
     /// The most likely answers to the question.
     pub answers: Vec<Answer>,
-    /// Additional files and folders that the question concerns. The paths in the affected rows and
-    /// in the answers are not repeated here.
+    /// Additional files and folders that the question concerns. Paths that already appear in the
+    /// answers or in the students' result rows are not repeated here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
     /// Whether the question will be dropped if the remaining runs show that the answer does not
@@ -106,7 +106,8 @@ impl Row {
 }
 
 impl Class {
-    /// Returns each distinct open question, with the rows that it keeps under review.
+    /// Returns each distinct open question, with the students' result rows that the question keeps
+    /// under review.
     pub fn questions(&self) -> Vec<(&Question, Vec<&Row>)> {
         let mut questions: Vec<(&Question, Vec<&Row>)> = Vec::new();
         let mut indices = std::collections::BTreeMap::new();

@@ -11,7 +11,7 @@ use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 use crate::units::plural;
 
-/// Maximum number of lines that are shown of the reason for a submission's status. The submission's
+/// Maximum number of lines for the text that explains a submission's status. The submission's
 /// report contains the full text.
 const MAX_REASON_LINES: usize = 2;
 
@@ -61,8 +61,8 @@ pub fn render(class: &Class, options: Options) -> String {
     text
 }
 
-/// Renders the open questions of a class that has not been graded yet. Questions that grading may
-/// make unnecessary are listed separately.
+/// Renders the open review questions for the instructor, before the class is graded. Grading may
+/// make some questions unnecessary, so those questions are listed separately.
 pub fn questions(class: &Class, options: Options) -> String {
     let questions = class.questions().into_iter();
     let (remote, rest): (Vec<_>, Vec<_>) = questions.partition(|entry| entry.0.is_remote());
@@ -84,8 +84,9 @@ pub fn questions(class: &Class, options: Options) -> String {
     text
 }
 
-/// Renders `questions` under a heading, each with the commands that answer it and a blank line. The
-/// commands are never wrapped, so that they can be pasted into a shell.
+/// Renders the review questions for the instructor under a heading. Each question is followed by
+/// the commands that answer it, and by a blank line. The commands are never wrapped, so that they
+/// can be pasted into a shell.
 fn render_questions(
     questions: Vec<(&Question, Vec<&Row>)>,
     heading: &str,

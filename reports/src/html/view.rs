@@ -327,40 +327,40 @@ fn time_limit_remark(group: &IterationReport, clock: Clock) -> Option<String> {
 }
 
 fn suite_view<'a>(
-    suite_view: &'a SuiteReport,
+    suite: &'a SuiteReport,
     report: &'a Report,
     timelines: &'a Timelines,
 ) -> SuiteView<'a> {
-    let clock = suite_view.clock.map(|clock| format!("on the {} clock", clock.name()));
-    let is_simulated = suite_view.clock.unwrap_or(report.clock) == Clock::Sim;
+    let clock = suite.clock.map(|clock| format!("on the {} clock", clock.name()));
+    let is_simulated = suite.clock.unwrap_or(report.clock) == Clock::Sim;
     let kind = if is_simulated { " of simulated time" } else { "" };
-    let slow = suite_view.iteration_s.filter(|_| suite_view.slow).map(|seconds| {
-        let (time, budget) = (duration(seconds), duration(suite_view.budget_s));
+    let slow = suite.iteration_s.filter(|_| suite.slow).map(|seconds| {
+        let (time, budget) = (duration(seconds), duration(suite.budget_s));
         format!("slow: one run of each test takes {time}{kind}, more than the {budget} expected")
     });
-    let passed = suite_view.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
-    let tests = plural(suite_view.tests.len() as u64, "test");
-    let above = match suite_view.tests.iter().filter(|test| is_listed_first(test)).count() {
+    let passed = suite.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
+    let tests = plural(suite.tests.len() as u64, "test");
+    let above = match suite.tests.iter().filter(|test| is_listed_first(test)).count() {
         0 => String::new(),
         1 => ", 1 is above".to_owned(),
         number => format!(", {number} are above"),
     };
     SuiteView {
-        id: sanitize_line(&suite_view.id),
-        title: sanitize_line(&suite_view.title),
-        course: sanitize_line(&suite_view.course),
+        id: sanitize_line(&suite.id),
+        title: sanitize_line(&suite.title),
+        course: sanitize_line(&suite.course),
         clock,
-        has_runs: suite_view.has_runs(),
-        summary: if suite_view.is_absent() {
+        has_runs: suite.has_runs(),
+        summary: if suite.is_absent() {
             format!("not in this package: {tests}")
         } else {
             format!("{passed} of {tests} passed{above}")
         },
         slow,
-        tests: suite_view
+        tests: suite
             .tests
             .iter()
-            .map(|test_report| test_view(test_report, suite_view, is_simulated, timelines))
+            .map(|test_report| test_view(test_report, suite, is_simulated, timelines))
             .collect(),
     }
 }

@@ -271,7 +271,8 @@ pub struct PropertyReport {
     /// The distinct reasons why runs could not observe the property, most frequent first.
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP + 1)))]
     pub reasons: Vec<Reason>,
-    /// A reason from `reasons` that the submission's author could avoid, together with the remedy.
+    /// One of the `reasons` that a change to the submission could remove. The text also describes
+    /// that change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avoidable: Option<String>,
 }

@@ -61,8 +61,9 @@ pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
             if test.failures.is_empty() && test.is_disputed() {
                 causes.push((None, new_cause(None, 0)));
             }
-            // Do not merge failures of source code checks or of tests with a caveat, because the
-            // user must read each of them.
+            // Do not merge the failures of a source code check, or of a test whose verdict has a
+            // caveat (such as a rerun on the real clock). The user must read each of these
+            // failures.
             let is_unmergeable = !suite.has_runs() || !findings::caveats(test).is_empty();
             for failure in test.failures.iter().take(MAX_CAUSES_PER_TEST) {
                 let key = (!is_unmergeable).then(|| Key::across_tests(&failure.as_failure()));

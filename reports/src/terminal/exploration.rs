@@ -75,26 +75,25 @@ fn print_violation(
     page.wrapped(INDENT, "Run it with --count 200, since only a few seeds may fail.");
 }
 
-fn print_last_lines(page: &mut Page, indent: usize, print_last_lines: &[String]) {
-    let omitted = print_last_lines.len().saturating_sub(MAX_LINES_SHOWN);
+fn print_last_lines(page: &mut Page, indent: usize, lines: &[String]) {
+    let omitted = lines.len().saturating_sub(MAX_LINES_SHOWN);
     if omitted > 0 {
         let earlier = plural(omitted as u64, "earlier line");
         page.wrapped(indent, &format!("… {earlier}, which a JSON report has"));
     }
-    for line in &print_last_lines[omitted..] {
+    for line in &lines[omitted..] {
         page.wrapped(indent, line);
     }
 }
 
-fn print_properties(page: &mut Page, print_properties: &[PropertyReport]) {
-    if print_properties.is_empty() {
+fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
+    if properties.is_empty() {
         return;
     }
     page.blank_line();
     page.styled(TextStyle::Bold, "Properties checked throughout:");
-    let width =
-        print_properties.iter().map(|result| result.property.chars().count()).max().unwrap_or(0);
-    for result in print_properties {
+    let width = properties.iter().map(|result| result.property.chars().count()).max().unwrap_or(0);
+    for result in properties {
         let PropertyReport { property, standing, held, violated, checks, reasons, .. } = result;
         let details = match standing {
             PropertyVerdict::NotObserved => {
@@ -115,34 +114,34 @@ fn print_properties(page: &mut Page, print_properties: &[PropertyReport]) {
         let word = page.painter.paint(property_style(*standing), &format!("{word:12}"));
         page.line(&format!("  {:width$}  {word}  {details}", plain(property)));
     }
-    if let Some(description) = crate::unobserved::describe(print_properties.iter()) {
+    if let Some(description) = crate::unobserved::describe(properties.iter()) {
         page.wrapped(0, &format!("note: not checked in every run: {description}"));
     }
 }
 
-fn print_warnings(page: &mut Page, print_warnings: &[Warning]) {
-    if print_warnings.is_empty() {
+fn print_warnings(page: &mut Page, warnings: &[Warning]) {
+    if warnings.is_empty() {
         return;
     }
     page.blank_line();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs, replay } in print_warnings {
+    for Warning { message, runs, replay } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
         page.labelled_verbatim(2, "replay", TextStyle::Command, replay.as_deref());
     }
 }
 
-fn print_undetermined(page: &mut Page, print_undetermined: &Undetermined) {
-    if print_undetermined.runs == 0 {
+fn print_undetermined(page: &mut Page, undetermined: &Undetermined) {
+    if undetermined.runs == 0 {
         return;
     }
     page.blank_line();
-    let runs = plural(print_undetermined.runs, "run");
+    let runs = plural(undetermined.runs, "run");
     page.styled(TextStyle::Doubtful, &format!("{runs} undetermined:"));
-    for message in &print_undetermined.messages {
+    for message in &undetermined.messages {
         page.wrapped(2, message);
     }
-    page.labelled_verbatim(2, "replay", TextStyle::Command, print_undetermined.replay.as_deref());
+    page.labelled_verbatim(2, "replay", TextStyle::Command, undetermined.replay.as_deref());
 }
 
 fn print_summary(page: &mut Page, exploration: &Exploration) {

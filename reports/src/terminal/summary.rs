@@ -166,8 +166,8 @@ impl<'a> Summary<'a> {
         };
         let notes = report.remarks().filter(is_useful);
         let notes = notes.map(|note| (TextStyle::Plain, report.label_remark(&note)));
-        // Omit the sandbox warning after an early stop if users grade their own folder, because
-        // they need no protection from their own code.
+        // Omit the sandbox warning if the session stopped at its first failure and the user is
+        // grading the current directory. Users need no protection from their own code.
         let path = report.submission.path.as_deref().map(Path::new);
         let is_users_own_code = path.is_some() && path == self.layout.folder;
         let sandbox = report.sandbox.as_ref().filter(|sandbox| !sandbox.is_whole());

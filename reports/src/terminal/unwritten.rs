@@ -21,7 +21,7 @@ struct UnimplementedCode<'a> {
     tests: Vec<&'a str>,
 }
 
-/// Returns `true` if `test` was run, but its runs only reached code that is not implemented yet.
+/// Returns `true` if `test` was run, and every run stopped at code that is not implemented yet.
 pub(crate) fn hit_unimplemented_code(test: &TestReport) -> bool {
     test.verdict == TestVerdict::NotImplemented && test.runs > 0
 }

@@ -36,7 +36,8 @@ pub struct Logs {
     /// terms are the next values in `terms`.
     pub adds: Vec<usize>,
     /// For each change, the highest log index that the server has revealed since it last started.
-    /// Entries after this index are assumed from before the restart.
+    /// The server had the entries after this index before its restart, and is assumed to still have
+    /// them.
     pub shown: Vec<LogIndex>,
     /// For each change, the server's commit index, or 0 if nothing is committed yet.
     pub commit: Vec<LogIndex>,
@@ -321,8 +322,8 @@ impl LogTracker {
                 }
                 log.advance_commit(commit.min(last.index));
             }
-            // A rejection in the request's term shows that the follower lacks the entry `prev`,
-            // even if the follower had that entry earlier.
+            // The follower rejected the request although both servers are in the same term. This
+            // shows that the follower lacks the entry `prev`, even if it had that entry earlier.
             Reply::Append { term, .. } if term == request_term => {
                 let offset = prev.index.checked_sub(1)?;
                 if log.terms.get(offset as usize) == Some(&prev.term) {

@@ -90,8 +90,8 @@ pub struct Timeline {
     /// The operations that the clients performed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<OperationSpan>,
-    /// Whether the timeline shows a history that was read from a file. In that case, one
-    /// millisecond represents one line of the file.
+    /// Whether the timeline shows a history of client operations that was read from a file. In that
+    /// case, one millisecond represents one line of the file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_lines: bool,
     /// How the probability of the failure changed during the run. Only `grader replay --why` sets
@@ -102,8 +102,8 @@ pub struct Timeline {
     pub events: Events,
 }
 
-/// The failure probability over the course of a run. It is measured by continuing the run from a
-/// given time with different seeds.
+/// The failure probability over the course of a run. To measure it at a given time, the run is
+/// continued from that time with different seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Risk {
@@ -248,8 +248,8 @@ impl Timeline {
         }
     }
 
-    /// Builds the timeline of a history that was read from a file. The times in `operations` are
-    /// line numbers.
+    /// Builds the timeline of a history of client operations that was read from a file. The times
+    /// in `operations` are line numbers.
     pub fn of_history(mut operations: Vec<OperationSpan>, failure: Option<&str>) -> Self {
         for op in &mut operations {
             (op.from_us, op.to_us) = (op.from_us * 1000, op.to_us.map(|line| line * 1000));

@@ -230,9 +230,9 @@ impl<'a> ColumnWriter<'a> {
         }
     }
 
-    fn write_row(&mut self, write_row: &Row) -> io::Result<()> {
-        self.advance_to(write_row.event_count);
-        let Row { at_ns, placement: place, style, text, .. } = write_row;
+    fn write_row(&mut self, row: &Row) -> io::Result<()> {
+        self.advance_to(row.event_count);
+        let Row { at_ns, placement: place, style, text, .. } = row;
         match place {
             Placement::Columns(servers) => {
                 let (clients, servers): (Vec<Server>, Vec<Server>) = servers

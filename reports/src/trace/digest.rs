@@ -152,8 +152,8 @@ impl<'a> Digest<'a> {
     fn finish(mut self, trace: &Trace) -> Vec<Entry<'a>> {
         self.flush_pending_step();
         if let Some(end) = &trace.end {
-            // End the final quiet period at the end of the selected time range, because later
-            // events are only hidden.
+            // End the final quiet period at the end of the selected time range. The run may have
+            // more events after that time, although they are not shown.
             let until_ns = self.selection.to_ns.map_or(end.at_ns, |to_ns| to_ns.min(end.at_ns));
             self.push_pause(until_ns, self.events.len());
         }

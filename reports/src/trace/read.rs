@@ -343,8 +343,8 @@ impl TraceBuilder {
             .as_ref()
             .and_then(|(from, message)| self.roles.on_reply(responder, *from, message, &reply));
         self.record_role(line.ns, responder, role);
-        // An accepted heartbeat can be hidden. Later events show its effect, and the role event
-        // shows if there is a new leader.
+        // An accepted heartbeat can be hidden. Later events show the heartbeat's effect, and a
+        // separate role event shows a new leader.
         let is_idle =
             origin.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
         let event_index = self.trace.events.len();
@@ -510,8 +510,8 @@ fn is_redundant(message: &Message, previous: &Message) -> bool {
 }
 
 /// Raises the term of a successful `reply` to at least the term of the request. Some
-/// implementations omit the term from a successful reply, because no server reads it there. Other
-/// implementations set it before they adopt the request's term.
+/// implementations omit the term from a successful reply, because no server reads that term. Other
+/// implementations fill in the reply's term before they adopt the request's term.
 fn normalize_reply_term(mut reply: Reply, request: Option<&Message>) -> Reply {
     if let Reply::Append { term, success: true, .. } | Reply::Vote { term, granted: true } =
         &mut reply

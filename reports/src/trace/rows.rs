@@ -11,7 +11,8 @@ use crate::terminal::text::TextStyle;
 pub(super) struct Row {
     /// The time of the row's first event, in nanoseconds of simulated time.
     pub(super) at_ns: u64,
-    /// Number of trace events that have happened when this row is shown.
+    /// Number of trace events that are applied to the tracked server states before this row is
+    /// printed.
     pub(super) event_count: usize,
     /// The columns in which the row's text is displayed.
     pub(super) placement: Placement,
@@ -84,9 +85,10 @@ fn spanning_placement(entry: &Entry<'_>) -> Placement {
     }
 }
 
-/// Returns the indices of the entries after entry `i` in which other servers do the same thing. An
-/// entry is never moved before another entry of its server, a barrier (see `is_barrier`), or an
-/// entry that concerns the whole cluster.
+/// Returns the indices of the entries after entry `i` in which other servers do the same thing.
+///
+/// Merging moves these entries up into the row of entry `i`. An entry is never moved before another
+/// entry of its server, a barrier (see `is_barrier`), or an entry that concerns the whole cluster.
 fn find_matching_entries(
     entries: &[Entry<'_>],
     labels: &[Label],

@@ -108,8 +108,8 @@ pub(super) fn role_name(role: Role) -> &'static str {
 }
 
 /// Describes a change of role, for example "LEADS term 3".
-fn describe_role_change(describe_role_change: Role) -> String {
-    match describe_role_change {
+fn describe_role_change(role: Role) -> String {
+    match role {
         Role::Leader { term } => format!("LEADS term {term}"),
         Role::Candidate { term } => format!("CANDIDATE in term {term}"),
         Role::Follower { term, leader: None } => format!("steps down: follower in term {term}"),
@@ -201,10 +201,10 @@ fn describe_log_end(last: Position) -> String {
     }
 }
 
-fn describe_answer(describe_answer: &Answer) -> (TextStyle, String) {
-    let from = describe_answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
-    let (style, mut text) = match (&describe_answer.reply, &describe_answer.message) {
-        (_, Some(Message::Other { method })) if describe_answer.arrival == Arrival::Unwanted => {
+fn describe_answer(answer: &Answer) -> (TextStyle, String) {
+    let from = answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
+    let (style, mut text) = match (&answer.reply, &answer.message) {
+        (_, Some(Message::Other { method })) if answer.arrival == Arrival::Unwanted => {
             (TextStyle::Plain, format!("has handled {from}'s {}", method_name(method)))
         }
         (Reply::Vote { term, granted: true }, _) => {
@@ -255,7 +255,7 @@ fn describe_answer(describe_answer: &Answer) -> (TextStyle, String) {
         (Reply::Text(text), _) => (TextStyle::Plain, format!("answers {from}: {text}")),
         (Reply::Other, _) => (TextStyle::Plain, format!("answers {from}")),
     };
-    match describe_answer.arrival {
+    match answer.arrival {
         Arrival::Lost => text.push_str(" (answer lost)"),
         Arrival::Discarded => text.push_str(" (too late)"),
         Arrival::OfHeld(ns) => {

@@ -18,8 +18,8 @@ pub(super) struct BaseFolder {
     /// Path of the base folder within the lab. It is the folder of the module, or the folder of a
     /// standalone package.
     pub(super) folder: PathBuf,
-    /// Name of the base folder below the module path and below [`LAB_FOLDER_IN_RUN`]. It may be
-    /// empty.
+    /// The name that replaces `folder` in import paths and in the paths of a run. It is appended to
+    /// the module path and to [`LAB_FOLDER_IN_RUN`], and may be empty.
     pub(super) name: PathBuf,
 }
 

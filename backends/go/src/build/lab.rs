@@ -268,19 +268,19 @@ impl Lab {
     }
 
     /// Adds the submitted files and the module settings of this lab to `hash`.
-    pub(super) fn hash_submission(&self, hash_submission: &mut Sha256) {
-        hash_file(hash_submission, self.package.as_ref(), self.go_mod.hash_input().as_bytes());
-        hash_file(hash_submission, Path::new(""), self.local_modules_hash.as_bytes());
+    pub(super) fn hash_submission(&self, hash: &mut Sha256) {
+        hash_file(hash, self.package.as_ref(), self.go_mod.hash_input().as_bytes());
+        hash_file(hash, Path::new(""), self.local_modules_hash.as_bytes());
         for (path, file) in self.files.iter().filter(|(_, file)| !file.is_from_course) {
-            hash_file(hash_submission, path, file.text.as_bytes());
+            hash_file(hash, path, file.text.as_bytes());
         }
         for path in &self.assembly.submitted_paths {
-            hash_file(hash_submission, path, self.assembly.files[path].text.as_bytes());
+            hash_file(hash, path, self.assembly.files[path].text.as_bytes());
         }
         for (path, bytes) in
             self.data.files.iter().filter(|_| !self.has_course).chain(&self.embedded_files)
         {
-            hash_file(hash_submission, path, bytes);
+            hash_file(hash, path, bytes);
         }
     }
 

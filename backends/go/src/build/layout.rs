@@ -186,8 +186,8 @@ fn source_paths(lab: &Lab, from_course: bool) -> Vec<&Path> {
 /// Returns a symlink that gives the lab's base folder its original name in a run, if a source file
 /// refers to `../NAME`. The result is the path of the symlink and the path of its target.
 ///
-/// With the course's tests, only the folder of a course assignment gets such a symlink, because the
-/// name of a student's folder must not affect a run.
+/// With the course's tests, the symlink is never named after the submission's root folder, because
+/// the name of a student's folder must not affect a run.
 fn base_folder_alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
     let submission_name = lab.root.file_name().filter(|_| !lab.has_course);
     let name = lab.base_folder.folder.file_name().or(submission_name)?.to_str()?;

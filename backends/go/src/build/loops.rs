@@ -69,9 +69,9 @@ pub(super) fn instrument(file: &Path, text: &str, spins: &IdleAnalysis<'_>) -> S
     apply_insertions(text, edits)
 }
 
-/// Returns the calls to insert for a bounded loop in a test file. They tell the runtime that the
-/// tester does a fixed amount of work, so that no client is paused. `before` ends with the loop's
-/// `for` token.
+/// Returns the calls to insert for a bounded loop in a test file. The calls tell the runtime that
+/// the tester does a fixed amount of work, so that no client is paused. `before` contains the
+/// file's tokens up to and including the loop's `for`.
 fn fixed_work_calls(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(usize, String); 2] {
     // If the loop has a label, insert the call before the label, because a label must directly
     // precede its loop.

@@ -228,7 +228,7 @@ impl<'a> GoBuilder<'a> {
     ) -> Result<Harness> {
         let folder = &package.folder;
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        // Allow unsafe code in a lab that a script tests, because the script does not run in the
+        // Allow unsafe code if the lab's tests are scripts, because a script does not run in the
         // submission's process.
         let allows_unsafe = self.base.allow_unsafe || !lab.script_tests.is_empty();
         let has_course = package.course.is_some();
@@ -527,8 +527,8 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     work::Files::read(folder, work::Rules::default()).add_to(hash);
 }
 
-/// Like [`hash`], but computes the hash of version 1.1. Classes that were stored by that version
-/// identify their submissions by this hash.
+/// Like [`hash`], but computes the hash that version 1.1 of the grader used. The class results that
+/// this old version stored identify their submissions by that hash.
 pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
     for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
         match Lab::read_with_v1_1_paths(package) {

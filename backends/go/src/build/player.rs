@@ -63,7 +63,7 @@ impl GoBuilder<'_> {
                 result => return result,
             },
         };
-        // Check whether the Raft builds with the course's tests, because otherwise the error is the
+        // Check whether the Raft builds with the course's tests. If it does not, the error is the
         // student's fault. If the submission is a single lab, the caller has already done this
         // build.
         let build = || {

@@ -45,8 +45,8 @@ impl Lab {
         Self::read_with(package, LabReader::choose_base_folder)
     }
 
-    /// Reads `package` with the import paths that version 1.1 used. The hashes in stored classes
-    /// depend on these paths.
+    /// Reads `package` with the import paths that version 1.1 of the grader used. The submission
+    /// hashes in stored class results depend on these paths.
     pub(super) fn read_with_v1_1_paths(package: &GoPackage) -> Result<Self> {
         Self::read_with(package, |_, _| {})
     }
@@ -408,8 +408,8 @@ impl<'a> LabReader<'a> {
         // the module.
         let module_folders =
             self.submitted_module.iter().chain([&self.module_path]).filter_map(strip_module);
-        // Try the import path itself as a folder last, because code from before Go modules imports
-        // packages by folder name.
+        // As the last option, treat the import path itself as a folder, because code from before Go
+        // modules imports packages by folder name.
         inner_folders
             .chain(module_folders)
             .chain([vendored, path.clone()])

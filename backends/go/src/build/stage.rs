@@ -120,8 +120,9 @@ pub(super) fn write_module(
 /// first.
 ///
 /// This includes the course's packages, so that a student's local build gives the same executable
-/// as the graded build. Programs that the tests start do not need the import, because they know no
-/// secret. They start faster without it.
+/// as the graded build. Programs that the tests start usually do not need the import, because they
+/// do not receive the secret with which a test reports its outcome. These programs start faster
+/// without the import.
 pub(super) fn add_harness_imports(lab: &Lab, stage: &Path) -> io::Result<()> {
     let mut files: Vec<_> =
         lab.files.iter().filter(|(path, _)| !lab.is_package_test_file(path)).collect();

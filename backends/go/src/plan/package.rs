@@ -86,8 +86,8 @@ impl GoPackage {
         Some(Self { left_out, ..found })
     }
 
-    /// Returns the labs that the `survey` of the folder `top` found outside the main module, whose
-    /// labs are `main_labs`.
+    /// Returns the labs outside the main module that the `survey` of the folder `top` has found.
+    /// `main_labs` are the labs inside the main module.
     fn find_extra_labs(main_labs: &[Self], top: &Path, survey: &mut TestSurvey) -> Vec<Self> {
         let mut folders = survey.packages.clone();
         for file in &survey.scripts {

@@ -1,8 +1,8 @@
 //! Finds the files in an unchanged starter that students must write, so that the course can be told
 //! to remove them.
 //!
-//! The detection is a guess based on comments. It can therefore cause a warning or a question, but
-//! never determines a grade.
+//! The detection is a guess based on comments. It can therefore cause a warning or a review
+//! question for the instructor, but never determines a grade.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

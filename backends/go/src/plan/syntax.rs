@@ -169,8 +169,8 @@ pub(crate) fn tokenize(text: &str) -> Vec<Token<'_>> {
             _ => (Some(TokenKind::Punctuation), first.len_utf8()),
         };
         let piece = &rest[..length];
-        // Count line breaks only in line breaks, comments and raw strings. No other piece can
-        // contain a line break, and searching them all would be slow.
+        // Search for line breaks only in the pieces that can contain one, such as comments and raw
+        // strings. Searching every piece would be slow.
         let newlines =
             if matches!(first, '\n' | '/' | '`') { piece.matches('\n').count() } else { 0 };
         match kind {
@@ -206,9 +206,9 @@ fn quoted_length(text: &str, quote: char) -> usize {
     text.len()
 }
 
-/// Returns the start of the last comment in `gap`, which is the text between two tokens.
-/// Consecutive `//` lines form one comment, but a comment that follows code on the same line is
-/// separate.
+/// Returns the text with which the last comment in `gap` begins. `gap` is the text between two
+/// tokens. Consecutive `//` lines form one comment, but a comment that follows code on the same
+/// line is separate.
 fn last_comment(gap: &str) -> &str {
     if let Some((_, block)) =
         gap.trim_end().strip_suffix("*/").and_then(|rest| rest.rsplit_once("/*"))

@@ -1,5 +1,5 @@
-//! Uses landlock to restrict file access, TCP, signals and abstract sockets. Signals and abstract
-//! sockets still work inside the sandbox.
+//! Uses landlock to restrict file access, TCP, signals and abstract sockets. Landlock still allows
+//! signals and abstract sockets between processes in the same sandbox.
 
 use ::landlock::{
     ABI, Access, AccessFs, AccessNet, LandlockStatus, RestrictionStatus, Ruleset, RulesetAttr,

@@ -44,8 +44,7 @@ const PROC_PATHS_FOR_SEALED: &[&str] = &["/proc/self/maps"];
 
 /// Permanently confines this process as `config` specifies. The process must be single-threaded.
 ///
-/// The order of the steps matters, because each step removes a permission that an earlier step
-/// needs.
+/// The order of the steps matters, because later steps remove permissions that earlier steps need.
 pub(crate) fn confine(config: &LaunchConfig) -> Result<(), Error> {
     forbid_new_privileges()?;
     limits::set(&config.rules.limits)?;

@@ -222,8 +222,8 @@ const COMPUTE_ONLY_CALLS: &[c_long] = &[
     libc::SYS_exit_group,
 ];
 
-/// Architecture-specific system calls that a compute-only process may make. If the process blocks
-/// forever in `pause`, the process that monitors it detects that.
+/// Architecture-specific system calls that a compute-only process may make. A process can block
+/// forever in `pause`, but its supervisor detects that case.
 #[cfg(target_arch = "x86_64")]
 const COMPUTE_ONLY_CALLS_ARCH: &[c_long] = &[libc::SYS_pause];
 #[cfg(not(target_arch = "x86_64"))]
@@ -491,9 +491,10 @@ fn side_channel_rules() -> DenyRules {
         #[cfg(target_arch = "x86_64")]
         (libc::SYS_open, with_o_path(1)),
         (libc::SYS_openat, with_o_path(2)),
-        // Allow only socket pairs without flags, because Java 17 creates such a pair before it
-        // opens a file channel. Python's `asyncio` sets a flag and is denied. Otherwise it would
-        // wait for a clock that does not advance.
+        // Allow Unix stream socket pairs without flags, because Java 17 creates such a pair before
+        // it opens a file channel. Deny all other socket pairs. This makes Python's `asyncio` fail,
+        // because it sets a flag. Otherwise, `asyncio` would wait for a clock that does not
+        // advance.
         (
             libc::SYS_socketpair,
             vec![

@@ -1,9 +1,9 @@
 //! Measures how fast a suite runs, and how much time its checkers add.
 //!
-//! A checker takes a server's lock to inspect the server. A run without checkers therefore takes a
-//! different course, and may do twice or half as much work. For this reason, the times are scaled
-//! to the same number of steps. All runs use a single process, so that the steps have about the
-//! same cost.
+//! A checker takes a server's lock to inspect the server. The threads of a run without checkers are
+//! therefore scheduled differently, and the run may do twice or half as much work. For this reason,
+//! the times are scaled to the same number of steps. All runs use a single process, so that the
+//! steps have about the same cost.
 //!
 //! The speed of a shared machine changes from one second to the next. Each test therefore runs four
 //! times in a row with the same seed: without, with, with and without checkers. This order cancels

@@ -45,8 +45,8 @@ pub(super) struct MessageLogger<T> {
     pub(super) describe: fn(&str, &str) -> String,
     pub(super) formatter: MessageFormatter,
     pub(super) recording: Arc<Lock<Option<Recording>>>,
-    /// The taps of the observers. They are called after the message is logged, because they may end
-    /// the run.
+    /// The taps of the observers. Each message is logged before these taps see it, because a tap
+    /// may end the run.
     pub(super) observer_taps: Vec<T>,
 }
 

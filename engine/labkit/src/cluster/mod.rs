@@ -107,8 +107,8 @@ pub struct Cluster<S: Servers>(Arc<ClusterInner<S>>);
 struct ClusterInner<S: Servers> {
     ctx: Context,
     topology: Topology,
-    /// The name of each server and client, such as `server 2`. The network and the thread names use
-    /// it.
+    /// The name of each server and client, such as `server 2`. These names identify them on the
+    /// network and appear in thread names.
     names: Vec<Arc<str>>,
     members: Lock<Vec<Member<S::Instance>>>,
     faults: Arc<Lock<Faults>>,
@@ -211,7 +211,8 @@ impl<S: Servers> Cluster<S> {
         &self.0.lab
     }
 
-    /// Returns the name of `server`, such as `server 2`. The network and the thread names use it.
+    /// Returns the name of `server`, such as `server 2`. This name identifies the server on the
+    /// network and appears in thread names.
     pub fn name(&self, server: ServerId) -> Arc<str> {
         Arc::clone(&self.0.names[server])
     }
@@ -387,8 +388,9 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Runs `f` on a new test thread that appears in logs as `name`. If `f` returns an error, the
-    /// run fails immediately. The test must [join](crate::threads::join) the thread. Otherwise, the
-    /// run is undetermined.
+    /// run fails immediately. The test must [join](crate::threads::join) the thread. If the thread
+    /// is still running when the test ends, that is a mistake of the suite, and the run's result is
+    /// undetermined.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -459,7 +461,8 @@ impl<S: Servers> fmt::Debug for Cluster<S> {
     }
 }
 
-/// Returns names for the servers and clients of `topology` that no running cluster uses.
+/// Returns a name for each server and client of `topology`. The names differ from those of all
+/// servers that are currently on the network.
 fn unused_names(ctx: &Context, topology: &Topology) -> Vec<Arc<str>> {
     let names = |cluster| {
         let suffix = if cluster == 1 { String::new() } else { format!(" of cluster {cluster}") };

@@ -5,8 +5,8 @@
 //! thread and completes its operation immediately. It either takes the message from the offer, or
 //! delivers a message to the receiver.
 //!
-//! Each wait can be woken only once. If a thread waits on several channels, only one of them
-//! therefore completes an operation.
+//! A blocked thread can be woken only once for each wait. So if a thread waits on several channels,
+//! only one of these channels completes an operation.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};

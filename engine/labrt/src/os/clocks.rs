@@ -33,7 +33,7 @@ pub(crate) fn disable_direct_access() -> io::Result<()> {
 /// Allows this thread to read the CPU's timestamp counter again.
 #[cfg(target_os = "linux")]
 pub(crate) fn enable_cpu_counter() {
-    // Ignore errors. If the CPU's counter cannot be disabled, it is still enabled.
+    // Ignore errors. If the system does not support this setting, the counter was never disabled.
     let _ = set_counter_access(libc::PR_TSC_ENABLE);
 }
 

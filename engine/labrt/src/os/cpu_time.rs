@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-/// The CPU time that a watchdog spins before it decides that another thread is blocked. This is
-/// longer than the OS lets one thread run while another thread of the same priority is waiting.
+/// How much CPU time a watchdog spends spinning before it decides that another thread is blocked.
+/// This is longer than the OS lets one thread run while another thread of the same priority is
+/// waiting.
 const SPIN_CPU_TIME: Duration = Duration::from_millis(50);
 
 /// Returns the CPU time that a process has used. Returns `None` if the process has exited or the

@@ -104,9 +104,8 @@ impl Frames {
         calls
     }
 
-    /// Returns the source location of the innermost call in the submission's code, and the
-    /// functions that are running inside that call. The functions are `(file, name)` pairs,
-    /// outermost first.
+    /// Returns the source location of the innermost call in the submission's code. Also returns the
+    /// chain of functions that this call has entered, as `(file, name)` pairs, outermost first.
     ///
     /// Returns `None` if the backtrace contains no code of the submission.
     pub(crate) fn submission_call_site(&self) -> Option<(String, Vec<(String, String)>)> {
@@ -130,7 +129,7 @@ impl Frames {
     }
 
     /// Returns the innermost source location in a course's suite. Returns `None` if there is no
-    /// such location, or if the submission's code appears further inside the backtrace.
+    /// such location, or if the suite has called the submission's code from there.
     pub(crate) fn suite_location(&self) -> Option<String> {
         for address in self.user_addresses() {
             let Some(crate_root) = crate_root_file(address) else { continue };

@@ -1,10 +1,10 @@
 //! Detects a stuck guest simulation from another process. The guest's process has a single OS
 //! thread and no real clock.
 //!
-//! A second thread could act as a clock, by counting while the first thread waits for its time
-//! slice. The guest's process therefore cannot have a watchdog thread. Instead, the guest publishes
-//! its step count in memory that it shares with a [`Watch`] in another process. The `Watch`
-//! measures the guest's CPU time.
+//! The guest's process cannot have a watchdog thread. The guest could use a second thread as a real
+//! clock, by letting it count while the first thread waits for its time slice. Instead, the guest
+//! publishes its step count in memory that it shares with a [`Watch`] in another process. The
+//! `Watch` measures the guest's CPU time.
 //!
 //! If the guest is stuck, a signal makes it report its source location. The guest receives no
 //! signal before that, because signals would also reveal the real time.
@@ -128,8 +128,8 @@ impl Watch {
         self.idle_checks =
             if cpu_used == self.cpu_at_last_check { self.idle_checks + 1 } else { 0 };
         self.cpu_at_last_check = cpu_used;
-        // Allow more time if no step was reported yet. A process that has executed another program
-        // does not report its steps, but may still be making progress.
+        // Allow more time if no step was reported yet. A process that has started another program
+        // with `exec` does not report its steps, but may still be making progress.
         let timeout = supervisor::ENDLESS_LOOP_TIMEOUT * if self.steps == 0 { 4 } else { 1 };
         if cpu_used.saturating_sub(self.cpu_at_last_step) >= timeout {
             self.interrupt(ENDLESS_LOOP_SIGNAL);

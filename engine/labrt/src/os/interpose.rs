@@ -407,9 +407,9 @@ enum FutexResult {
 
 /// Simulates a futex call by a lab thread.
 ///
-/// Only waits with `FUTEX_WAIT_BITSET`, which the standard library's locks use, are supported. Any
-/// other wait ends the simulation with a failure. `std::thread::park` also fails, because it waits
-/// on a futex that all lab threads share.
+/// The only supported kind of wait is `FUTEX_WAIT_BITSET`, which the standard library's locks use.
+/// Any other wait ends the simulation with a failure. `std::thread::park` also fails, because it
+/// waits on a futex that all lab threads share.
 ///
 /// # Safety
 /// `word` must be the address of a futex. `time` must be null or point to a `timespec`.

@@ -5,8 +5,8 @@ use std::path::{Component, Path};
 
 use protocol::course::{APIS, SUITES};
 
-/// A submission's sources are built in `grader/programs/NAME/source`, and these are the first two
-/// components of that path. Below `source`, the paths are the same as in the submission.
+/// The first two components of `grader/programs/NAME/source`, the folder in which a submission's
+/// sources are built. Below `source`, the paths are the same as in the submission.
 const PROGRAMS_FOLDERS: [&str; 2] = ["grader", "programs"];
 const SOURCE_FOLDER: &str = "source";
 

@@ -122,9 +122,9 @@ impl<T> SimThread<T> {
             idle_checks = if cpu_used == cpu_at_last_check { idle_checks + 1 } else { 0 };
             cpu_at_last_check = cpu_used;
             if idle_checks >= MAX_IDLE_CHECKS {
-                // On an overloaded machine, the thread may only be waiting for a CPU, while these
-                // cheap checks are always scheduled. Give the thread time to be scheduled, and then
-                // check again.
+                // On an overloaded machine, the thread may only be waiting for a CPU. The watchdog
+                // still gets to run, because its checks need very little CPU time. Give the thread
+                // time to be scheduled, and then check again.
                 cpu_time::spin_for_time_slice();
                 if thread_cpu_time(self.thread) == Some(cpu_at_last_check)
                     && progress.steps() == steps

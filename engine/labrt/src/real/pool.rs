@@ -1,12 +1,12 @@
 //! A pool of reusable OS threads. Creating a thread takes about 80 µs, while reusing one takes a
 //! few µs.
 //!
-//! The most recently idle thread is used first, because its CPU caches are warm. An idle thread
+//! The thread that became idle last is used first, because its CPU caches are warm. An idle thread
 //! spins for a while before it sleeps, so that it can receive the next job (usually an RPC handler)
 //! without a system call.
 //!
-//! The spin time is adaptive. It is halved whenever no job arrives, and reset whenever a job
-//! arrives. Threads do not spin on a machine with a single CPU.
+//! The spin time is adaptive. It is halved whenever a thread spins without receiving a job, and
+//! reset whenever a job arrives. Threads do not spin on a machine with a single CPU.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -58,7 +58,7 @@ thread_local! {
 
 struct Pool {
     state: Mutex<State>,
-    /// The current time that an idle thread spins before it sleeps, in nanoseconds.
+    /// How long an idle thread currently spins before it sleeps, in nanoseconds.
     spin_ns: AtomicU64,
 }
 

@@ -9,11 +9,11 @@ use super::task::{Slot, Status, WaitFor};
 use super::{Sim, SimCore, deadlock};
 use crate::os::source_paths;
 
-/// Blocking with a lock held is reported once it has delayed other threads for this many
-/// nanoseconds. This is about one election timeout.
+/// A thread that blocks while it holds a lock is reported once it has delayed other threads for
+/// this many nanoseconds. This is about one election timeout.
 const HARMFUL_WAIT_NS: u64 = 300_000_000;
-/// Short waits with a lock held are reported only if their sum is at least the elapsed time divided
-/// by this number.
+/// Short waits with a lock held are reported only if their total is a large share of the elapsed
+/// time. The minimum share is 1 divided by this number.
 const HARMFUL_TIME_DIVISOR: u64 = 5;
 
 #[derive(Default)]

@@ -27,8 +27,8 @@ impl Drop for FlagGuard<'_> {
     }
 }
 
-/// A guard for code in a lab thread whose calls go to the operating system instead of the
-/// simulation. Dropping the guard sets `Sim::is_in_task` to `true` again.
+/// While this guard exists, the system calls of a lab thread go to the operating system instead of
+/// the simulation. Dropping the guard sets `Sim::is_in_task` to `true` again.
 struct OsCallsGuard<'a>(&'a Cell<bool>);
 
 impl Drop for OsCallsGuard<'_> {
@@ -38,8 +38,8 @@ impl Drop for OsCallsGuard<'_> {
 }
 
 impl Sim {
-    /// Reports the pause and the busy-waiting threads to the host, and blocks until the host grants
-    /// the next time slice.
+    /// Tells the host that this guest has paused, and which of its threads are busy-waiting. Then
+    /// blocks until the host grants the next time slice.
     pub(super) fn request_turn(&self, pause: Pause, busy_threads: Vec<Busy>) -> Turn {
         let _suspended = FlagGuard::new(&self.progress.is_suspended);
         let mut host = self.host.borrow_mut();
@@ -50,8 +50,8 @@ impl Sim {
         host.pause(pause)
     }
 
-    /// Notes that other processes may respond to the guest's latest output, so the guest must not
-    /// skip much idle time.
+    /// Limits how much idle time this guest may skip, because other processes may respond to its
+    /// latest output.
     pub(crate) fn expect_response(&self) {
         self.core.borrow_mut().limit_idle_skip();
     }
@@ -110,9 +110,9 @@ impl Sim {
         self.block(WaitFor::External, 0, None, location);
     }
 
-    /// Blocks the running thread until it is woken, or until the simulated nanosecond `deadline`.
-    /// First calls `register` with the thread's waiter. No other thread runs between that call and
-    /// the start of the wait.
+    /// Blocks the running thread until it is woken, or until its clock reaches `deadline` (in
+    /// nanoseconds). First calls `register` with the thread's waiter. No other thread runs between
+    /// that call and the start of the wait.
     pub(crate) fn wait_until(
         &self,
         deadline: Option<u64>,

@@ -251,8 +251,8 @@ impl Tasks {
         TaskRef { slot, ordinal }
     }
 
-    /// Removes the thread in `slot`, and returns its worker. All waiters of the thread become
-    /// stale.
+    /// Removes the thread in `slot`, and returns its worker. All `Waiter` handles that refer to the
+    /// thread become stale.
     pub(crate) fn remove(&mut self, slot: Slot) -> Option<Worker> {
         let task = self.get_mut(slot);
         task.status = Status::Free;

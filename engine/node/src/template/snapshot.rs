@@ -285,8 +285,9 @@ pub(super) fn map_far_away(bytes: usize) -> Option<*mut u8> {
     static NEXT_ADDRESS: AtomicUsize = AtomicUsize::new(0);
     let total_bytes = bytes + 2 * GUARD_AREA_BYTES;
     // Start at a quarter of the stack's address, because the kernel places mappings downward from
-    // the stack or upward from a third of its address. Only the first call uses the stack's
-    // address. At a different stack depth, the next area could overlap the previous area.
+    // the stack or upward from a third of the stack's address. Only the first call uses the stack's
+    // address. A later call may run at a different stack depth, so its area could otherwise overlap
+    // the previous area.
     let first = ((&raw const total_bytes).addr() / 4).next_multiple_of(GUARD_AREA_BYTES);
     let _ = NEXT_ADDRESS.compare_exchange(0, first, Ordering::Relaxed, Ordering::Relaxed);
     let hint =

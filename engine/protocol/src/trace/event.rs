@@ -37,8 +37,8 @@ macro_rules! events {
                 }
             }
 
-            /// Returns the event with the given `code`, or `None` if the code belongs to another
-            /// crate or to a submission.
+            /// Returns the event with the given `code`, or `None` if no `TraceEvent` has that code.
+            /// For example, the code may belong to the runtime or to a submission.
             pub const fn of(code: u16) -> Option<Self> {
                 match code {
                     $($code => Some(Self::$event),)*
@@ -170,7 +170,7 @@ events! {
     /// part of the trace hash.
     Log = 300, "log";
 
-    /// A thread passes a line of the submission's code. `object` is the injected delay in
+    /// A thread executes a line of the submission's code. `object` is the injected delay in
     /// microseconds, and `text` is `file:line`. This event is only written for a `Probe`, and is
     /// not part of the trace hash.
     ThreadStep = 251, "thread step";

@@ -160,8 +160,8 @@ fn random_groups(timeline: &mut Timeline) -> Vec<Vec<Victim>> {
     groups
 }
 
-/// Adds some of the regularly active clients to random `groups`. The other clients can reach all
-/// servers.
+/// Adds some of the first `MAX_ACTIVE_CLIENTS` clients to random `groups` of a partition. The
+/// clients that are in no group can reach all servers.
 fn with_clients(timeline: &mut Timeline, mut groups: Vec<Vec<Victim>>) -> Vec<Vec<Victim>> {
     for client in 0..timeline.clients.min(MAX_ACTIVE_CLIENTS) {
         let part = timeline.rng.in_range(0..=groups.len());

@@ -1,5 +1,5 @@
-//! Generates scenarios for a service around a change of leader. They span from the calls that are
-//! in progress before the change to the repair of the old leader's log.
+//! Generates scenarios for a service around a change of leader. A scenario starts with calls that
+//! are in progress before the change, and ends with the repair of the old leader's log.
 //!
 //! With random calls, most clients are blocked in a call when a leader fails. Here, each client has
 //! a fixed role instead. The *writer* writes to the new leader. The *stranded* clients are

@@ -9,11 +9,11 @@ use crate::event::{Action, Back, Millis, Victim};
 use crate::{MAX_UNTIL, Scenario};
 
 impl Scenario {
-    /// Returns a scenario in which the suspected bug `lead`, which this scenario revealed, may
-    /// cause a violation.
+    /// Returns a new scenario that follows up on `lead`, which is a sign of a bug that this
+    /// scenario revealed. The new scenario tries to make that bug cause a violation.
     ///
-    /// Some results start with the same events as this scenario, so play them with the same thread
-    /// schedule.
+    /// The new scenario may start with the same events as this scenario. The caller should
+    /// therefore play it with the same thread schedule.
     #[doc(hidden)]
     #[must_use]
     pub fn aimed_at(&self, lead: Lead, seed: u64, options: &Options) -> Self {

@@ -116,8 +116,8 @@ impl Examiner for FakeExaminer {
         let session = reports::Session {
             tool: metadata::tool_info(),
             seed: plan.seed,
-            clock: plan.world.clock,
-            policy: plan.world.policy,
+            clock: plan.environment.clock,
+            policy: plan.environment.policy,
             submission: reports::SubmissionInfo { name: "raft".to_owned(), path: None },
             started: jiff::Timestamp::UNIX_EPOCH,
             logs: None,

@@ -26,7 +26,8 @@ use crate::record::Recorder;
 use crate::terminal::{self, Screen};
 use crate::{copies, row_lookup};
 
-/// The class data that is needed to create a repair for any of the summary rows.
+/// The class data that is needed to create a repair (the instructor's edited copy of a submission)
+/// for any student.
 pub(crate) struct RepairContext<'a> {
     pub(crate) members: &'a [Member],
     pub(crate) decision: &'a Decision,
@@ -35,7 +36,7 @@ pub(crate) struct RepairContext<'a> {
     pub(crate) grades: &'a RecordedGrades,
 }
 
-/// The submission that is currently graded for a row, and that a new repair would copy.
+/// The submission that is currently graded for a student, and that a new repair would copy.
 struct OriginalWork<'a> {
     grade: &'a Grade,
     member: &'a Member,
@@ -126,8 +127,8 @@ impl Repairs {
         repairs.find(|(_, repair)| member.accounts.contains(&repair.account))
     }
 
-    /// Copies the submissions of the rows that match `names` into repair folders, and prints
-    /// instructions for editing them.
+    /// Copies the submission of each student in `names` into a repair folder, unless the student
+    /// already has a repair. Prints instructions for editing the copies.
     pub(crate) fn begin_named(
         &mut self,
         names: &[String],
@@ -174,9 +175,9 @@ impl Repairs {
         )
     }
 
-    /// Creates the repairs that were started without `--repair`. Such a repair is a folder that the
-    /// instructor named after a row, or an edit of an unpacked submission. Returns whether a repair
-    /// was created.
+    /// Creates the repairs that were started without `--repair`. The instructor starts such a
+    /// repair by creating a folder named after the ID of a student's result row, or by editing an
+    /// unpacked submission. Returns whether a repair was created.
     pub(crate) fn begin_from_manual_edits(&mut self, context: &RepairContext<'_>) -> Result<bool> {
         let mut has_new = false;
         let unregistered = self.existing_folders().filter(|(_, repair)| repair.is_none());
@@ -284,9 +285,9 @@ fn edited_subfolder(
     subfolders.find(is_changed).map(Path::to_owned)
 }
 
-/// Handles edits of loose uploaded files that were copied over the starter. Returns the files of
-/// `original` with these edits applied, and the paths of the edited files. Returns `None` if `edit`
-/// changed no such file.
+/// Handles an upload that consists of individual files, which the grader has copied over the
+/// starter. Applies the instructor's edits of these files to `original`. Returns the resulting
+/// files and the edited paths, or `None` if `edit` contains no change that can be applied this way.
 fn apply_loose_file_edits<'a>(
     original: &OriginalWork<'_>,
     edit: &'a Edit,

@@ -56,8 +56,8 @@ impl Repairs {
             };
             let mut reading =
                 recorder.read_hand_in(&account, &hand_in, &Assumptions::new(), ledger)?;
-            // Keep only the questions about which package to grade, because the instructor has
-            // already reviewed the files of a repair.
+            // Keep only the review questions that ask which package to grade, because the
+            // instructor has already reviewed the files of a repair.
             reading.doubts.retain(|doubt| {
                 doubt.topic == reports::class::Topic::Upload && doubt.question().answers.len() > 1
             });
@@ -86,8 +86,9 @@ fn account_of(repair: &Repair, members: &[Member], ledger: &Ledger) -> Option<St
     };
     let recorded_account = accounts.clone().find(|account| **account == repair.account);
     let row_account = || members.iter().find(is_of_row)?.accounts.first();
-    // As a last resort, search by the digest of the original, because an answer may have changed
-    // the row's ID since version 1.2 recorded the repair.
+    // As a last resort, search by the digest of the original submission. An answer from the
+    // instructor may have changed the ID of the student's result row since version 1.2 recorded the
+    // repair.
     recorded_account
         .or_else(row_account)
         .or_else(|| accounts.find(has_work).filter(|_| repair.account.is_empty()))

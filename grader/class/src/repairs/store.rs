@@ -30,8 +30,9 @@ const SCHEMA: &str = "lab-class-repairs/1";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Repair {
-    /// The keys are the IDs of the rows that the repair belongs to. Each value contains the student
-    /// list's cells about the upload time, which only version 1.2 recorded.
+    /// The keys are the IDs of the students' result rows that the repair belongs to. Each value
+    /// contains the cells of the student list that give the upload time. Only version 1.2 recorded
+    /// these cells.
     pub(super) rows: BTreeMap<String, BTreeMap<String, String>>,
     /// The digest of the original submission. Empty if the original is not known.
     pub(super) upload: String,
@@ -46,8 +47,8 @@ pub(super) struct Repair {
     pub(super) handed_in: HandedIn,
     /// The hashes of the files before the instructor edited them.
     pub(super) files: Hashes,
-    /// IDs of the questions about which files to grade that were open when the repair was created.
-    /// The repair settles these questions.
+    /// IDs of the review questions for the instructor that the repair settles. These questions ask
+    /// which files to grade, and were open when the repair was created.
     pub(super) settles: BTreeSet<String>,
 }
 
@@ -167,8 +168,9 @@ impl Repairs {
         Some(format!("{:016x}", xxh3_64(facts.as_bytes())))
     }
 
-    /// Copies each repair from the grades folder `other` whose current state is new to this class.
-    /// If both folders have conflicting edits, prints a warning and keeps the local repair.
+    /// Copies the repairs from the grades folder `other`. Skips a repair if its current state has
+    /// already occurred in this grades folder. If the two folders have conflicting edits, prints a
+    /// warning and keeps the local repair.
     fn import_from(&mut self, other: &Path) -> Result<()> {
         let other = Self::read(other)?;
         for (name, repair) in other.existing_folders() {

@@ -149,8 +149,9 @@ impl<'a> Artifacts<'a> {
         Ok(!features::labs_in(self.build_for.required_features()).all(is_built))
     }
 
-    /// Adds `lost` to the total wall-clock time that isolated runs have wasted because the suites
-    /// are not built. Returns whether the total exceeds the time to build the suites.
+    /// Adds `lost` to the total wall-clock time that was lost by using isolated runs. The faster
+    /// single-process runs first need a build of the suites. Returns whether the total exceeds the
+    /// estimated time for that build.
     ///
     /// With this rule, the user waits at most twice as long as with the best choice in hindsight.
     pub(super) fn should_build_suites(&self, lost: Duration) -> Result<bool> {

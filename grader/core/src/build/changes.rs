@@ -127,8 +127,8 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
     let kinds: Vec<&str> =
         catalogue.suites.iter().filter_map(|suite| suite.needs.as_deref()).collect();
     let mut suites: Vec<&str> = catalogue.suites.iter().map(|suite| &*suite.id).collect();
-    // Also accept the scenario suites, `explore` and `style`, because they are added to the
-    // catalogue later.
+    // Also accept `explore`, `style` and the suites of the course's scenarios, because they may be
+    // added to the catalogue later.
     suites.extend(scenario_suites(settings).into_iter().chain(["explore", "style"]));
     for lab in Labs::all().iter() {
         let Some(folder) = &lab.folder else { continue };

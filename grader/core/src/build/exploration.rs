@@ -10,8 +10,8 @@ use crate::lab::{LAB_FILE, Lab, Labs, RAFT};
 const SUITE_ID: &str = "explore";
 /// Full ID of the only test in the exploration suite.
 pub const TEST_ID: &str = "explore/any-scenario";
-/// Time budget of the exploration suite, in simulated seconds. Half of the runs should finish
-/// within this time.
+/// Time budget of the exploration suite, in simulated seconds. The suite is reported as slow if its
+/// median run takes longer.
 const BUDGET_S: f64 = 60.0;
 
 /// Returns the exploration suite for a submission that has the suites in `catalogue`.

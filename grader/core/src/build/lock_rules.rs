@@ -9,7 +9,8 @@ use super::code::IrModule;
 use super::locks::{self, LockKind};
 use super::sources::Sources;
 
-/// The lock rules of a lab whose tests can only find races at points where the scheduler can switch
+/// The rules for searching one lab's solution for locks that the runtime cannot observe. Such locks
+/// hide races, because the lab's tests can only find races at points where the scheduler can switch
 /// threads.
 struct LabRules {
     /// The name of the lab's contract. A submission's source code must contain this word to
@@ -83,8 +84,8 @@ impl LockSearch {
 }
 
 /// Returns whether the Rust code in `text` may refer to a lock that is not from `labrt`. This is
-/// the case if it mentions a lock crate, or uses a `sync` module for more than a few harmless
-/// items.
+/// the case if the code mentions a lock crate, or uses another `sync` module for anything except a
+/// few harmless items such as `Arc`.
 fn may_use_foreign_lock(text: &str) -> bool {
     let tokens = code_tokens(text);
     // For each open brace, this stack records whether the brace follows `labrt::`.

@@ -64,8 +64,9 @@ impl CargoCache {
         files.iter().all(|(file, old_stamp)| file_stamp(file) == *old_stamp).then_some(answer)
     }
 
-    /// Caches `answer` until a file changes in `manifests`, in `outputs` or among the sources that
-    /// the dep-info files `lists` refer to. Nothing is cached if the inputs cannot be determined.
+    /// Caches `answer` until an input or output file changes. The inputs include `manifests` and
+    /// the source files that are named in `lists`, which are cargo's dep-info files. Nothing is
+    /// cached if the inputs cannot be determined.
     pub(super) fn store(
         &self,
         answer: impl Serialize,

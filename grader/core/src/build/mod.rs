@@ -264,8 +264,9 @@ pub fn check_names(
     })
 }
 
-/// Records that isolated runs would waste the time `lost` because the suites are not built. Returns
-/// whether building the suites has become worthwhile.
+/// Records the time `lost` that the session would lose by using isolated runs. The faster
+/// single-process runs first need a build of the suites. Returns whether that build has become
+/// worthwhile.
 pub fn should_build_suites(
     lost: Duration,
     base: &BaseConfig,
@@ -286,7 +287,8 @@ fn build_or_blame(tools: BuildContext<'_>, source: &Source, needs: Needs<'_>) ->
 }
 
 /// Builds the submission like [`harness_for`], for a session that gives points. A failed build
-/// would cost points, so the machine is checked with a [trial] build after every failure.
+/// would cost points, so the machine is checked with a [trial] build even after an ordinary
+/// compiler error.
 pub fn harness_for_points(
     source: &Source,
     needs: Needs<'_>,

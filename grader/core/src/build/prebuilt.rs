@@ -106,7 +106,8 @@ pub(super) enum BuildScope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BuildFor<'a> {
     /// Any number of submissions, which may depend on many libraries. The slice lists additional
-    /// toolkit packages that the submissions of an audit may depend on.
+    /// toolkit packages that the submissions may depend on. Only `grader audit` needs such
+    /// packages.
     Submissions(&'a [String]),
     /// A single submission, which needs at most the given features.
     OneSubmission(&'a FeatureSet),
@@ -295,8 +296,8 @@ fn run_cargo(
     artifacts: &Artifacts<'_>,
     scope: BuildScope,
 ) -> Result<(BuildOutputs, LockFile, Vec<String>)> {
-    let Artifacts { build_for: whose, toolkit, settings, interrupt, .. } = *artifacts;
-    let (main_package, extra_packages): (_, &[String]) = match whose {
+    let Artifacts { build_for: purpose, toolkit, settings, interrupt, .. } = *artifacts;
+    let (main_package, extra_packages): (_, &[String]) = match purpose {
         BuildFor::Submissions(extra_packages) => (SUBMISSION_DEPS, extra_packages),
         BuildFor::OneSubmission(_) => (SUBMISSION_DEPS, &[]),
         BuildFor::Reference(_) => (REFERENCE, &[]),
@@ -326,7 +327,7 @@ fn run_cargo(
             .map(String::as_str)
             .filter(|name| toolkit.package_folder(name).is_dir()),
     );
-    let wanted = whose.required_features().filter(|_| settings.dependencies.is_empty());
+    let wanted = purpose.required_features().filter(|_| settings.dependencies.is_empty());
     let selection =
         FeatureSelection::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
     let compiler = artifacts.compiler()?;

@@ -30,7 +30,7 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
 use crate::plan::BaseConfig;
-use crate::plan::marking::TestPatterns;
+use crate::plan::scoring::TestPatterns;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
@@ -90,8 +90,8 @@ impl<'a> RustBuilder<'a> {
 }
 
 impl RustBuilder<'_> {
-    /// Returns all inputs of a build other than the submission, as pairs of a descriptive name and
-    /// a value.
+    /// Returns the build settings and tool versions that a grade depends on, as pairs of a
+    /// descriptive name and a value.
     pub fn terms(&self) -> Result<Vec<(&'static str, String)>> {
         let mut terms = vec![
             ("sandbox", self.sandbox.mode().to_string()),

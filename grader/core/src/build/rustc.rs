@@ -34,8 +34,8 @@ pub(super) struct ToolInvocation<'a> {
     pub(super) tool: &'a str,
     /// The toolchain that contains the tool.
     pub(super) compiler: &'a Compiler,
-    /// The sandbox that the tool runs in. It is needed because the source code can include any
-    /// file, and can be written to keep the compiler busy.
+    /// The sandbox that the tool runs in. A sandbox is needed because a submission's code can
+    /// include any file, and can keep the compiler busy on purpose.
     pub(super) sandbox: &'a Sandbox,
     /// The tool's working directory.
     pub(super) working_dir: &'a Path,
@@ -214,9 +214,9 @@ impl ToolInvocation<'_> {
     }
 }
 
-/// Returns the grader's `PATH`, reduced to the folders whose programs the sandbox may execute. A C
-/// compiler that found itself in any other folder of the `PATH` would look for its components
-/// there.
+/// Returns the grader's `PATH` without the folders whose programs the sandbox may not execute. A C
+/// compiler searches the `PATH` for its own executable, and looks for its components next to that
+/// file. It must therefore not find itself in a forbidden folder.
 fn search_path(is_unconfined: bool, execute: &[PathBuf]) -> Option<OsString> {
     let path = std::env::var_os("PATH")?;
     let canonical = |folder: &Path| folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
@@ -263,7 +263,7 @@ pub(super) fn diagnostic_arguments() -> Vec<OsString> {
 
 /// If this environment variable is `1`, submissions and a course's crates are compiled without
 /// optimization. It is for the toolkit's own tests, which compile many packages and run each one
-/// only briefly. An optimized command, such as a released one, ignores the variable.
+/// only briefly. An optimized `grader` executable, such as a release, ignores the variable.
 const UNOPTIMIZED_ENV_VAR: &str = "LAB_UNOPTIMIZED";
 
 /// Returns whether submissions and a course's crates are compiled with optimization. See

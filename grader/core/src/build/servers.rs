@@ -196,9 +196,9 @@ pub(super) fn read_build_outputs(folder: &Path) -> Result<Files> {
     Ok(Files::read(folder, rules))
 }
 
-/// Writes `files` to `folder`, and marks the program that the command `text` starts as executable
-/// for all users. A linker would set that mode through the file's path, which the sandbox does not
-/// allow during a build.
+/// Writes `files` to `folder`. The file that the command `text` starts is made executable for all
+/// users. A linker cannot do this during the build, because the sandbox does not allow changing a
+/// file's mode through its path.
 fn write_files(files: &mut Files, text: &str, folder: &Path) -> Result<()> {
     let program = shlex::split(text).and_then(|words| words.into_iter().next()).unwrap_or_default();
     if let Some(file) = files.taken.get_mut(Path::new(program.trim_start_matches("./"))) {

@@ -1,5 +1,5 @@
-//! Reads the files of a submission that are used for the build, which are its manifest and the Rust
-//! sources of its library.
+//! Reads the files that are needed to build a submission: its manifest and the Rust sources of its
+//! library.
 //!
 //! The files are read into memory once. Symlinks and other special files are never followed, so
 //! nothing outside of the package is read. The build works on a copy and writes nothing to the
@@ -116,7 +116,8 @@ fn may_reference(text: &str, file: &Path) -> bool {
 }
 
 /// Reads the source files below `root` in `package`. Returns the accepted files, and an error for
-/// each skipped file.
+/// each skipped file. Errors that always reject the submission, such as too many files, are added
+/// to `refusals`.
 ///
 /// A skipped file only matters if a module refers to it, because editors and operating systems
 /// leave files behind that cargo never reads.

@@ -270,7 +270,8 @@ impl StagedBuild<'_> {
         call.compile(self.builder.interrupt)
     }
 
-    /// Returns a compiler invocation that may read all libraries, which the linker requires.
+    /// Returns a compiler invocation that may read all prebuilt libraries. The linker needs this
+    /// access.
     fn rustc_invocation(&self, arguments: Vec<OsString>) -> ToolInvocation<'_> {
         let (prebuilt, sandbox) = (self.parts.prebuilt, self.builder.sandbox);
         ToolInvocation {

@@ -57,8 +57,8 @@ struct StartupOptimizer<'a> {
 /// replaced. Files that are slow to generate are cached in `cache_folder`, if it is given.
 ///
 /// `has_answered` is `true` if a server started with the original command answered the first event.
-/// Python servers are tried even if it is `false`, because only the faster command loads our
-/// library first.
+/// A faster command for Python is tried even if `has_answered` is `false`, because only the faster
+/// command imports our library `lab_server` before all other modules.
 ///
 /// # Errors
 /// Fails if `grader` is interrupted.
@@ -135,9 +135,9 @@ impl StartupOptimizer<'_> {
     /// Runs the server's executable in the sandbox with a new output folder, and returns the files
     /// in that folder afterwards. Returns `None` if the process fails.
     ///
-    /// `arguments` builds the command line from the path of the output folder, which starts with
-    /// `initial_files`. The process has the permissions of a server, and may also write to that
-    /// folder.
+    /// The output folder initially contains `initial_files`. `arguments` builds the command line
+    /// from the path of that folder. The process has the permissions of a server, and may also
+    /// write to the output folder.
     fn run_step(
         &self,
         input: Stdio,

@@ -18,8 +18,8 @@ use crate::plan::submission::Source;
 /// have no starter package.
 const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; done"#;
 
-/// Returns `true` if a build failure may be the machine's fault, so that the machine should be
-/// checked even though no points are at stake. Students should not have to wait for this check
+/// Returns `true` if a build failure may be the machine's fault. If no points are at stake, the
+/// machine is checked only in this case, because students should not have to wait for the check
 /// after every ordinary compiler error.
 pub(super) fn may_be_machine_fault(stop: &Stop, source: &Source) -> bool {
     !source.explains(stop)

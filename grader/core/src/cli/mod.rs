@@ -220,8 +220,8 @@ impl SubmissionSources {
     }
 
     /// Keeps only one of `--submission`, `--harness` and `--reference` in `args`. A flag overrides
-    /// an environment variable. Fails if two of the options come from the same source, unless a
-    /// flag overrides both.
+    /// an environment variable. Fails if two of the options are given as flags, or if none is given
+    /// as a flag and two are given as variables.
     fn resolve(self, args: &mut SubmissionArgs) -> Result<(), clap::Error> {
         let set_by = |source| self.0.iter().filter(move |(_, actual)| *actual == Some(source));
         let flags: Vec<_> = set_by(ValueSource::CommandLine).map(|(id, _)| *id).collect();

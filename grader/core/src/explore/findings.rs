@@ -36,8 +36,8 @@ pub struct Findings {
     pub warning_examples: BTreeMap<String, (RunSpec, String)>,
     /// The number of the earliest run that produced a warning, and the first warning of that run.
     pub first_warning: Option<(u64, String)>,
-    /// The distinct violations, keyed by the kind of failure. Each entry has the earliest failing
-    /// run and the number of such runs.
+    /// The distinct violations. Failures with the same `Key` count as one violation. Each entry has
+    /// the earliest failing run and the number of such runs.
     pub violations: BTreeMap<Key, Violation>,
     /// Number of runs that failed for a reason that is not attributable to the submission.
     pub undetermined_runs: u64,

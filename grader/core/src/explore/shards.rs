@@ -168,8 +168,8 @@ fn replay_sort_key(line: &str) -> Option<(usize, u64)> {
     Some((scenario.events.len(), value("--seed")?.parse().ok()?))
 }
 
-/// Merges `violation` into the entry for the same kind of failure. The entry keeps the earliest run
-/// and the total number of runs.
+/// Merges `violation` into the entry for runs that failed in the same way. The entry keeps the
+/// earliest run and the total number of runs.
 fn merge_violation(violations: &mut BTreeMap<Key, Violation>, violation: Violation) {
     let key = Key::of(&violation.found.failure);
     let Some(existing) = violations.get_mut(&key) else {

@@ -103,8 +103,9 @@ struct Shrinker<'a> {
     cancel: &'a CancelToken,
     /// The smallest failing run found so far.
     best: RunFailure,
-    /// Maximum number of events that one step may remove. The limit follows the last successful
-    /// step, because larger removals that failed before usually fail again.
+    /// Maximum number of events that one step may remove. The limit is four times the number of
+    /// events that the last successful removal took out, because larger removals that failed before
+    /// usually fail again.
     max_removed_events: usize,
     /// Number of runs used so far, counted in the same way as [`ShrinkResult::tries`].
     tries: u64,

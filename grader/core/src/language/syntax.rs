@@ -2,7 +2,8 @@
 //! place them in a starter, and to check which files the tests use.
 //!
 //! The rules are simple text heuristics. No parser is needed, because a result only decides whether
-//! a file is supplied or whether a question is asked about the file.
+//! a missing file is supplied from the starter, or whether the instructor gets a review question
+//! about a file.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -145,8 +146,8 @@ impl Syntax {
         text.lines().filter_map(name).collect()
     }
 
-    /// Returns `true` if the source `text` may be a server, or a part of a server that uses our
-    /// library.
+    /// Returns `true` if the source `text` may be a server, or may use the toolkit's server
+    /// library, such as `lab_server.py`.
     pub fn may_be_server(&self, text: &str) -> bool {
         self.server_markers.is_empty()
             || self.server_markers.iter().any(|marker| text.contains(marker))

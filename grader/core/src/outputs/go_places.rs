@@ -1,8 +1,8 @@
 //! Converts the source locations in the failures of a Go lab to paths relative to the submission.
 //!
 //! A failure refers to a file of the tested package by its file name, and to any other file by its
-//! path from the lab's folder. An annotation needs the path from the submission's folder, which may
-//! contain several labs.
+//! path from the lab's folder. An annotation in GitHub Actions needs the path from the submission's
+//! folder, which may contain several labs.
 
 use std::path::{Path, PathBuf};
 

@@ -65,7 +65,9 @@ pub(super) fn plan_rerun(
     args.count = args.count.or(planned.map(Count));
     let mut plan = TestPlan::new(args, &base.settings)?;
     for test in report.tests().filter(|test| rerun_ids.contains(&test.id)) {
-        plan.world.limits.set_earlier_limits(&test.id, earlier_limits(test).unwrap_or_default());
+        plan.environment
+            .limits
+            .set_earlier_limits(&test.id, earlier_limits(test).unwrap_or_default());
     }
     plan.selection.only_ids = Some(rerun_ids);
     Ok(plan)

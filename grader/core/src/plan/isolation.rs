@@ -7,8 +7,8 @@ use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop};
 use crate::settings::Settings;
 
-/// Resolves the `requested` isolation mode. `auto` becomes `full` in CI, and also unless
-/// `is_own_code` is set, which means that users test their own code only for themselves.
+/// Resolves the `requested` isolation mode. `auto` becomes `full`, unless `is_own_code` is set and
+/// this is not a CI job. `is_own_code` means that users test their own code only for themselves.
 pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
     match requested {
         Isolation::Auto if !is_own_code || protocol::is_ci() => Isolation::Full,

@@ -2,18 +2,18 @@
 
 pub mod command;
 pub mod embedded;
+pub mod environment;
 mod failed;
 pub mod isolation;
 pub mod jobs;
 pub mod late;
 pub mod limits;
-pub mod marking;
+pub mod scoring;
 pub mod search;
 pub mod seeds;
 pub mod select;
 pub mod submission;
 pub mod toolkit;
-pub mod world;
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -34,12 +34,12 @@ use crate::settings::{DiscoveredFiles, Settings};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, ProgressMode};
 use command::ServerSpec;
+use environment::RunEnvironment;
 use jobs::Jobs;
-use marking::ScoringRules;
+use scoring::ScoringRules;
 use select::Selection;
 use submission::{GoPackage, Source};
 use toolkit::Toolkit;
-use world::RunEnvironment;
 
 /// The configuration that every command needs before it builds anything.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ pub struct BaseConfig {
     /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
-    pub hidden: marking::TestPatterns,
+    pub hidden: scoring::TestPatterns,
     /// The working directory at the time the command started.
     working_dir: PathBuf,
     /// The toolkit folder from `--toolkit` or the settings file, if one was specified.
@@ -93,7 +93,7 @@ impl BaseConfig {
         }
         let start_date = StartDate::default();
         Ok(Self {
-            hidden: marking::TestPatterns::ever_hidden(&settings)?,
+            hidden: scoring::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
             progress,
@@ -331,7 +331,7 @@ pub struct TestPlan {
     /// The shard that selects which runs this process executes.
     pub shard: Shard,
     /// The conditions under which the tests run, such as the clock, the isolation and the limits.
-    pub world: RunEnvironment,
+    pub environment: RunEnvironment,
 }
 
 impl RunPlan {
@@ -355,8 +355,8 @@ impl RunPlan {
         tests.shard = shard.unwrap_or(Shard::ALL);
         tests.selection.selects_whole_labs = gives_points;
         let scoring = ScoringRules::new(settings)?;
-        // The first run of each test is always isolated, so trusting the code only matters if there
-        // are further runs.
+        // Trusted code may run without isolation. The first run of each test is isolated anyway, so
+        // trusting the code only matters if there are further runs.
         let has_more_runs = tests.count > 1 || tests.explore.is_some();
         if is_own_code
             && has_more_runs
@@ -364,9 +364,9 @@ impl RunPlan {
             && !scoring.has_point_settings
             && shard.is_none()
         {
-            tests.world.mark_trusted();
+            tests.environment.mark_trusted();
         }
-        isolation::validate(tests.world.isolation, &source)?;
+        isolation::validate(tests.environment.isolation, &source)?;
         let part_file = |shard: Shard| {
             let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
             absolute(&args.part.unwrap_or_else(default_name))
@@ -390,8 +390,10 @@ impl TestPlan {
     /// Resolves the test flags and the settings into a plan. A flag overrides the corresponding
     /// setting.
     pub fn new(args: TestArgs, settings: &Settings) -> Result<Self> {
-        let mut world = RunEnvironment::new(&args.world, settings);
-        world.limits.set_suite_time_limit(args.suite_time_limit.or(settings.suite_time_limit));
+        let mut environment = RunEnvironment::new(&args.world, settings);
+        environment
+            .limits
+            .set_suite_time_limit(args.suite_time_limit.or(settings.suite_time_limit));
         let (mut suites, mut test) = (args.suites, args.test);
         if args.names.is_empty() {
             suites = if suites.is_empty() { settings.suite.clone() } else { suites };
@@ -411,7 +413,7 @@ impl TestPlan {
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
             seed: base_seed(args.batch.seed.or(settings.seed))?,
             shard: Shard::ALL,
-            world,
+            environment,
         })
     }
 

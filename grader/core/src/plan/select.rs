@@ -59,8 +59,9 @@ impl Selection {
         let is_default = suite.kind == SuiteKind::Runs && !is_toolkit_suite(suite);
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
-            // Start this exploration only if it is requested by name, so that a course's pattern
-            // for its own Go tests does not start it by accident.
+            // Select an exploration that needs no contract only if it is requested by name.
+            // Otherwise, a course's pattern for its own Go tests could start the exploration by
+            // accident.
             [] if suite.kind == SuiteKind::Explores && suite.needs.is_none() => {
                 let names = self.names.iter().map(String::as_str);
                 let mut names = names.chain(self.test_pattern.as_ref().map(Regex::as_str));
@@ -417,9 +418,9 @@ fn is_unattempted(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
         && Labs::all().iter().any(is_implemented)
 }
 
-/// Returns whether `suite` is unrelated to a course that defines its own labs. That is the case if
-/// the suite belongs to a built-in lab that the course's labs do not build on and that the
-/// submission does not implement.
+/// Returns whether the course defines its own labs and `suite` is unrelated to them. An unrelated
+/// suite belongs to a built-in lab. The course's labs do not build on that lab, and the submission
+/// does not implement that lab.
 fn is_unrelated(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     Labs::course_labs()
         .is_some_and(|course_labs| !course_labs.with_bases().any(|lab| lab.has_suite(suite)))

@@ -213,8 +213,8 @@ fn warning_as_failure(result: &RunResult) -> Option<Failure> {
 /// The heading under which the judge for Go labs repeats the test's last output after a crash.
 const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, it printed:";
 
-/// Prefixes of the first line of a traceback in Python, Java and Go. A failure with a source
-/// location already summarizes the traceback.
+/// Prefixes of the first line of a traceback in Python, Java and Go. They are used to omit the
+/// traceback from the output if the failure already gives the source location of the crash.
 const TRACEBACK_PREFIXES: [&str; 5] =
     ["Traceback (most recent", "Exception in thread ", "panic: ", "fatal error: ", "SIGQUIT: "];
 /// Maximum expected number of lines in a traceback.

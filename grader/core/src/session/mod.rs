@@ -36,9 +36,9 @@ use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::Scenario;
 
+use crate::plan::environment::RunEnvironment;
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
-use crate::plan::world::RunEnvironment;
 use collect::Collector;
 use event::{Event, Reporter};
 use hang_tracker::HangTracker;

@@ -5,7 +5,7 @@
 //! decides how often the seed is retried. The cause is derived from wait statuses and from the
 //! grader's own limits, never from the submission's output.
 //!
-//! - **A failed check, or a panic in Rust,** always counts as a failure. The first such seed of a
+//! - **A failed check, or a panic in Rust,** counts as a failure. The first such seed of a
 //!   test is retried only to detect a nondeterministic submission. The exception is a Go test that
 //!   starts programs. For such a test, two passes with the same trace replace the failure.
 //! - **A crash or an exit** counts as a failure, unless the seed passes [`PASSES_TO_REPLACE_CRASH`]
@@ -146,8 +146,8 @@ impl RetryState {
                 _ if !next.passed() && last_pass.is_none() => {
                     return self.replace_result(first, next);
                 }
-                // Keep the crash, because the seed cannot reproduce this run, so a pass proves
-                // nothing.
+                // The seed does not determine this run, so a pass proves nothing. Keep the crash as
+                // the result.
                 _ if trace_hash(&next).is_none() => return first,
                 _ if !next.passed()
                     || last_pass

@@ -137,8 +137,8 @@ impl RealClockRunner<'_> {
         for (test, index) in eligible().filter(|(test, _)| fails_often(test)) {
             by_failure.entry(test.failure_key()).or_default().push((test, index));
         }
-        // Among tests that fail in the same way, rerun the shortest first. If it also fails on the
-        // real clock, the other tests are not rerun.
+        // Among tests that fail in the same way, rerun the shortest test first. If that test also
+        // fails on the real clock, the other tests are not rerun.
         let median_time =
             |test: &TestReport| test.virtual_s.map_or(f64::MAX, |spread| spread.median);
         for tests in by_failure.values_mut() {

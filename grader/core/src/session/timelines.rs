@@ -29,9 +29,9 @@ const MAX_TIMELINES_PER_SESSION: usize = 12;
 
 /// Saves timelines for the failures of `report` in `folder`, and records their paths in the report.
 ///
-/// For comparison, such a test also gets the timeline of a passed run, and of a second run with its
-/// most frequent failure. Runs that hang get no timeline. An error becomes a note in the report.
-/// `cancel` stops the work early.
+/// A test with a failure timeline also gets two timelines for comparison: one of a passed run, and
+/// one of a second run with the test's most frequent failure. Runs that hang get no timeline. An
+/// error becomes a note in the report. `cancel` stops the work early.
 pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
     let mut remaining = MAX_TIMELINES_PER_SESSION;
     let mut errors = Vec::new();

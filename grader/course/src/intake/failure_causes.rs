@@ -24,8 +24,9 @@ type CauseAndRemedy = (String, &'static str);
 
 const INSTALL_REMEDY: &str = "install what it needs, or correct the node.toml";
 
-/// Returns a question for the course staff about `source`, which does not build or start. Returns
-/// `None` if nothing suggests that the submission works on the student's machine.
+/// Returns a review question for the course staff about the submission `source`, which does not
+/// build or start. Returns `None` if nothing suggests that the submission works on the student's
+/// machine.
 pub fn question_about_failure(source: &Source, sandbox: &Sandbox) -> Option<String> {
     let server_cause = source.servers().and_then(|servers| {
         let files = servers.files();
@@ -137,8 +138,9 @@ fn find_unreadable_file(source: &Source) -> Option<CauseAndRemedy> {
     let files = source.servers().map_or_else(read, ServerSpec::files_as_saved);
     let (path, reason) = files.left_out.iter().find(|(path, reason)| match reason {
         LeftOut::Unreadable(Unreadable::Refused(_)) => true,
-        // Report the other reasons only for servers with a start command. For Rust packages and Go
-        // labs, the student's own test run rejects such files, too.
+        // Report reasons other than I/O errors only for the source files of servers that a command
+        // starts. For Rust packages and Go labs, the student's own test run rejects such files,
+        // too.
         _ => source.servers().is_some() && Syntax::for_file(path).is_some(),
     })?;
     let cause = format!("`{}` {}", path.display(), reason.to_string().split(';').next()?);

@@ -86,9 +86,10 @@ impl finder::Finder for Finder {
                 nested.filter(|candidate| candidate.package.is_ok() && !is_untouched(candidate)),
             );
         }
-        // Skip a server package that is nested in another one. As with Rust packages, the nested
-        // package is a backup or an editor's copy of the manifest. Do not skip it in a class from
-        // an older toolkit version, which may have a row or a stored answer for it.
+        // Skip a server package that is nested in another server package. As with Rust packages,
+        // the nested package is a backup or an editor's copy of the manifest. Keep the nested
+        // package if an older toolkit version created the class, because the class may have a
+        // result row or a stored review answer for that package.
         let is_server =
             |candidate: &&Found<Source>| matches!(&candidate.package, Ok(Source::Command(_)));
         let server_folders: Vec<PathBuf> =

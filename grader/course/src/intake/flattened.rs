@@ -64,8 +64,8 @@ pub(super) fn restore_folders(
         files.insert(target.clone(), file);
         moved.push(target);
     }
-    // Copy each top-level data file next to the moved source file that quotes its name, because the
-    // source file looks for the data in its own folder.
+    // If a moved source file quotes the name of a top-level data file, copy the data file next to
+    // that source file. The source file looks for the data in its own folder.
     let data_files = files
         .iter()
         .filter(|(path, _)| Syntax::for_file(path).is_none() && path.iter().count() == 1);

@@ -155,9 +155,9 @@ pub(super) fn combine_with_starter(
     Some(Overlay { files, toolkit_files, note: format!("combined with {}: {used}", starter.name) })
 }
 
-/// Renames the only Python server in `files` after the starter file that it is based on, and
-/// returns the renamed file. Returns `None` if a file already has that name, or if there is not
-/// exactly one server that resembles a starter file.
+/// Gives the only Python server in `files` the name of the starter file that it is based on, and
+/// returns the renamed file. Returns `None` if a file already has the name of a starter's server,
+/// if there is not exactly one server, or if the server resembles no starter file.
 fn rename_lone_server(files: &mut PackageFiles, starters: &[Starter]) -> Option<File> {
     let is_server = |(path, file): &(&PathBuf, &File)| {
         let imports = |line: &str| {

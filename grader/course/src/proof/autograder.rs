@@ -11,7 +11,7 @@ use crate::build::sources::Sources;
 use crate::cli::TestArgs;
 use crate::exit::{Defect, MACHINE, Result, Stop};
 use crate::lab::Labs;
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::plan::submission::Source;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::settings::Settings;
@@ -32,19 +32,21 @@ pub fn check_settings(
     let mut tests = TestPlan::new(TestArgs::default(), settings)?;
     tests.selection.selects_whole_labs = true;
     tests.reject_fail_fast()?;
-    tests.world.limits.check(catalogue)?;
-    let marking = ScoringRules::new(settings)?;
-    marking.check(catalogue)?;
-    marking.check_run_count(tests.count)?;
+    tests.environment.limits.check(catalogue)?;
+    let scoring = ScoringRules::new(settings)?;
+    scoring.check(catalogue)?;
+    scoring.check_run_count(tests.count)?;
     let time = settings.session_time.map_or(DEFAULT_TIME_LIMIT, |time| time.0);
-    Proof { environment, catalogue, tests: &tests, scheme: &marking.scheme, time_limit: time }
+    Proof { environment, catalogue, tests: &tests, scheme: &scoring.scheme, time_limit: time }
         .check()?;
     Ok(tests)
 }
 
 /// Checks whether the build error `stop` of `source` is the course's fault. If the starter of the
-/// course's lab does not build either, returns the starter's error. Otherwise returns `stop`. Loose
-/// files are combined with that starter, so a broken starter would fail all such submissions.
+/// course's lab does not build either, returns the starter's error. Otherwise returns `stop`.
+///
+/// If a student uploads source files without a package, the files are combined with that starter. A
+/// broken starter would therefore fail all such submissions.
 pub fn attribute_build_error(
     stop: Stop,
     source: &Source,

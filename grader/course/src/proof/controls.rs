@@ -1,5 +1,5 @@
-//! Finds the *controls* of a course. A control is a reference solution or a starter, whose expected
-//! grade is known in advance.
+//! Finds the *controls* of a course. A control is a reference solution or a starter. The grade that
+//! a control should get is known in advance.
 
 use std::path::{Path, PathBuf};
 

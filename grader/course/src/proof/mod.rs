@@ -11,7 +11,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`autograder`] | runs the proof for an autograder, which can repeat only the starter's build |
+//! | [`autograder`] | runs the proof for an autograder, and checks that starters build |
 //! | `controls` | finds the course's references and starters |
 //! | `verdict` | checks their reports, and writes the error messages |
 //! | `test_origin` | finds the course's file that defines a test |
@@ -124,8 +124,8 @@ impl Proof<'_> {
         Ok(suites)
     }
 
-    /// Returns a warning about the `suites` that the course wrote or changed but has no reference
-    /// solution for. Returns `None` if there are no such suites.
+    /// Returns a warning that lists those `suites` that have no reference solution, although the
+    /// course wrote or changed them. Returns `None` if there are no such suites.
     fn missing_reference_warning(
         &self,
         suites: &[SuiteInfo],
@@ -157,7 +157,8 @@ impl Proof<'_> {
             || Labs::all().iter().any(|lab| lab.folder.is_some() && lab.has_suite(suite))
             || crates.any(|lab_crate| !lab_crate.is_api)
             || suite.tests.iter().any(|test| self.is_test_customized(suite, &test.id))
-            || self.tests.world.limits.apply_to_suite(suite.clone()).together != suite.together
+            || self.tests.environment.limits.apply_to_suite(suite.clone()).together
+                != suite.together
     }
 
     /// Returns whether the settings or the flags define `test` or override one of its limits.
@@ -166,7 +167,7 @@ impl Proof<'_> {
         let changes = &self.settings().build.changes;
         changes.contains_key(&suite.id)
             || changes.contains_key(test)
-            || self.tests.world.limits.overrides(test) != protocol::Limits::default()
+            || self.tests.environment.limits.overrides(test) != protocol::Limits::default()
     }
 
     /// Grades all `controls` (references and starters) concurrently, and stores the result in
@@ -216,8 +217,8 @@ impl Proof<'_> {
         if passed.as_ref().is_err_and(verdict::is_failure) {
             record.record_failure(runs);
         }
-        // Do not record a timeout as a failure. Its remedy is a lower iteration count, but a
-        // recorded failure would be repeated with the old count.
+        // Do not record a timeout as a failure. The instructor fixes a timeout by lowering the
+        // iteration count, but a recorded failure would be repeated with the old count.
         let finished =
             |(passed, control): (Option<_>, _)| passed.ok_or_else(|| self.timeout_error(control));
         let passed = passed?.into_iter().zip(controls).map(finished).collect::<Result<Vec<_>>>()?;
@@ -289,12 +290,12 @@ impl Proof<'_> {
         self.scheme.tests.get(&test.id).map_or(is_weighed, |points| *points > 0.0)
     }
 
-    /// Builds the reference or starter `control` like a submission. If the course uses one of the
-    /// toolkit's own reference solutions, that solution is built in its own way.
+    /// Builds the reference or starter `control` like a submission. The toolkit's own reference
+    /// solutions are an exception, and are built without the shared builder.
     fn build(&self, control: &Control, suites: &[SuiteInfo]) -> Result<Harness> {
         let Environment { base, interrupt, .. } = self.environment;
         let ids = |_: &Catalogue| suites.iter().map(|suite| suite.id.clone()).collect();
-        let needs = Needs { suites: &ids, isolation: self.tests.world.isolation };
+        let needs = Needs { suites: &ids, isolation: self.tests.environment.isolation };
         let source = &control.source;
         let mut harness = match source.package() {
             Some(package) if build::is_reference(package, base)? => {

@@ -59,7 +59,7 @@ impl ResultCache {
         controls: &[Control],
     ) -> Result<Self> {
         let environment = proof.environment;
-        let TestPlan { explore, world, .. } = proof.tests;
+        let TestPlan { explore, environment: world, .. } = proof.tests;
         let control = |control: &Control| {
             let digest = build::digest(Ok(&control.source));
             json!([control.role.name(), control.folder.to_string_lossy(), digest])

@@ -62,7 +62,7 @@ impl Proof<'_> {
         ))
     }
 
-    /// Returns an error if `controls` has a reference for one of `suites`, but no reference
+    /// Returns an error if one of `suites` has a reference in `controls`, but no reference
     /// implements that suite. `passed` contains the IDs of the suites that a reference has passed.
     pub(super) fn check_coverage(
         &self,

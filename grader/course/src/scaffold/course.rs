@@ -183,8 +183,8 @@ pub fn go_autograder_files(
     Ok(files)
 }
 
-/// Returns `grading_files` together with the course's starter, which the autograder combines with a
-/// student's loose files.
+/// Returns `grading_files` together with the course's starter. If a student uploads source files
+/// without a package, the autograder combines those files with the starter.
 pub(super) fn with_starter(grading_files: &[File], settings: &Settings) -> Vec<File> {
     let mut files = grading_files.to_vec();
     let Some(folder) = &settings.starter else { return files };

@@ -31,19 +31,19 @@ const CHECK_PACKAGE_FILES: [(&str, &str); 3] = [
         "package check\n\nimport \"testing\"\n\nfunc TestMachine(t *testing.T) {}\n",
     ),
 ];
-/// A file that is added to the Go package for checking the machine if submissions open network
-/// connections.
+/// An extra file for the Go package that checks the machine. The file is added if submissions open
+/// network connections.
 const NET_CHECK_FILE: (&str, &str) = ("check/net.go", "package check\n\nimport _ \"net\"\n");
-/// A file that is added to the Go package for checking the machine if submissions need TCP or UDP.
-/// With this file, the setup log reports which kind of network submissions get.
+/// An extra file for the Go package that checks the machine. The file is added if submissions need
+/// TCP or UDP. With this file, the setup log reports which kind of network submissions get.
 const PORT_CHECK_FILE: (&str, &str) = (
     "check/net_test.go",
     "package check\n\nimport (\n\t\"net\"\n\t\"testing\"\n)\n\nfunc TestPort(t *testing.T) {\n\t\
      if _, err := net.Listen(\"tcp\", \"127.0.0.1:0\"); err != nil {\n\t\tt.Fatal(err)\n\t}\n}\n",
 );
 
-/// Files that are added to the Go package for checking the machine if submissions use plugins. Go
-/// recompiles its standard library for plugins.
+/// Extra files for the Go package that checks the machine. The files are added if submissions use
+/// plugins, because Go recompiles its standard library for plugins.
 const PLUGIN_CHECK_FILES: [(&str, &str); 3] = [
     (
         "check/start.go",
@@ -83,7 +83,8 @@ pub(super) fn autograder_zip(installer: &Installer<'_>, grading_files: &[File]) 
     pack_zip(&files).expect("memory takes what is written to it")
 }
 
-/// Returns a Go package that needs the same features of the machine as the files of the `course`.
+/// Returns the Go package with which the setup script checks the machine. The package uses the same
+/// features, such as networking and plugins, as the Go files in `course`.
 fn machine_check_package(course: &[File], settings: &GoSettings) -> Vec<File> {
     let sources = course.iter().filter(|file| is_source(Path::new(&file.path)));
     let texts = sources.filter_map(|file| str::from_utf8(&file.contents).ok());

@@ -17,7 +17,7 @@ use crate::build::prebuilt::BuildFor;
 use crate::exit::{Result, Stop};
 use crate::lab::{Labs, course};
 use crate::plan::BaseConfig;
-use crate::plan::marking::ScoringRules;
+use crate::plan::scoring::ScoringRules;
 use crate::plan::select::Selection;
 use crate::signals::Interrupt;
 

@@ -36,8 +36,8 @@ impl<'a> Installer<'a> {
     /// Creates the installer for `project`.
     ///
     /// # Errors
-    /// Returns an error if a download URL in the settings refers to a release archive that cannot
-    /// be the right one.
+    /// Returns an error if a download URL in the settings refers to a release archive for another
+    /// version or another CPU architecture.
     pub fn new(project: &'a Project, settings: &'a Settings) -> Result<Self> {
         settings.download.check().map_err(Stop::usage)?;
         // Build all parts only if the course changes the judge with its own crates. Otherwise the

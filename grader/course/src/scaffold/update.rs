@@ -220,7 +220,7 @@ impl GeneratedFiles {
 }
 
 /// Returns the contents of the file `path` in `folder`, or `None` if it cannot be read. Symlinks
-/// are not followed, because only the user can have created them.
+/// are not followed, because a generated file is never a symlink.
 pub(super) fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
     files::bytes(&folder.join(path), MAX_FILE_BYTES, Links::Refused).ok()
 }

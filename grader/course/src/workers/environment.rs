@@ -90,7 +90,7 @@ impl Environment<'_> {
             source,
             Needs {
                 suites: &|catalogue| plan.selection.suite_ids(catalogue),
-                isolation: plan.world.isolation,
+                isolation: plan.environment.isolation,
             },
         )?;
         drop(core);

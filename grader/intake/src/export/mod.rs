@@ -43,8 +43,8 @@ pub struct Export {
     /// Warnings about students who were omitted from the file, or whose grades were capped or
     /// lowered.
     pub warnings: Vec<String>,
-    /// The open question for each row that is omitted because of existing grades in the gradebook,
-    /// keyed by row ID.
+    /// The open review questions for the instructor, keyed by the ID of a row of the grade summary.
+    /// The grade of each such row is omitted from the file until the question is answered.
     pub questions: BTreeMap<String, Question>,
     importer: &'static Importer,
     history: ExportHistory,

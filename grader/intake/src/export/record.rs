@@ -179,8 +179,9 @@ impl ExportHistory {
         !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
     }
 
-    /// Returns an open question if most uploads have changed since the last export. Such a change
-    /// suggests that the uploads belong to the next assignment.
+    /// Returns a question for the instructor if most uploads have changed since the last export,
+    /// and the instructor has not accepted those changes yet. Such a change suggests that the
+    /// uploads belong to the next assignment.
     fn ask_about_assignment(
         &self,
         sheet: &Sheet,

@@ -55,8 +55,8 @@ impl Repository {
         let safe_dir = git_dir.path();
         let read_text =
             |name| files::text(&student_dir.join(name), MAX_SMALL_FILE_BYTES, Links::Refused);
-        // Do not use symlinks or an `alternates` file, because either could point to the repository
-        // of another student.
+        // Skip the entries of the student's `.git` folder that are symlinks. Also skip `objects` if
+        // it has an `alternates` file. Either could point to the repository of another student.
         let is_local = |name: &str| {
             student_dir.join(name).symlink_metadata().is_ok_and(|metadata| !metadata.is_symlink())
         };

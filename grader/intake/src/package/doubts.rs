@@ -100,8 +100,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         assumed
     }
 
-    /// Returns `true` if the instructor has answered the question about `options` that only version
-    /// 1.1 asked.
+    /// Returns `true` if there is a stored answer to an older question about `options`. Only
+    /// version 1.1 of the toolkit asked the instructor that question.
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
         let mut doubt = self.choice_doubt("", options).or_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
@@ -331,8 +331,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             for option in &mut options {
                 option.role = Role::IfBetter;
             }
-            // Change the question ID, because `accept` means something else here than in the
-            // question where each package has a separate row.
+            // Change the question ID, because the answer `accept` now means "grade the first
+            // package". In the other form of the question, `accept` gives each package its own
+            // summary row.
             options[0].hash.push_str(" first");
             *have_row_each = false;
         }

@@ -159,8 +159,9 @@ impl<S> UploadContents<S> {
 /// Returns the files and folders of an upload that are not superseded by `best`, the candidate that
 /// is graded.
 ///
-/// `best` supersedes competing candidates, which have a separate question, and earlier `attempts`.
-/// If `best` consists of single files, it supersedes only earlier files with the same name.
+/// `best` supersedes earlier `attempts`. It also supersedes the other candidates, because a
+/// separate question asks the instructor about them. If `best` consists of single files, it
+/// supersedes an earlier file only if that file has the same name as a later file.
 fn remaining_roots<F: Finder>(
     best: &Candidate<F::Package>,
     search: &Search<'_, F>,
@@ -180,8 +181,8 @@ fn remaining_roots<F: Finder>(
         replaced_names: BTreeSet::new(),
     };
     let mut roots: Vec<SearchRoot> = locations.map(root).collect();
-    // Include files from earlier attempts, unless the platform has late marks. On such a platform,
-    // each attempt is a complete upload.
+    // Include files from earlier attempts, unless the platform marks each attempt as late or on
+    // time, as Canvas does. On such a platform, each attempt is a complete upload.
     if *has_single_files && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
         let mut names = BTreeSet::new();
         for (other, parts) in attempts.range(..=attempt).rev() {

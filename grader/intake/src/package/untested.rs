@@ -179,8 +179,8 @@ pub(crate) fn find_files<F: Finder>(
 }
 
 /// Returns the canonical path of `root` and the files below it. If `root` is a symlink, it is
-/// followed only if the upload has a package, because any other symlink may lead outside the class
-/// folder.
+/// followed only if a package was found in the upload (`has_package`). Without a package, the
+/// symlink may lead outside the class folder.
 fn list_files(root: &Path, has_package: bool) -> (PathBuf, Vec<PathBuf>) {
     if !root.is_dir() || (root.is_symlink() && !has_package) {
         return (root.to_owned(), vec![root.to_owned()]);

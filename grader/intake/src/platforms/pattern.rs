@@ -15,8 +15,10 @@ use crate::platform::Platform;
 pub(super) static PLATFORM: Platform = Platform::PLAIN;
 
 /// The platforms that are recognized without configuration, each with the patterns of its file
-/// names. Autolab inserts the email address before the last two words of
-/// `VERSION_name_of_the_hand-in`.
+/// names.
+///
+/// An Autolab name consists of the attempt number and the file name, joined by `_`. Autolab inserts
+/// the email address before the last two `_`-separated parts, as in `1_raft_ann@x.edu_lab_in.tar`.
 const PRESETS: [(&str, &[&str]); 3] = [
     (
         "Blackboard",

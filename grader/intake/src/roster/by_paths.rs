@@ -68,8 +68,9 @@ pub(super) fn enrol_with_list(
         let source = match (target, found) {
             (_, Some(found)) => Some((others[found.author()].upload.clone(), folder.clone())),
             (Some((path, is_inside)), None) => {
-                // Allow a path outside the class folder only if the list spells it out, because the
-                // instructor wrote the list. A symlink that leads outside may come from a student.
+                // Allow a path outside the class folder only if the path is written that way in the
+                // class list, because the instructor wrote the list. A symlink that leads outside
+                // may come from a student.
                 let real = path.canonicalize().ok().filter(|_| !is_inside);
                 let mut upload = match (indices.get(path), &real) {
                     (Some(at), None) => uploads[*at].clone(),

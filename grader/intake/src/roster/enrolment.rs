@@ -91,18 +91,17 @@ impl Enrolment {
         member
     }
 
-    /// Creates the `Member` for the student that the upload of `author` is named after, either by
-    /// the platform or by its folder name.
+    /// Creates the `Member` for the student `author`. The platform or the name of the uploaded
+    /// folder identifies this student as the owner of the upload.
     pub(super) fn author_member(
         &mut self,
-        author_member: &Author<'_>,
+        author: &Author<'_>,
         question: Option<&Question>,
     ) -> Member {
-        let mut member =
-            self.new_member(names::of_path(&author_member.upload.name), author_member.upload, None);
+        let mut member = self.new_member(names::of_path(&author.upload.name), author.upload, None);
         member.questions.extend(question.cloned());
-        member.is_author = author_member.upload.people.first() == author_member.person;
-        add_author_details(&mut member, author_member);
+        member.is_author = author.upload.people.first() == author.person;
+        add_author_details(&mut member, author);
         member
     }
 

@@ -1,8 +1,8 @@
 //! Handles students who were removed from the class list (*leavers*).
 //!
-//! A leaver's grade cannot be exported, so a leaver gets no summary row and causes no question.
-//! However, a student who only has a different name or ID in a new list is not a leaver, and must
-//! not get 0 points for a missing upload.
+//! A leaver's grade cannot be exported, so a leaver gets no summary row and causes no question for
+//! the instructor. However, a student who only has a different name or ID in a new list is not a
+//! leaver, and must not get 0 points for a missing upload.
 //!
 //! The instructor is still asked who owns a leaver's upload if a partner needs the upload, or if a
 //! newly listed student may be the same person. A leaver's line in the table of exceptions may stay

@@ -92,7 +92,8 @@ pub(crate) struct Matches {
     /// A description of each column that produced at least one match, for use in messages.
     pub(crate) matched_by: Vec<String>,
     used_authors: BTreeSet<usize>,
-    /// The authors whose student was assigned a different upload by the instructor.
+    /// The authors who lost their match because the instructor assigned a different upload to the
+    /// same student.
     replaced_authors: BTreeSet<usize>,
 }
 
@@ -188,8 +189,9 @@ impl Matches {
             Name::from_id,
             &numbers,
         ));
-        // Treat the part before the `@` as a login only for addresses at the school's domain. Do
-        // not use it for an author with a student ID if student IDs have already produced matches.
+        // Treat the part before the `@` as a login only for addresses at the school's domain. If
+        // student IDs have already produced matches, use such a login only for authors who have no
+        // student ID.
         let (has_numbers, school) =
             (result.used_authors.len() > count_before, most_common_domain(authors));
         let mailboxes = queries_for(Identity::Email, &|person| {
@@ -197,8 +199,9 @@ impl Matches {
             email.filter(|_| !has_numbers || person.school_id.is_none()).map(Name::from_mailbox)
         });
         result.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
-        // If a platform's IDs have produced matches, they are complete. An author who is still
-        // unmatched has dropped the course, and must not be matched by name.
+        // If the platform's IDs have produced matches, assume that these IDs match every listed
+        // student. An author who is still unmatched has then dropped the course, and must not be
+        // matched by name.
         let has_ids = !result.used_authors.is_empty();
         result.match_by_mailbox_and_name(table, authors);
         let others: Vec<Vec<Name>> = authors.iter().map(pattern_ids).collect();
@@ -380,8 +383,9 @@ pub(crate) fn find_line(table: &Table, students: &[String], text: &str) -> Optio
     index.find(&name).filter(|fit| fit.positions.len() == 1)?.positions.first().copied()
 }
 
-/// Finds a row whose path points to the upload of a different listed student, who does not list the
-/// same upload. Returns that row and the row of the upload's owner.
+/// Finds a row whose path points to the upload of a different listed student. Returns that row and
+/// the row of the upload's owner. If the owner's row points to the same upload, the upload is
+/// shared and is not reported.
 ///
 /// `uploads` contains, for each row, the index of the upload that the row's path points to.
 pub(crate) fn find_misdirected_path<'t>(

@@ -48,8 +48,9 @@ impl OwnerResolver<'_> {
             if groups.contains_key(&letters_key(name)) || self.could_be_student(author, line) {
                 continue;
             }
-            // Unless the platform files a group's upload under a member's ID, the ID matched by
-            // accident. The ID was mistyped, or is the ID of a group.
+            // The ID matches, but the name does not. Some platforms store a group's upload under
+            // one member's ID. On any other platform, the ID matched by accident, because it was
+            // mistyped or is the ID of a group.
             if !author.has_group_ids(GroupIds::OfMember) {
                 matches.set_line(line, None);
                 continue;
@@ -122,7 +123,7 @@ impl OwnerResolver<'_> {
         let stored_choice = self.answers.stored_choice(&prompt);
         let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
         let is_valid = |choice: &str| choice == ACCEPT || lines(choice).is_some();
-        // Pass the listed students, because the answer that an upload belongs to no listed student
+        // Pass the listed students, so that the stored answer "it belongs to nobody on the list"
         // expires when a new student enrols.
         let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
         listed.sort_unstable();
@@ -285,8 +286,8 @@ impl OwnerResolver<'_> {
                 let mut prompt =
                     self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
                 prompt.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
-                // Earlier versions also asked if the team name was spelled consistently, and their
-                // stored answers still apply.
+                // Earlier versions asked this question even for a team whose name is always spelled
+                // the same. The answers that those versions stored still apply.
                 let choice = if is_exact {
                     Some(self.answers.former(&prompt.id).unwrap_or("partner").to_owned())
                 } else {
@@ -310,9 +311,9 @@ fn is_group_name(letters: &str) -> bool {
     rest.is_some_and(|rest| rest.chars().count() < 2 || rest.contains(|c: char| c.is_ascii_digit()))
 }
 
-/// Returns the open question about the owner of an upload in a class that has no class list. A
-/// question is asked if the upload comes from a platform that identifies no individual student for
-/// it.
+/// Returns the open question about the owner of an upload in a class that has no class list. The
+/// instructor is asked if the upload comes from a platform, and either names no student or looks
+/// like the upload of a group.
 pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
     author.platform()?;
     let shown = author.label();

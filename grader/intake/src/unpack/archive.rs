@@ -235,8 +235,8 @@ impl Read for LimitedReader<'_> {
     }
 }
 
-/// Copies exactly `size` bytes, and fails if the content has a different length. The size limits
-/// were checked against `size`.
+/// Copies exactly `size` bytes, and fails if the content has a different length. This matters
+/// because the unpacking limits were checked against `size`, not against the real length.
 fn copy_exact(
     from: &mut dyn Read,
     to: &mut File,

@@ -171,8 +171,8 @@ impl Edit {
         fs::rename(&self.kept, target)
     }
 
-    /// Returns `true` if the subpath `inside` of the edited folder, before the edit, had the same
-    /// files as the folder `today` has.
+    /// Compares the folder `today` with the subpath `inside` of the edited folder. Returns `true`
+    /// if the two had the same files before the edit was made.
     ///
     /// If no inventory was recorded, returns `true` only if the stamp of the source is unchanged.
     pub fn began_as(&self, inside: &Path, today: &Path) -> bool {
@@ -209,8 +209,8 @@ pub(crate) fn take_inventory(folder: &Path) {
     }
 }
 
-/// Returns the path of the record file of `folder`. The record file stores the source from which
-/// the folder was unpacked.
+/// Returns the path of the record file of `folder`. The record file stores the stamp (version
+/// identifier) of the source from which the folder was unpacked.
 pub(crate) fn record_path(folder: &Path) -> PathBuf {
     folder.with_file_name(format!(".{}.json", folder.file_name().unwrap_or_default().display()))
 }

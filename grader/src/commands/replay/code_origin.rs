@@ -30,8 +30,8 @@ pub(super) fn print_source_folder(source: &Source) -> Result<()> {
 /// Removes absolute paths that do not exist on this machine from the arguments. This lets a replay
 /// command from another machine, such as a CI job, work in a submission's folder.
 ///
-/// Only commands with `--was` are changed. The grader adds that flag to the commands that it
-/// prints, so a mistyped path is still an error.
+/// Only commands with `--was` are changed. That flag marks a command that the grader printed. In a
+/// command that the user typed, a wrong path is still an error.
 pub(crate) fn remove_foreign_paths(args: &mut ReplayArgs, global: &mut GlobalArgs) -> Result<()> {
     let is_foreign = |path: &mut PathBuf| path.is_absolute() && !path.exists();
     let current_dir = current_folder()?;

@@ -221,8 +221,8 @@ fn debuggable_program(program: &Program, rebuilt: &Harness, folder: &Path) -> Pr
     program.joined.clone_from(&rebuilt.program.joined);
     program.command.clone_from(&rebuilt.program.command);
     if let Some(judge) = &mut program.judge {
-        // Do not start the server processes from scratch, because the submission's code must
-        // already be loaded in the process that gdb attaches to.
+        // Fork the server processes instead of executing each one separately. The submission's code
+        // must already be loaded in the process that gdb attaches to.
         judge.anew = false;
     }
     program

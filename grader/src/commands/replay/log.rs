@@ -46,8 +46,8 @@ impl<'a> LogView<'a> {
         self.writer.is_stdout()
     }
 
-    /// Writes the HTML `pages` that a course's tester produced next to the log file. Does nothing
-    /// if the log goes to standard output.
+    /// Saves `pages` next to the log file. They are the HTML pages that a course's tester produced.
+    /// Does nothing if the log goes to standard output.
     pub(super) fn write_tester_pages(&self, pages: &[Vec<u8>]) -> Result<()> {
         let Some(log) = self.args.log.as_ref().filter(|_| !self.is_on_screen()) else {
             return Ok(());

@@ -69,8 +69,8 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
     }
     let last_ns = |operation: &Operation| operation.to_ns.unwrap_or(operation.from_ns);
     let blamed = || trace.operations.iter().filter(|operation| operation.is_blamed);
-    // Use the time of the offending operations and not the end of the run. The history is checked
-    // long after the contradictory responses occur.
+    // Use the time of the offending operations and not the end of the run. The test may check the
+    // client operations long after the contradictory responses occurred.
     let known_ns = blamed().map(last_ns).max().or_else(|| violation_ns(trace));
     let Some(failure_ns) = known_ns.or_else(|| trace.operations.iter().map(last_ns).max()) else {
         return Vec::new();

@@ -38,8 +38,8 @@ const BALANCES_BEFORE: [(AccountId, Amount); 2] = [(PAYER, 100), (PAYEE, 0)];
 const BALANCES_AFTER: [(AccountId, Amount); 2] = [(PAYER, 60), (PAYEE, 40)];
 const TRANSFER: Call = Call::Transfer(PAYER, PAYEE, 40, false);
 
-/// Time to wait for the reader threads. It is much longer than any call that is not blocked by
-/// another thread.
+/// Time to wait for the reader threads. A call that is not blocked by another thread finishes in
+/// much less time.
 const READER_TIMEOUT: Duration = Duration::from_millis(100);
 /// Maximum number of scheduling points at which a transfer is paused. A transfer is expected to
 /// have fewer.

@@ -18,8 +18,8 @@ use crate::{KNOBS, UNWEIGHTED_TEST};
 
 const SETUP: Setup = Setup { servers: 3, clients: 4, snapshot_every: None };
 
-/// The defaults for tests in which an RPC across a partition fails quickly. This lets a write at
-/// the new leader finish before the old leader's lease expires.
+/// The defaults for tests that need an RPC across a partition to fail quickly. Quick failures let a
+/// write at the new leader finish before the old leader's lease expires.
 const FAST_FAILURE_TEST: Test = Test {
     knobs: Some(Knobs { unreachable: Duration::from_millis(5), ..KNOBS }),
     ..UNWEIGHTED_TEST
@@ -103,8 +103,8 @@ impl<'a> PartitionPlan<'a> {
     /// Writes at the new leader, reads from the old leader, and then heals the partition. `action`
     /// runs before or during the read, as `timing` specifies.
     ///
-    /// `setting` describes the circumstances of this round. It appears only in the details of a
-    /// failure, because one stale read does not prove that these circumstances caused it.
+    /// `setting` describes the circumstances of this round. The text appears only in the details of
+    /// a failure, because one stale read does not prove that these circumstances are its cause.
     fn race_read_with_write(
         &self,
         timing: ActionTiming,

@@ -39,8 +39,8 @@ fn after_many_clients(service: &Service) -> Result {
     let reply = cluster.hold(Messages::replies().to(waiting_client));
     let append = service.start_calls(waiting_client, vec![service.append_call("x")]);
     reply.wait_for(1, Duration::from_secs(1));
-    // Disconnect the waiting client. Otherwise it would time out and retry, which would keep it in
-    // the duplicate table.
+    // Disconnect the waiting client. Otherwise the client would time out and retry, and the retries
+    // would keep its entry in the duplicate table.
     cluster.servers().for_each(|server| cluster.cut(waiting_client, server));
 
     cluster.step(2);

@@ -93,8 +93,8 @@ fn repeated_requests(service: &Service) -> Result {
 }
 
 /// Runs steps 1 and 2 of a test: makes writes, repeats their requests, and checks that the
-/// repetition has no effect. Returns the requests. A later read would reveal it if they took effect
-/// again.
+/// repetition has no effect. Returns the recorded requests. The writes are chosen so that a later
+/// read detects a request that took effect twice.
 fn write_and_repeat(service: &Service) -> Result<Vec<Sent>> {
     service.cluster.step(1);
     service.read_all(CLIENT_A)?;

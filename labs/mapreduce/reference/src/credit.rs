@@ -20,7 +20,7 @@ const SCORE_THRESHOLD: i64 = 400;
 /// - Fields may be quoted, and may have spaces around them.
 /// - The file may start with a byte order mark.
 ///
-/// Any other row causes an error that contains the file name and the line number.
+/// An invalid row causes an error that contains the file name and the line number.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Credit;
 

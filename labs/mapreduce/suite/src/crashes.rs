@@ -96,8 +96,8 @@ fn run_crash_test(
 }
 
 impl TestJob<'_> {
-    /// Returns the failure for a job that has made no progress for `timeout`, although workers are
-    /// available and lost tasks should have been reassigned.
+    /// Returns the failure for a job that has made no progress for `timeout`. In that time, the
+    /// coordinator should have reassigned each lost task to a running worker.
     fn no_progress_failure(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
         let message = format!(
             "the job has not ended, and no map or reduce has begun or ended for {} s; a task whose \

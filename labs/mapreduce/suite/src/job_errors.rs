@@ -173,8 +173,8 @@ fn expect_job_failure(
 const PANIC_EXIT_CODE: i32 = 101;
 
 impl TestJob<'_> {
-    /// Fails unless `process` has exited with a non-zero code and its last line contains `culprit`.
-    /// A panic or a death by signal is not accepted.
+    /// Fails unless `process` has exited with a non-zero code and the last line of its standard
+    /// error contains `culprit`. A panic or a death by signal is not accepted.
     fn expect_error(&mut self, process: &mut Process, culprit: &str) -> Result<(), Failure> {
         let code = process.poll_exit().and_then(|exit| exit.status.code());
         let exited_with_error = code.is_some_and(|code| code != 0 && code != PANIC_EXIT_CODE);

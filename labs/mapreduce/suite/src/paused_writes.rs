@@ -249,8 +249,8 @@ impl TestJob<'_> {
                 entries.iter().find(|entry| is_pause_file_map_end(entry) && entry.pid != first_pid);
             Ok(end_event.map(|entry| entry.pid))
         })?;
-        // A worker that starts another map call has reported its previous task. Such a call is
-        // available, because the blocked map task is reassigned repeatedly.
+        // A worker that starts another map call has reported its previous task. The worker can get
+        // another map task, because the coordinator keeps reassigning the blocked one.
         self.wait_for_optional_step(|job| has_started_next_map(&job.journal(), other_pid))
     }
 

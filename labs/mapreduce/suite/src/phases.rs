@@ -15,8 +15,8 @@ use super::texts::{add_numbered_texts, add_texts};
 
 /// How long the test blocks one call while all other workers are idle.
 const BLOCK_DURATION: Duration = Duration::from_secs(3);
-/// Maximum fraction of `BLOCK_DURATION` during which at least one of the idle processes may demand
-/// a CPU core.
+/// Limit on the CPU demand of idle processes. The demand is the fraction of the time during which
+/// at least one of the processes would run if the machine had no other load.
 pub(super) const MAX_IDLE_CPU_SHARE: Limit =
     Limit::new("idle-share", 0.2, "part of a core that idlers may want");
 /// Minimum CPU usage, as a fraction of one core, at which processes can be considered to busy-wait.

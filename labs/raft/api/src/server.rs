@@ -60,8 +60,8 @@ pub trait Raft: Send + Sync + 'static {
     fn services(self: Arc<Self>) -> Vec<Service>;
 
     /// Makes each of the next `count` saves reach the persister separately. Only the toolkit's
-    /// proxies for servers in other processes need this method, because they may merge consecutive
-    /// saves.
+    /// proxies for servers in other processes need this method. Consecutive saves from another
+    /// process may otherwise be merged into one save.
     #[doc(hidden)]
     fn separate_saves(&self, count: u32) {
         let _ = count;

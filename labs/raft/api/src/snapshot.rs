@@ -146,8 +146,9 @@ pub trait Snapshots: Raft {
     /// function must return quickly. You can implement [`Raft::make`] as
     /// `Self::make_with_snapshots(config.into())`.
     ///
-    /// A lab that builds on Raft calls this function when it creates its own server. That server
-    /// must also offer [`Raft::services`] to its peers, and must leave the stable storage to Raft.
+    /// A lab that builds on Raft calls this function when it creates its own server. The lab's
+    /// server must also offer [`Raft::services`] to its peers. It must not use the stable storage
+    /// itself, because Raft uses that storage.
     ///
     /// ```
     /// use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Defines variants of a correct Raft that do more than the paper's basic rules. A course may not
-//! accept all of these variants.
+//! Defines variants of a correct Raft that do more than the paper's basic rules. A course might
+//! reject some of these variants.
 
 use contracts::raft::Command;
 use labrt::time::{Duration, Instant};

@@ -2,8 +2,8 @@
 //! no-op entry of a new leader (§8).
 //!
 //! A Raft implementation may apply blank entries like any other entry. It may also hide them, and
-//! not count them in the indices that `start` returns and that it applies. Those indices are then
-//! lower than the indices in the log.
+//! count only client commands. In that case, the indices that `start` returns and the indices that
+//! the server applies are lower than the indices in the log.
 
 use crate::leaders::check_promise;
 use crate::traffic::{EntrySeen, Position};

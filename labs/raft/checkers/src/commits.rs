@@ -6,10 +6,11 @@
 //! leader is assumed to have the entries that it has sent. If all servers have an entry, its term
 //! does not matter.
 //!
-//! A committable entry is *committed* once a server that can know this declares it. The leader does
-//! so with its commit index, and any server does so by applying the entry. The two states differ
-//! because a leader may send an entry before storing it. A majority that includes the leader
-//! therefore does not prove that the entry is committed.
+//! A committable entry is *committed* once a server declares it committed, and that server can know
+//! this from its messages. The leader declares a commit with its commit index, and any server does
+//! so by applying the entry. The two states differ because a leader may send an entry before
+//! storing it. A majority that includes the leader therefore does not prove that the entry is
+//! committed.
 
 use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
@@ -53,7 +54,7 @@ struct Majority {
     last_index: LogIndex,
     /// One event for each server in the majority. The event is the acknowledgement of a follower,
     /// or the moment when the leader's own log was observed.
-    holders: Vec<Event>,
+    holder_events: Vec<Event>,
 }
 
 impl Commits {
@@ -115,12 +116,13 @@ impl Commits {
     /// can no longer be committed.
     ///
     /// `entries` is in reverse order, and each flag says whether the entry may be blank (not
-    /// submitted by a client). `holders` is the majority that has the new entries.
+    /// submitted by a client). `holder_events` has one event for each server of the majority that
+    /// has the new entries.
     fn replace_suffix(
         &mut self,
         kept_index: LogIndex,
         entries: Vec<(EntrySeen, bool)>,
-        holders: Vec<Event>,
+        holder_events: Vec<Event>,
     ) {
         self.committable.truncate(kept_index as usize);
         let mut blank_count = self.blanks_up_to(kept_index);
@@ -131,7 +133,7 @@ impl Commits {
         for majority in &mut self.majorities {
             majority.last_index = majority.last_index.min(kept_index);
         }
-        self.majorities.push(Majority { last_index: self.last_committable(), holders });
+        self.majorities.push(Majority { last_index: self.last_committable(), holder_events });
         let mut end = 0;
         self.majorities.retain(|majority| {
             majority.last_index > std::mem::replace(&mut end, majority.last_index)
@@ -141,7 +143,7 @@ impl Commits {
     /// Returns one event for each server of the majority that makes `index` committable.
     pub(crate) fn majority_of(&self, index: LogIndex) -> &[Event] {
         let first = self.majorities.partition_point(|majority| majority.last_index < index);
-        self.majorities.get(first).map_or(&[], |majority| &majority.holders)
+        self.majorities.get(first).map_or(&[], |majority| &majority.holder_events)
     }
 
     /// Records that all entries up to `index` were committed in `term` or earlier.
@@ -217,8 +219,8 @@ impl Checkers {
         // majority. Only this leader creates entries of its term, so the lookup does not need the
         // later entries of its log, which may not have been sent yet.
         if self.entry_tree.command_at(end).is_some() && self.commits.is_new_commit(end) {
-            let holders = leader.holder_events(term, index);
-            self.mark_committable(term, end, holders);
+            let holder_events = leader.holder_events(term, index);
+            self.mark_committable(term, end, holder_events);
             return;
         }
         // An entry that every server has is committable whatever its term is, because no later
@@ -228,14 +230,14 @@ impl Checkers {
             && index > 0
             && self.commits.term_at(index) != Some(entry_term)
         {
-            let holders = leader.holder_events(term, index);
-            self.mark_committable(term, Position { index, term: entry_term }, holders);
+            let holder_events = leader.holder_events(term, index);
+            self.mark_committable(term, Position { index, term: entry_term }, holder_events);
         }
     }
 
-    /// Marks all entries up to `end` as committable, because the servers in `holders` have these
-    /// entries in `term`.
-    fn mark_committable(&mut self, term: Term, end: Position, holders: Vec<Event>) {
+    /// Marks all entries up to `end` as committable, because a majority has these entries in
+    /// `term`. `holder_events` has one event for each server of that majority.
+    fn mark_committable(&mut self, term: Term, end: Position, holder_events: Vec<Event>) {
         let mut entries = Vec::new();
         let mut position = end;
         while position.index > 0
@@ -253,13 +255,13 @@ impl Checkers {
         // Entries that are committable but not yet committed may be overwritten. Their majority may
         // include the leader, which may have lost its copy in a crash.
         if position.index >= self.commits.commit_terms.len() as LogIndex {
-            self.commits.replace_suffix(position.index, entries, holders);
+            self.commits.replace_suffix(position.index, entries, holder_events);
             self.commits.acknowledged_term = term;
         }
     }
 
-    /// Returns whether the parsed messages do not make `index` committable, but unparsed messages
-    /// may. If so, the checks of entries are disabled.
+    /// Returns `true` if `index` is not committable according to the parsed messages, but unparsed
+    /// messages may have made it committable. In that case, also disables the checks of entries.
     pub(crate) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
         index > self.commits.last_committable() && self.opaque_explains_commit(index)
     }

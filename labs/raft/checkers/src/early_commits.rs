@@ -10,9 +10,9 @@ use crate::traffic::Position;
 use crate::{Checkers, LogIndex, ServerId, Violation};
 
 impl Checkers {
-    /// Handles a `server` that treats `index` as committed before it can know that from messages.
-    /// If two servers are a majority and a leader has sent it that entry, this is allowed with a
-    /// warning.
+    /// Handles a `server` that treats `index` as committed before the messages show that commit.
+    /// This is allowed, with a warning, if two servers are a majority and a leader has sent the
+    /// entry to `server`.
     pub(crate) fn allow_early_commit(&mut self, server: ServerId, index: LogIndex) {
         let last_committable = self.commits.last_committable();
         if index <= self.servers[server].known_commit.min(last_committable) {
@@ -43,9 +43,9 @@ impl Checkers {
         has_command
     }
 
-    /// Returns the end of the longest log that `server` may have received from a leader, and that
-    /// ends in that leader's term. All entries of the log must have been observed. Returns `None`
-    /// if there is no such log, or if a majority is not two servers.
+    /// Returns the end of the longest log that `server` may have received from a leader. The log
+    /// must end with an entry of that leader's term, and all its entries must have been observed.
+    /// Returns `None` if there is no such log, or if a majority is not two servers.
     fn early_commit_end(&self, server: ServerId) -> Option<Position> {
         let newest_entry = self.servers[server].newest_from_leader;
         let max_index = newest_entry.index.min(self.entry_tree.entry_count() as LogIndex);

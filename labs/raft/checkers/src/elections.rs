@@ -30,8 +30,9 @@ struct Elections<'a>(Vec<Election<'a>>);
 impl Elections<'_> {
     /// Calls `find` on the candidates of each election, to see whether a symptom is frequent.
     ///
-    /// If more than one in `one_in` elections has a match, returns a phrase such as "3 of 4
-    /// elections" and the last match. Otherwise returns `None`.
+    /// A symptom is frequent if the fraction of elections with a match is greater than
+    /// `1 / one_in`. In that case, returns a phrase such as "3 of 4 elections" and the last match.
+    /// Otherwise returns `None`.
     fn find_frequent<T>(
         &self,
         one_in: usize,

@@ -85,8 +85,8 @@ impl Part {
         }
     }
 
-    /// Returns the position of the last segment of `path` in [`names`](Self::names), or `None` if
-    /// the segment is not in that list.
+    /// Looks up the last segment of `path` in [`names`](Self::names), and returns its position in
+    /// that list, if any. Underscores in the listed names are ignored.
     pub fn rank(self, path: &str) -> Option<usize> {
         let name = path.rsplit('.').next().unwrap_or(path);
         self.names()
@@ -198,9 +198,9 @@ impl<'a> Fields<'a> {
 
     /// Returns the index of the field whose name best matches the role `part`.
     ///
-    /// Among fields with the same name, the outermost field wins, and then a field in the struct
-    /// that has the contract's fields. This is needed because a nested conflict hint may also have
-    /// a `term` field.
+    /// If several fields have the same name, the outermost field wins. At the same depth, a field
+    /// wins if its struct also has a field such as `success` or `leader_id`. This is needed because
+    /// a nested conflict hint may also have a `term` field.
     pub(crate) fn find_by_role(&self, part: Part) -> Option<usize> {
         let parent_len = |field: &Field<'_>| field.path.rfind('.').map_or(0, |dot| dot + 1);
         let is_outside_main_struct = |field: &Field<'_>| {

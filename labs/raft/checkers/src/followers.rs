@@ -168,9 +168,9 @@ impl Checkers {
         Ok(())
     }
 
-    /// Returns the entry before the `next_index` of a successful reply, if that entry is after the
-    /// end of `append` and `server` may have it. The entry may come from another request that has
-    /// not been answered yet.
+    /// Returns the entry before the `next_index` of a successful reply, if the reply claims more
+    /// entries than `append` contains. The extra entries may come from another request that has not
+    /// been answered yet. Returns `None` if `server` cannot have that entry.
     fn claimed_end_beyond_request(
         &self,
         server: ServerId,

@@ -16,7 +16,7 @@ pub(crate) struct HeldLog {
     pub(crate) end: Position,
     /// The term of the latest leader to which the server acknowledged this log.
     pub(crate) acknowledged_term: Term,
-    /// The number of the server's incarnation in which the acknowledged log reached its length.
+    /// The incarnation number that the server had when its acknowledged log last grew.
     pub(crate) incarnation: u32,
     /// Number of received messages that could have truncated the server's log.
     pub(crate) possible_truncations: u32,

@@ -28,8 +28,8 @@ struct Challenge<'a> {
 }
 
 impl Leader {
-    /// Returns a stall if this leader of `term` keeps sending heartbeats, but reports that it is
-    /// not the leader or accepts no commands.
+    /// Returns a diagnosis (`Stall`) if this leader of `term` keeps sending heartbeats but does not
+    /// act as leader. Either it reports that it is not the leader, or it accepts no commands.
     pub(crate) fn inactive_leader_stall(&self, term: Term) -> Option<Stall> {
         let keeps_sending = |since: &Duration| self.last_sent_at() > *since + MAX_HEARTBEAT_GAP;
         let (since, problem) = if let Some(since) = self.denies_leading_since.filter(keeps_sending)
@@ -76,8 +76,8 @@ impl Checkers {
         self.leaders.values_mut().next_back().filter(|leader| leader.server == server)
     }
 
-    /// Returns a stall that explains frequent leader changes, if several leaders were deposed
-    /// within `scope` and most of them for the same reason.
+    /// Returns a diagnosis (`Stall`) that explains frequent leader changes. Several leaders must
+    /// have been deposed within `scope`, and most of them for the same reason.
     pub(crate) fn leader_churn_stall(&self, scope: Scope<'_>) -> Option<Stall> {
         let find_challenge = |(term, leader): (&Term, _)| {
             let next = term.checked_add(1)?;

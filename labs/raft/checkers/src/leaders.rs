@@ -226,9 +226,9 @@ impl Checkers {
 
     /// Checks that a leader does not overwrite an entry when it puts a new command at `position`.
     ///
-    /// An implementation whose messages cannot be parsed may count only client commands in the
-    /// indices that it returns. Its log indices then differ from those indices, so `position` is
-    /// not compared with the observed log in that case.
+    /// The indices that an implementation returns might count only client commands, and so differ
+    /// from its log indices. `position` is not compared with the observed log if that is possible,
+    /// for example because the messages cannot be parsed.
     fn check_append_only(
         &mut self,
         server: ServerId,

@@ -5,9 +5,9 @@
 //!   fields.
 //! - Extra numeric fields may transmit anything that the sender knows, but they do not change the
 //!   meaning of a known field.
-//! - All other messages are *opaque*, which means that they may carry any votes and entries. This
-//!   applies to other RPC methods, messages with extra lists, and requests that an extra flag marks
-//!   as a different kind of request.
+//! - A message that does not fit these rules is *opaque*, which means that it may carry any votes
+//!   and entries. This applies to other RPC methods, and to messages with an extra non-empty list.
+//!   It also applies if an extra flag marks a request as a different kind of request.
 //! - A message of one of the contract's methods is *unreadable* if it lacks a required field.
 //!
 //! Messages that use the contract's own types are decoded directly. All other messages are passed

@@ -60,8 +60,8 @@ impl Checkers {
         receiver.opaque_input.newest_entry = receiver.opaque_input.newest_entry.max(newest);
         receiver.opaque_input.may_have_votes = true;
         let (term, index) = newest;
-        // Skip a receiver that is already bound to a later term, because it acknowledges nothing to
-        // the leader of this entry's term.
+        // Skip a receiver that has a later binding term (see `terms`), because that receiver
+        // acknowledges nothing to the leader of this entry's term.
         if term >= receiver.terms.binding && index > 0 {
             let max_index =
                 &mut self.opaque_max_indices.entry(term).or_insert_with(|| vec![0; servers])[to];

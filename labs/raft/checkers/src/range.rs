@@ -14,27 +14,27 @@ const MAX_TERM_OR_INDEX: u64 = i64::MAX.cast_unsigned();
 const UNDERFLOW_HINT: &str = "which no run can reach: has a number gone below zero?";
 
 /// Checks that a `term` from `server` is within the valid range.
-pub(crate) fn check_term(server: ServerId, check_term: Term) -> SafetyResult {
-    if check_term <= MAX_TERM_OR_INDEX {
+pub(crate) fn check_term(server: ServerId, term: Term) -> SafetyResult {
+    if term <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names term {check_term}, {UNDERFLOW_HINT}");
+    let message = format!("server {server} names term {term}, {UNDERFLOW_HINT}");
     Err(Violation::new(TermsNeverGoBack, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
 /// Checks that an `index` from `server` is within the valid range.
-pub(crate) fn check_index(server: ServerId, check_index: LogIndex) -> SafetyResult {
-    if check_index <= MAX_TERM_OR_INDEX {
+pub(crate) fn check_index(server: ServerId, index: LogIndex) -> SafetyResult {
+    if index <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names index {check_index}, {UNDERFLOW_HINT}");
+    let message = format!("server {server} names index {index}, {UNDERFLOW_HINT}");
     Err(Violation::new(LogMatching, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
 /// Checks that the term and the log position in a `request` from `server` are within the valid
 /// range.
-pub(crate) fn check_request(server: ServerId, check_request: &Request<'_>) -> SafetyResult {
-    let (request_term, position) = match check_request {
+pub(crate) fn check_request(server: ServerId, request: &Request<'_>) -> SafetyResult {
+    let (request_term, position) = match request {
         Request::Vote(vote) => {
             (vote.term, Position { index: vote.last_log_index, term: vote.last_log_term })
         }

@@ -4,9 +4,10 @@
 //! therefore checked like an AppendEntries request that contains this whole log and declares it
 //! committed. The other checks need no special cases for snapshots.
 //!
-//! From then on, the receiver may have that log. Its reply does not prove this, because the reply
-//! in the paper cannot refuse, and some servers install a snapshot only after they have replied. No
-//! commit depends on the reply, because the entries of a snapshot are already committed.
+//! After the request has arrived, the receiver may have that log. The receiver's reply does not
+//! prove that it has the log. In the paper, this reply cannot refuse, and some servers install a
+//! snapshot only after they have replied. No commit depends on the reply, because the entries of a
+//! snapshot are already committed.
 
 use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};

@@ -20,7 +20,7 @@ const MAX_PROGRESS_DELAY: Duration = Duration::from_millis(1500);
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stall {
-    /// The time of the run at which the cluster stopped making progress.
+    /// The elapsed time of the run when the cluster stopped making progress.
     pub since: Duration,
     /// One or two sentences that describe the missing step and the code to look at.
     pub cause: String,

@@ -56,9 +56,9 @@ impl Checkers {
         }
     }
 
-    /// Describes the latest leader's snapshot for the follower `to`, if the leader got no reply and
-    /// has not resent the snapshot for a long time. The follower must also keep refusing the
-    /// leader's other requests.
+    /// Describes a snapshot that the latest leader has sent to the follower `to` and then
+    /// abandoned. This means that the leader got no reply, and has not resent the snapshot for a
+    /// long time. Returns `None` unless the follower also keeps refusing the leader's requests.
     fn explain_abandoned_snapshot(&self, to: ServerId) -> Option<String> {
         let (_, leader) = self.leaders.last_key_value()?;
         let (last, sent_at) = leader.sent_to[to].last_snapshot?;

@@ -20,7 +20,8 @@ pub struct Violation {
     /// If a server applied an index out of order, the last index that the server had applied
     /// before.
     pub applied_before: Option<LogIndex>,
-    /// The course rule that was broken, if a safe Raft implementation can behave in this way.
+    /// The course rule that was broken, if the behaviour breaks only that rule and not Raft's
+    /// safety.
     pub(crate) rule: Option<CourseRule>,
 }
 

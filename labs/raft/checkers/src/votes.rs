@@ -85,8 +85,8 @@ impl Checkers {
         self.record_departure(Violation::new(ElectionSafety, message).servers([server]));
     }
 
-    /// Checks the `reply` of a voter to a RequestVote. `terms_before` contains the voter's terms
-    /// when the request arrived.
+    /// Checks the `reply` of a voter to a RequestVote. `terms_before` contains the voter's highest
+    /// term and binding term when the request arrived.
     pub(crate) fn check_vote_reply(
         &mut self,
         incarnation: Incarnation,
@@ -158,9 +158,9 @@ impl Checkers {
         let message =
             format!("server {server} votes for {new_vote} in term {term}, but had {action}{since}");
         self.history.add(server, EventKind::Votes { term, candidate });
-        // A vote request after a vote for another server proves a forgotten vote only across a
-        // restart. Within one incarnation, the request may be sent late, after the server has given
-        // up its candidacy.
+        // A server may request votes after it has voted for another server in the same term. This
+        // proves that it forgot the vote only if it restarted in between. Within one incarnation,
+        // the request may be sent late, after the server has given up its candidacy.
         let has_forgotten = candidate == server && earlier.incarnation < number && !earlier.is_late;
         let is_unsafe =
             has_forgotten || self.is_unsafe_vote_change(server, term, earlier, Some(candidate));
@@ -193,8 +193,9 @@ impl Checkers {
             && new_vote.is_none_or(|new_vote| is_effective(new_vote) && leader != Some(new_vote))
     }
 
-    /// Returns a phrase about what `server` has done since its `vote` in `term` that may have made
-    /// it forget the vote. The phrase mentions only a restart if there is no other possible cause.
+    /// Returns a phrase about the events that may have made `server` forget its `vote` in `term`,
+    /// such as ", before its restart". A restart is named as the only cause if no other cause is
+    /// known.
     pub(crate) fn describe_since_vote(
         &self,
         server: ServerId,

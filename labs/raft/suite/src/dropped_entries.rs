@@ -52,8 +52,9 @@ pub fn dropped_entries(cluster: &Cluster) -> Result {
 /// Runs one round in which the log of the former leader A is repaired, and A then restarts. Returns
 /// whether A had accepted a conflicting entry.
 ///
-/// If `is_long` is set, the repair may take several requests. The first requests only repeat
-/// entries that A already has, and must not make A commit the entries that follow.
+/// If `is_long` is set, the log is long, so the repair may take several requests. The first
+/// requests only repeat entries that A already has. These requests must not make A commit its later
+/// entries.
 fn restart_after_log_repair(
     cluster: &Cluster,
     dropped_count: usize,

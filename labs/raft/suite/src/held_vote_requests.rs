@@ -59,8 +59,9 @@ impl Cluster {
     /// before they reach any server. Leaves the candidate disconnected. Returns `None` if no such
     /// requests were captured.
     ///
-    /// If the candidate needs pre-votes, the connected servers grant them. Their outgoing calls
-    /// remain blocked until the test heals the links, so that their terms do not change.
+    /// If the candidate needs pre-votes, the connected servers grant them. The outgoing calls of
+    /// those servers remain blocked until the test heals the links, so that their terms do not
+    /// change.
     pub(crate) fn hold_vote_requests(
         &self,
         candidate: ServerId,

@@ -7,8 +7,8 @@ use raft_api::ServerId;
 use crate::steering::{DELIVERY_TIME, SHORT_WAIT};
 use crate::{Cluster, election_time, filters};
 
-/// Number of entries that make the outdated candidate's log longer than the voter's log. A new
-/// leader in this workload appends fewer entries, including blank entries.
+/// Number of entries that make the outdated candidate's log longer than the voter's log. The next
+/// leader in this workload appends fewer entries than this, even if it adds blank entries.
 const EXTRA_ENTRIES: usize = 5;
 
 /// Checks on five servers that a voter rejects a candidate whose log lacks a newer entry (§5.4.1).

@@ -24,7 +24,7 @@ pub const LATENCY: Duration = Duration::from_millis(40);
 
 /// Number of times that the test crashes the leader.
 const LEADER_CRASHES: u32 = 40;
-/// Time after a leader's crash within which a new leader must be elected. A course allows the same
+/// Time after a leader's crash within which a new leader must be elected. CS350 allows the same
 /// time on a network without latency.
 const NEW_LEADER_DEADLINE: Duration = Duration::from_secs(5);
 /// Maximum number of elections that may miss `NEW_LEADER_DEADLINE`.

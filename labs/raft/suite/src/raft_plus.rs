@@ -13,8 +13,8 @@ use crate::{
     persistence, remembered, slow, small, stale_state, steered, waste,
 };
 
-/// Network settings for this suite. While the network is unreliable, it drops every reply and no
-/// request.
+/// The default network settings of this suite. While the network is unreliable, it drops every
+/// reply and no request.
 const REPLY_LOSS_NETWORK: Knobs = Knobs {
     request_loss: Chance { num: 0, den: 1 },
     reply_loss: Chance { num: 1, den: 1 },

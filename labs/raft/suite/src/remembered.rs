@@ -133,7 +133,8 @@ pub fn new_terms(cluster: &Cluster) -> Result {
 
 /// Number of times that [`many_candidates`] restarts a server.
 const RESTARTS: u32 = 150;
-/// Most restarts apply to the voter, but one in this many restarts applies to a candidate.
+/// One in this many restarts is the restart of a candidate. All other restarts are restarts of the
+/// voter.
 const CANDIDATE_RESTART_PERIOD: u32 = 4;
 /// Range of the random delay between two restarts, in milliseconds. It is about the time until one
 /// of the four candidates requests a vote.

@@ -7,8 +7,7 @@ use raft_api::Command;
 
 use super::Cluster;
 
-/// Time that a state machine needs for each command. It is longer than the election timeout of a
-/// follower.
+/// Time that a state machine needs for each command. It is longer than a typical election timeout.
 const APPLY_DELAY: Duration = Duration::from_millis(1500);
 /// Number of commands that the test submits without a pause.
 const COMMAND_COUNT: i64 = 4;

@@ -1,6 +1,6 @@
 //! Workloads that drive a cluster into situations in which known Raft bugs cause visible damage.
 //!
-//! The checkers detect these bugs in the messages, but only if they can decode them. These
+//! The checkers detect these bugs in the messages, but only if the messages can be decoded. These
 //! workloads make the bugs visible in the applied entries or in the leadership, for any message
 //! format. The steps only check for progress, because two commands at one index or two leaders in
 //! one term fail every test automatically.
@@ -103,7 +103,8 @@ pub const DEPOSED_LEADER_STEPS: &[&str] = &[
 /// (§5.1). If the follower accepts the stale entries, or the deposed leader counts a rejection as a
 /// success, two different commands are committed at one index.
 pub fn deposed_leader(cluster: &Cluster) -> Result {
-    // Run two rounds, because the new leader's log is empty only in the first round.
+    // Run two rounds. The new leader's log is empty in the first round, and has entries in the
+    // second.
     cluster.run_until_reached("a reply counts only for its request", 2, |_| {
         delay_heartbeat_reply(cluster)
     })?;
@@ -122,8 +123,8 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
             held_entries.wait_for(2, election_time() / 4);
         }
         cluster.disconnect(a);
-        // Wait for the new leader with a short poll interval, because a leader may stop sending
-        // entries to servers that have not replied for a long time.
+        // Poll often for the new leader, so that A is disconnected only briefly. Leader A may stop
+        // sending entries to servers that have not replied for a long time.
         let b = cluster.leader_after(term)?;
         cluster.agree_on_any(2)?;
 

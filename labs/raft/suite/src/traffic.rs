@@ -22,8 +22,8 @@ use super::message_trace;
 use super::observe::Observers;
 use super::safety::Inspector;
 
-/// The names of the RPC methods that the Raft contract defines. A message with any other method
-/// name may be the reply to one of these methods.
+/// The names of the RPC methods that the Raft contract defines. A Raft may use other method names
+/// too, for example to send a reply as a separate message.
 pub(super) const RAFT_METHODS: &[&str] =
     &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
 

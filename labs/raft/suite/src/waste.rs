@@ -169,9 +169,9 @@ const MISSED_COUNT: usize = 20;
 const COMMAND_SIZE: usize = 5000;
 /// How long the follower stays disconnected after the commands are committed.
 const DISCONNECT_DURATION: Duration = Duration::from_secs(20);
-/// Maximum number of bytes that the cluster may send without a warning. The limit allows sending
-/// all missed commands 40 times. A leader that resends them with every heartbeat sends them 200
-/// times.
+/// Maximum number of bytes that the cluster may send without a warning while the follower is
+/// disconnected. The limit allows sending all missed commands 40 times. A leader that resends them
+/// with each of ten heartbeats per second sends them 200 times.
 const MAX_SENT_BYTES: u64 = 40 * (MISSED_COUNT * COMMAND_SIZE) as u64;
 
 /// Commits large commands while a follower is disconnected. Warns if the cluster sends too many

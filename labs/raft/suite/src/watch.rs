@@ -42,8 +42,8 @@ pub struct Applied {
 #[derive(Debug)]
 struct AppliedState {
     log: AppliedLog<Command>,
-    /// The number of the current Raft instance of each server. Entries that an older instance
-    /// applies are discarded.
+    /// For each server, the sequence number of its current Raft instance. Entries that an older
+    /// instance applies are discarded.
     current_instances: Vec<u64>,
 }
 

@@ -4,9 +4,9 @@ use std::fmt;
 
 /// A safety property that must hold at every moment of every run.
 ///
-/// The first five properties are from Figure 3 of the Raft paper, and they depend on the remaining
-/// properties. A violation of a remaining property is a real mistake, because some sequence of
-/// events can turn it into a failure. Such a violation is visible long before a state machine goes
+/// The first five properties are from Figure 3 of the Raft paper. The other properties are the
+/// rules that make those five hold. Breaking such a rule is a real mistake, because some sequence
+/// of events can turn it into a failure. A broken rule is visible long before a state machine goes
 /// wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Property {
@@ -34,17 +34,17 @@ pub enum Property {
     /// A server keeps the entries that it has acknowledged, even across a restart, until a leader
     /// sends conflicting entries (§5.3, Figure 2).
     AcknowledgedEntriesStay,
-    /// An entry is committed and applied only after a majority has stored the leader's log up to an
-    /// entry of the leader's current term. That entry must be at the same or a later index (§5.3,
-    /// §5.4.2).
+    /// An entry is committed and applied only after a majority has stored it, together with an
+    /// entry of the leader's current term. The entry of the current term is either the same entry
+    /// or a later entry (§5.3, §5.4.2).
     CommitRule,
     /// A server applies every index exactly once and in order (§5.3).
     NoGaps,
     /// Servers share data only through messages. Every entry that a server applies or forwards came
     /// from a message or from the server's own clients (§5).
     NothingButMessages,
-    /// A leader's `matchIndex` for a follower is what the follower has acknowledged. It is never
-    /// higher, and does not decrease during the leader's term (Figure 2).
+    /// A leader's `matchIndex` for a follower is never higher than the index that the follower has
+    /// acknowledged. It does not decrease during the leader's term (Figure 2).
     ///
     /// This property is checked only when a server that exposes its state is inspected while it is
     /// leader. Reports therefore list violations of it, but never claim that it holds.

@@ -28,8 +28,8 @@ pub struct Weather;
 
 impl Contract for Weather {
     const KIND: &'static str = "weather";
-    // Let calls overlap without time passing, because simultaneous calls have no defined order, and
-    // the tests would notice any time that the node gains or loses.
+    // Let calls overlap without simulated time passing. Simultaneous calls have no defined order.
+    // The tests would also notice if the aggregator's process gained or lost any time.
     const GATHERS_CALLS: bool = true;
     /// The solution to run, the number of stations, and the averaging period.
     type Init = (Solution, usize, Duration);

@@ -18,8 +18,7 @@ const PERIOD: Duration = Duration::from_millis(800);
 const LONG_PERIOD: Duration = Duration::from_secs(5);
 /// Time for which the course's tests receive reports.
 const OBSERVATION_TIME: Duration = Duration::from_millis(6_100);
-/// Time span that determines the expected number of reports. The span is divided by the batch
-/// duration.
+/// The expected number of reports is this time span divided by the batch duration.
 const REPORT_COUNT_WINDOW: Duration = Duration::from_secs(6);
 /// Time after the start at which the course's quit test sends the quit signal.
 const QUIT_AT: Duration = Duration::from_millis(3_100);

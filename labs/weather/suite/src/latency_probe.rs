@@ -15,8 +15,8 @@ use super::moment::TOLERANCE;
 
 /// Duration of each sleep of the measuring thread.
 const PROBE_SLEEP: Duration = Duration::from_millis(5);
-/// Factor by which the measured latency is multiplied. The aggregator waits for threads that also
-/// wait, so it can be delayed more than once.
+/// Factor by which the measured latency is multiplied. The aggregator and the threads that it waits
+/// for can each wake up late, so the delays add up.
 const LATENCY_FACTOR: u32 = 2;
 
 /// Measures the machine's wake-up latency on a background thread until this value is dropped.

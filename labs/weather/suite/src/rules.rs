@@ -25,7 +25,7 @@ const LOCK_PROPERTY: &str = "locks are taken where they may be";
 /// Maximum number of lock locations that a failure lists.
 const MAX_LISTED_LOCKS: usize = 10;
 
-/// The test that the solution with channels takes no lock.
+/// Checks that the solution with channels takes no lock.
 pub(super) const CHANNELS: Test = test(
     "channels-no-lock",
     "TestNoLockChannels",
@@ -34,7 +34,7 @@ pub(super) const CHANNELS: Test = test(
     |ctx| check_lock_rule(ctx, Solution::Channels),
 );
 
-/// The test that the solution with locks takes a lock, and uses only locks from `labrt::sync`.
+/// Checks that the solution with locks takes a lock, and uses only locks from `labrt::sync`.
 pub(super) const MUTEX: Test = test(
     "mutex-a-lock",
     "TestALockMutex",

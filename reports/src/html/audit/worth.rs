@@ -13,7 +13,8 @@ use crate::units::count;
 pub(super) struct CatchesView {
     /// The tests that catch at least one bug that no other test catches.
     alone: Vec<OnlyCatcher>,
-    /// The tests that catch no bug that all other tests miss, grouped by suite.
+    /// The remaining tests, grouped by suite. Every bug that one of these tests catches is also
+    /// caught by another test.
     nothing_alone: Vec<SuiteCatches>,
 }
 
@@ -32,8 +33,8 @@ struct BugLink {
     name: String,
 }
 
-/// The tests of one suite that are not the only test to catch any bug. Each test is listed with the
-/// number of bugs that it catches.
+/// The tests of one suite whose bugs are all caught by other tests too. Each test is listed with
+/// the number of bugs that it catches.
 #[derive(Serialize)]
 struct SuiteCatches {
     id: String,

@@ -12,8 +12,8 @@ use crate::class::Row;
 use crate::plain_text::sanitize_line;
 use crate::score::Score;
 
-/// File extensions that a browser displays as text or downloads. A browser might run scripts in any
-/// other kind of file.
+/// Extensions of the files that a browser only displays as text or downloads. A browser might run
+/// scripts in any other kind of file.
 const SAFE_EXTENSIONS: [&str; 16] = [
     "7z", "csv", "diff", "go", "gz", "java", "md", "patch", "py", "rar", "rs", "tar", "tgz",
     "toml", "txt", "zip",
@@ -51,15 +51,15 @@ impl LinkBuilder {
 
     /// Returns a link to the instructor's report for the submission in `row`. Falls back to the
     /// text report if the submission was graded without `--html`.
-    pub(super) fn row_link(&self, row_link: &Row, note: &str) -> Link {
-        let owner = row_link.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
+    pub(super) fn row_link(&self, row: &Row, note: &str) -> Link {
+        let owner = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
         let [page, text] =
-            ["html", "txt"].map(|extension| format!("{}/report.{extension}", row_link.reports));
+            ["html", "txt"].map(|extension| format!("{}/report.{extension}", row.reports));
         let url = match self.folder {
             Some(_) => self.report_url(&page).or_else(|| self.report_url(&text)),
             None => Some(percent_encode(Path::new(&page))),
         };
-        Link::new(&format!("{}{owner}", row_link.id), url, note)
+        Link::new(&format!("{}{owner}", row.id), url, note)
     }
 
     /// Returns a link to the report for the submission in `row`, with the points as the link's
@@ -72,8 +72,8 @@ impl LinkBuilder {
 
     /// Returns a link to a generated report, or `None` if the file does not exist. The path
     /// `report` is relative to the page's folder.
-    pub(super) fn report_link(&self, report_link: &str) -> Option<Link> {
-        Some(Link::new("report", Some(self.report_url(report_link)?), ""))
+    pub(super) fn report_link(&self, report: &str) -> Option<Link> {
+        Some(Link::new("report", Some(self.report_url(report)?), ""))
     }
 
     /// Returns a link to `report` with the label `title`. The link has no URL if the report is

@@ -9,7 +9,7 @@ use crate::class::{Answer, Class, Question, Row, Status, Topic};
 use crate::plain_text::sanitize_line;
 use crate::replay;
 
-/// The answer choice that identifies a question about which of two uploads to grade. Such a
+/// If a review question offers this choice, it asks which of two uploads to grade. That kind of
 /// question does not accept a student ID as its answer.
 const OTHER_UPLOAD_CHOICE: &str = "other";
 
@@ -23,7 +23,8 @@ pub(super) struct QuestionForm {
     students: Vec<[String; 2]>,
 }
 
-/// An open question, with the submissions whose grades depend on its answer.
+/// An open review question for the instructor, with the submissions whose grades depend on the
+/// answer.
 #[derive(Serialize)]
 struct QuestionView {
     id: String,

@@ -184,8 +184,9 @@ impl LabReader<'_> {
         files
     }
 
-    /// Adds `program` and all packages of the lab that it imports. No package imports a program, so
-    /// it gets a generated folder that separates it from other programs in its source folder.
+    /// Adds `program` and all packages of the lab that it imports. The program is moved to a
+    /// generated folder, which separates it from other programs in its source folder. This is safe
+    /// because no package imports a program.
     pub(super) fn add_program(&mut self, program: ProgramSpec) -> Result<()> {
         let ProgramSpec { source, output, is_plugin } = program;
         let is_file = source.extension().is_some_and(|extension| extension == "go");

@@ -140,8 +140,8 @@ impl Script {
                     Some(name) => {
                         path.strip_prefix(name.trim_matches('"')).ok().and_then(normalize_path)
                     }
-                    // Match the import by name only, because the course's folder may lack a package
-                    // that students write.
+                    // Without a `go.mod`, match the import by name only, because the course's
+                    // folder may lack a package that students write.
                     None => path
                         .file_name()
                         .map(PathBuf::from)

@@ -28,10 +28,10 @@ pub(crate) struct Test {
 pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let statements = parse(&text)?.parts;
-    let mut survey = ScriptAnalyzer::default();
+    let mut analyzer = ScriptAnalyzer::default();
     let findings = statements
         .iter()
-        .map(|statement| survey.analyze_statement(statement))
+        .map(|statement| analyzer.analyze_statement(statement))
         .collect::<ParseResult<Vec<_>>>()?;
     let sections = find_sections(&findings);
     let mut tests = Vec::new();
@@ -45,7 +45,7 @@ pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
             if index == section.start {
                 let _ = write!(out, "{MARKER_COMMAND} begin {} :; ", statement.line);
             }
-            for (&mark_offset, (kind, line)) in survey.marks.range(statement.byte_range.clone()) {
+            for (&mark_offset, (kind, line)) in analyzer.marks.range(statement.byte_range.clone()) {
                 let _ =
                     write!(out, "{}{MARKER_COMMAND} {kind} {line} ", &text[offset..mark_offset]);
                 offset = mark_offset;

@@ -70,8 +70,8 @@ impl LockstepChannel {
 
     /// Sends `turn` to the node and waits for the node's report.
     fn exchange(&mut self, turn: Turn) -> Result<Report, Broken> {
-        // A stuck node has been asked for its location. It must not continue, because the moment of
-        // that request reveals the real time to it.
+        // A stuck node has already been asked to report where it is stuck. That request came at a
+        // moment of real time, which the node must not use. So the node gets no further `Turn`.
         if self.is_stuck.load(Ordering::Relaxed) {
             return Err(Broken::Unanswered);
         }
@@ -124,8 +124,8 @@ impl Node {
     /// Lets the node run repeatedly, one `Turn` at a time, until the node is stopped. Used on the
     /// simulated clock.
     ///
-    /// The calling thread belongs to the server's simulated machine, so the node shares that
-    /// machine's clock and pauses.
+    /// The calling thread belongs to the server's simulated machine. The node therefore uses that
+    /// machine's clock, and is paused whenever that machine is paused.
     pub(super) fn run_turns(self: &Arc<Self>, launch: &Launch) {
         let mut wake_time = None;
         loop {
@@ -143,8 +143,9 @@ impl Node {
             let now = as_nanos_u64(machine::elapsed());
             let next_event =
                 host::next_event().map_or(now + as_nanos_u64(MAX_UNCONTENDED_TURN), as_nanos_u64);
-            // If another thread is due within `MAX_CONTENDED_TURN`, the node still gets that much
-            // time. The other thread waits, like a thread that is ready now.
+            // If another thread is due sooner than `MAX_CONTENDED_TURN` from now, the node still
+            // gets the full `MAX_CONTENDED_TURN`. The other thread has to wait, like a thread that
+            // is already runnable.
             let quiet = next_event > now + as_nanos_u64(MAX_CONTENDED_TURN);
             let until = if quiet { next_event } else { now + as_nanos_u64(MAX_CONTENDED_TURN) };
             let probe = labrt::diagnosis::local_probe();

@@ -25,7 +25,8 @@ use crate::outcome;
 /// Maximum number of busy-waiting threads that a run reports.
 const MAX_BUSY_THREADS: usize = 20;
 
-/// An RPC that fails after at least this time has waited for a random timeout of the network.
+/// If an RPC fails only after this time or later, the judge assumes that the RPC ran into one of
+/// the network's random timeouts.
 const LONG_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum time by which the failure of a timed-out RPC is delayed, so that it is delivered when
 /// the node runs anyway. Without this delay, a leader with unreachable peers would be woken

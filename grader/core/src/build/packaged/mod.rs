@@ -34,7 +34,7 @@ const ZIP_END_RECORD: (i64, [u8; 4]) = (22, *b"PK\x05\x06");
 
 const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
-const JUDGE_PATH: &str = "release/judge";
+const UNPACKED_JUDGE: &str = "release/judge";
 const RUSTC_ENTRY: &str = "rustc";
 const CRATES_FOLDER: &str = "crates/";
 
@@ -86,10 +86,10 @@ pub fn warn_if_judge_lost() -> bool {
 }
 
 /// Unpacks the prebuilt judge and returns its path. Returns `None` if there is no prebuilt judge,
-/// if `toolkit` has different sources, or if the judge does not start on this machine. The result
-/// is cached, because a process uses only one toolkit.
+/// if `toolkit` differs from the embedded sources, or if the judge cannot be unpacked or started on
+/// this machine. The result is cached, because a process uses only one toolkit.
 pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
-    static JUDGE_PATH: OnceLock<Option<PathBuf>> = OnceLock::new();
+    static UNPACKED_JUDGE: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
         if warn_if_judge_lost() {
             return None;
@@ -103,7 +103,7 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
         }
         Some(file)
     };
-    JUDGE_PATH.get_or_init(find).as_deref()
+    UNPACKED_JUDGE.get_or_init(find).as_deref()
 }
 
 /// Returns the folder into which the prebuilt judge and crates are unpacked.
@@ -124,7 +124,7 @@ fn open_archive() -> io::Result<Option<ZipArchive<File>>> {
 }
 
 fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()> {
-    let name = entry_path(JUDGE_PATH);
+    let name = entry_path(UNPACKED_JUDGE);
     ensure!(archive.index_for_name(&name).is_some(), "it is for another toolkit");
     unpack_entry(&mut archive, &name, file)
 }

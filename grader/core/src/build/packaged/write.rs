@@ -8,13 +8,14 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
 use super::crates::INDEX_FILE;
-use super::{CRATES_FOLDER, JUDGE_PATH, OWN_EXECUTABLE, RUSTC_ENTRY, entry_path, open_archive};
+use super::{CRATES_FOLDER, OWN_EXECUTABLE, RUSTC_ENTRY, UNPACKED_JUDGE, entry_path, open_archive};
 use crate::build::cargo::{Artifact, BuildOutputs};
 use crate::build::prebuilt::{CONTRACTS, Prebuilt};
 use crate::plan::toolkit::Toolkit;
 
 /// Returns the bytes of this executable with the judge and the crates of `prebuilt` appended.
-/// `prebuilt` must include both the node side and the judge side of the toolkit.
+/// `prebuilt` must include the judge and the suites, and not only the crates that a server is
+/// linked to.
 pub fn with_judge_and_crates(
     prebuilt: &Prebuilt,
     toolkit: &Toolkit,
@@ -27,7 +28,7 @@ pub fn with_judge_and_crates(
         zip.start_file(entry_path(part), options)?;
         zip.write_all(contents)
     };
-    add(JUDGE_PATH, &fs::read(&prebuilt.suites().judge)?)?;
+    add(UNPACKED_JUDGE, &fs::read(&prebuilt.suites().judge)?)?;
     let version = prebuilt.compiler.version().map_err(|stop| io::Error::other(stop.message))?;
     add(RUSTC_ENTRY, version.as_bytes())?;
     let mut index = BuildOutputs::default();
@@ -54,7 +55,7 @@ pub fn without_crates() -> io::Result<Vec<u8>> {
         return fs::read(OWN_EXECUTABLE);
     };
     let mut zip = start_archive(Some(&mut own_archive))?;
-    for part in [JUDGE_PATH, RUSTC_ENTRY] {
+    for part in [UNPACKED_JUDGE, RUSTC_ENTRY] {
         zip.raw_copy_file(own_archive.by_name(&entry_path(part))?)?;
     }
     Ok(zip.finish()?.into_inner())

@@ -80,8 +80,8 @@ pub(crate) fn resolve_command_in(
         && program_name.contains('/')
         && standard_tool_name(&program_name).is_some()
     {
-        // A submission cannot gain read access to an installation by giving its path, so a program
-        // at such a path would fail to start. Drop these candidates.
+        // A submission does not get read access to an installation by giving the path of its
+        // program. Such a program would fail to start, so remove it from the candidates.
         let is_system_path =
             |path: &PathBuf| SYSTEM_FOLDERS.iter().any(|prefix| path.starts_with(prefix));
         let is_in_venv =

@@ -64,8 +64,8 @@ struct ProgressView {
     clocks: Vec<(Clock, u64)>,
     /// The build error message for each test whose lab failed to build, by test index.
     build_errors: BTreeMap<usize, String>,
-    /// The failure causes that have already been printed. `None` disables printing in fail-fast
-    /// mode, because the report follows the first failure immediately.
+    /// The failure causes that have already been printed. `None` in fail-fast mode, which prints no
+    /// causes because the report follows the first failure immediately.
     printed_causes: Option<BTreeSet<Key>>,
 }
 

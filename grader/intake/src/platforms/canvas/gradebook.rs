@@ -42,8 +42,8 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     })?;
     let has = |heading| column_index(&list, heading).is_some();
     let mut headings = LEADING_COLUMNS[..2].to_vec();
-    // Keep the ID columns in this order. The importer recognizes the other IDs only if they follow
-    // both `SIS User ID` and `SIS Login ID`.
+    // Keep the ID columns in this order. Canvas recognizes `Integration ID` and `Root Account` only
+    // if they follow both `SIS User ID` and `SIS Login ID`.
     if has(LEADING_COLUMNS[2]) {
         headings.extend(&LEADING_COLUMNS[2..4]);
         headings

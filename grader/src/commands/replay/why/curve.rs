@@ -162,8 +162,9 @@ impl FailureCurve {
         pools.array_windows().map(gap).collect()
     }
 
-    /// Returns the time at which to bisect `gap`. This is the time of its middle log line, or its
-    /// midpoint if it has few lines. Returns `None` if `gap` is narrow enough.
+    /// Returns the time at which to bisect `gap`. This is the time of the middle log line in `gap`.
+    /// If `gap` has few lines, it is the midpoint in time. Returns `None` if `gap` is narrow
+    /// enough.
     fn split_point(&self, gap: &RateJump) -> Option<u64> {
         let lines = self.line_times_between(gap.from_ns, gap.to_ns);
         let inner_lines = self.line_times_between(gap.from_ns + 1, gap.to_ns);

@@ -21,7 +21,8 @@ use crate::terminal::Progress;
 /// Maximum number of scheduler delays that are tested as the cause of a failure. The longest delays
 /// are tested first.
 const MAX_DELAYS_TESTED: usize = 3;
-/// Number of reruns that start just before a tested delay, and also just after it.
+/// Number of reruns that switch to new random numbers just before a tested delay. The same number
+/// of reruns switch just after the delay.
 const RUNS_PER_DELAY: u64 = 12;
 
 /// Reruns a failed run with new random numbers from different times on, to find out when the

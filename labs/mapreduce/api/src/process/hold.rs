@@ -4,9 +4,9 @@
 //! that reaches a pause point follows the first plan, the second process follows the second plan,
 //! and so on. When no plan is left, processes are not paused.
 //!
-//! A paused process reports its state by creating a symlink in the judge's folder, because it must
-//! not write to a file during a paused write. It then polls that folder for a file that allows it
-//! to continue.
+//! A paused process reports its state by creating a symlink in the judge's folder. A symlink is
+//! used because the process must not write to a file during a paused write. The process then polls
+//! that folder for a file that allows it to continue.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;

@@ -1,9 +1,9 @@
-//! Sends the judge, on request, a dump that shows what the threads of a coordinator or a worker are
-//! waiting for.
+//! Reports to the judge, on request, what the threads of a coordinator or a worker are waiting for.
 //!
 //! These processes run on the real clock and use the standard library's threads and locks, so the
 //! runtime does not track their threads. Instead, a background thread periodically samples which
-//! threads are blocked. It interrupts all threads when the judge requests a dump.
+//! threads are blocked. When the judge requests a thread dump, the background thread briefly
+//! interrupts all other threads to read their stacks.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

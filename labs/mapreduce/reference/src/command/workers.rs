@@ -11,8 +11,8 @@ use mapreduce::Progress;
 use super::cli::AppArgs;
 use super::exit::{CommandError, Result};
 
-/// Maximum number of worker deaths while no task finishes, per worker in the pool. More deaths
-/// indicate a systematic problem, so the job fails.
+/// Limits how many workers may die while no task finishes. The limit is this number times the size
+/// of the pool. More deaths indicate a systematic problem, so the job fails.
 const MAX_DEATHS_PER_WORKER: usize = 5;
 
 /// A set of worker processes. Dropping the pool kills the processes.

@@ -121,8 +121,8 @@ impl Dispatcher {
                 .resources
                 .as_ref()
                 .map(|resources| resources.folder.shared_folder().display());
-            // If the job has already ended, `folder?` accepts the worker. The answer to the
-            // worker's first call then reports the end of the job.
+            // If the job has already ended, `folder?` returns `None`, so the worker is accepted.
+            // The answer to the worker's first call then reports the end of the job.
             return Some(format!(
                 "it works in another folder than the coordinator's `{}`",
                 folder?

@@ -25,15 +25,15 @@ pub(crate) struct RunWriter<'a>(pub(crate) &'a mut FileWriter);
 
 impl RunWriter<'_> {
     /// Writes the next key. The key's values must follow.
-    pub(crate) fn begin_key(&mut self, begin_key: &[u8]) -> Result<()> {
-        self.write_text(begin_key)
+    pub(crate) fn begin_key(&mut self, key: &[u8]) -> Result<()> {
+        self.write_text(key)
     }
 
     /// Appends a value that occurs `count` times to the current key.
-    pub(crate) fn write_value(&mut self, write_value: &[u8], count: u64) -> Result<()> {
+    pub(crate) fn write_value(&mut self, value: &[u8], count: u64) -> Result<()> {
         assert!(count > 0, "0 ends the values");
         self.write_varint(count)?;
-        self.write_text(write_value)
+        self.write_text(value)
     }
 
     /// Writes the terminator that ends the values of the current key.
@@ -41,9 +41,9 @@ impl RunWriter<'_> {
         self.write_varint(0)
     }
 
-    fn write_text(&mut self, write_text: &[u8]) -> Result<()> {
-        self.write_varint(write_text.len() as u64)?;
-        self.0.write(write_text)
+    fn write_text(&mut self, text: &[u8]) -> Result<()> {
+        self.write_varint(text.len() as u64)?;
+        self.0.write(text)
     }
 
     fn write_varint(&mut self, mut number: u64) -> Result<()> {

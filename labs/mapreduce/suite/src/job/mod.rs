@@ -33,7 +33,8 @@ use super::server;
 pub(super) const REDUCES: u32 = 10;
 /// Time after which an unfinished task is reassigned, as specified by the course.
 pub(super) const DEFAULT_REISSUE_AFTER: Duration = Duration::from_secs(10);
-/// A reissue timeout that is longer than any test blocks a call, so that no task is reassigned.
+/// A long reissue timeout that prevents tasks from being reassigned. The tests that use this
+/// timeout block their calls for a shorter time.
 pub(super) const LONG_REISSUE_AFTER: Duration = Duration::from_mins(1);
 /// Maximum duration of a job in which no process crashes.
 pub(super) const JOB_TIMEOUT: Limit = Limit::new("job-s", 60.0, "seconds for a job");
@@ -59,7 +60,7 @@ pub(super) struct TestJob<'a> {
     inputs: Vec<(String, String)>,
     journal: Journal,
     gates: Gates,
-    /// The secret hash keys that all probes of this job use to compute their codes.
+    /// The secret keys for the hash codes that this job's probes append to their output.
     hash_keys: RandomState,
     /// Number of workers started so far, which is used to name each new worker.
     workers_started: u32,

@@ -1,4 +1,4 @@
-//! Measures whether a Raft meets the requirements of a course other than correctness. These
+//! Checks a course's requirements for a Raft other than correctness, such as time limits. These
 //! requirements are called demands.
 //!
 //! | module | purpose |
@@ -72,7 +72,8 @@ struct DemandState {
 struct Finding {
     severity: Severity,
     kind: FailureKind,
-    /// The name of the violated property, if the run's record lists that property.
+    /// The name under which reports list the violated property. `None` if reports do not list the
+    /// requirement as a property.
     property: Option<&'static str>,
     message: String,
 }
@@ -391,12 +392,12 @@ impl DemandState {
     ) -> Result<(), Finding> {
         if let Some(LateCall {
             message,
-            is_hung: is_lost,
-            is_state_query: is_question,
+            is_hung: hangs_forever,
+            is_state_query: is_query,
             awaits_reply,
         }) = self.calls.find_late_call(now)
         {
-            let severity = match (is_lost, is_question) {
+            let severity = match (hangs_forever, is_query) {
                 (true, _) => Severity::Failure,
                 (false, true) => Severity::Warning,
                 (false, false) => slow_call_severity,

@@ -24,8 +24,8 @@ pub struct Demands {
     /// Time within which a connected majority of the servers must elect a new leader. `None` means
     /// no limit.
     pub leader_within: Option<Duration>,
-    /// Time within which the winner of an election should send its first message. A later message
-    /// causes a warning. `None` means no limit.
+    /// Time within which the winner of an election should send its first message. Missing this
+    /// limit causes a warning. `None` means no limit.
     pub first_message_within: Option<Duration>,
 }
 

@@ -1,8 +1,8 @@
 //! Tests a server with random logs and messages, and compares its behaviour with [Figure
 //! 2](super::figure2).
 //!
-//! A wrong rule can give the right answer to a fixed example by chance. For instance, the hint that
-//! a follower returns in the course's example happens to be half of 6. These tests therefore use
+//! A wrong rule can give the right answer to a fixed example by chance. In the course's example, a
+//! follower's hint of 3 happens to be half of the leader's next index, 6. These tests therefore use
 //! different numbers in each run. The smallest cases come first, so that the failing case is short.
 
 use labkit::{Context, Failure, Test};
@@ -131,8 +131,8 @@ fn check_random_vote(ctx: &Context, max_len: usize) -> Result<(), Failure> {
         candidate_log.truncate(random_in(0..=candidate_log.len()));
     }
     let log_end = |log: &[Term]| (log.last().copied().unwrap_or_default(), log.len());
-    // The voter can have voted for this candidate (server 2) already only if the candidate's log is
-    // up to date.
+    // An earlier vote for this candidate (server 2) is possible only if the candidate's log is up
+    // to date.
     let earlier_vote = if log_end(&candidate_log) < log_end(&voter_log) { None } else { Some(2) };
     let voted_for = [None, None, Some(0), earlier_vote][random_in(0..=3)];
     let initial = State { log: fixtures::log(&voter_log), voted_for, ..fixtures::follower() };

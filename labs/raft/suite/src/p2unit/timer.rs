@@ -26,7 +26,7 @@ use super::{expect, test};
 const MAX_ELECTION_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Builds a server in the state `initial`, and lets its election timer expire. Then checks that
-/// `call` restarts the timer exactly if `should_restart` is true.
+/// `call` restarts the timer if and only if `should_restart` is true.
 fn check_timer(
     ctx: &Context,
     initial: State,

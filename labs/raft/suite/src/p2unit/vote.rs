@@ -29,8 +29,9 @@ fn check_vote(
     Ok(server)
 }
 
-/// Requests a vote in a new term from a follower with the log `[2 3 3]`, and checks that the answer
-/// is `granted`. `last` is the index and term of the candidate's last entry.
+/// Requests a vote in a new term from a follower with the log `[2 3 3]`. `last` is the index and
+/// term of the candidate's last entry. `granted` specifies whether the follower must grant the
+/// vote.
 fn check_up_to_date(ctx: &Context, last: (LogIndex, Term), granted: bool) -> Result<(), Failure> {
     let initial = State { log: log(&[2, 3, 3]), ..follower() };
     let voted_for = granted.then_some(2);

@@ -50,8 +50,9 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let index = cluster.agree_on_any(3)?;
         let snapshot_index = next_snapshot_index(index);
         let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
-        // A leader that does not wait for replies sends a snapshot only after a refusal. To cause a
-        // refusal, the rounds after the third hold back the entries instead of the replies.
+        // A leader that does not wait for replies sends a snapshot only after a refusal. If three
+        // rounds have not reached the situation, the extra rounds cause a refusal by holding back
+        // the entries instead of the replies.
         let delayed_messages =
             if round > 3 { filters::nonempty_appends().to(follower) } else { replies(follower) };
         let acknowledgements = cluster.hold(delayed_messages);

@@ -68,8 +68,9 @@ impl Progress {
     }
 
     /// Records that the follower rejected a request because its log does not match at index `prev`.
-    /// `hint` is the follower's suggestion for the next index. The rejection is stale if `prev` has
-    /// matched since, or if it would not lower the next index.
+    /// `hint` is the follower's suggestion for the next index. The next index stays unchanged if
+    /// the follower has acknowledged `prev` in the meantime, or if the rejection would not lower
+    /// it.
     pub(crate) fn record_rejection(&mut self, prev: LogIndex, hint: LogIndex) {
         self.is_responsive = true;
         let next = hint.min(prev).max(self.matched + 1);

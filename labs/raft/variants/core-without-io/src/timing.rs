@@ -21,6 +21,6 @@ pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 2_000;
 /// Maximum number of entries in one batch for the state machine.
 pub(crate) const MAX_APPLY_BATCH: usize = 100;
 
-/// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 67
+/// Maximum number of unanswered calls to one server. A call can block for 7 s, which is about 67
 /// heartbeat intervals.
 pub(crate) const MAX_OUTSTANDING_CALLS: usize = 100;

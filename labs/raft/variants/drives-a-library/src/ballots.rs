@@ -8,8 +8,9 @@ use crate::timing::VOTE_RESEND_TICKS;
 /// The vote requests of a candidate that have not been answered yet.
 ///
 /// The `raft` library sends each vote request once, and leaves retries (§5.1 of the paper) to the
-/// transport. Without retries, no leader is elected for a long time if two of three replies arrive
-/// after the next election has begun. A voter gives the same reply to a repeated request.
+/// transport. On a slow network, two out of three replies may arrive after the next election has
+/// begun. Without retries, electing a leader then takes a long time. A voter gives the same reply
+/// to a repeated request.
 #[derive(Debug, Default)]
 pub(crate) struct PendingVoteRequests {
     unanswered: Vec<Message>,

@@ -23,7 +23,7 @@ pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 500;
 /// Number of unacknowledged entries at which the leader stops sending more entries to a follower.
 pub(crate) const MAX_IN_FLIGHT_ENTRIES: u64 = 2_000;
 
-/// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 59
+/// Maximum number of unanswered calls to one server. A call can block for 7 s, which is about 59
 /// heartbeat intervals.
 pub(crate) const MAX_OUTSTANDING_CALLS: usize = 100;
 

@@ -115,8 +115,9 @@ impl Peer {
     }
 
     /// Records that the follower rejected `request` because its log does not match. `hint` is the
-    /// follower's suggestion for the next index (§5.3). The hint is ignored if the rejection refers
-    /// to an index that has matched since, or to an earlier probe.
+    /// follower's suggestion for the next index (§5.3). The hint is ignored if the rejection
+    /// answers an earlier probe, or if the follower has acknowledged the rejected index in the
+    /// meantime.
     pub(crate) fn record_rejection(&mut self, request: SentAppend, hint: LogIndex, now: Instant) {
         self.last_reply_at = now;
         let is_current = self.is_streaming || request.prev_index == self.next_index - 1;

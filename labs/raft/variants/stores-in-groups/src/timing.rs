@@ -16,7 +16,7 @@ pub(crate) const ELECTION_TIMEOUT: RangeInclusive<Duration> =
 /// Time after which a leader steps down if no majority has replied (§6.2 of Ongaro's thesis).
 pub(crate) const QUORUM_TIMEOUT: Duration = Duration::from_millis(800);
 
-/// Time after a request from the leader during which a server rejects PreVote requests (§9.6 of
+/// For this long after a request from the leader, a server rejects PreVote requests (§9.6 of
 /// Ongaro's thesis).
 pub(crate) const RECENT_LEADER_WINDOW: Duration = Duration::from_millis(400);
 
@@ -36,7 +36,7 @@ pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 500;
 /// Number of unacknowledged entries at which the leader stops sending more entries to a follower.
 pub(crate) const MAX_IN_FLIGHT_ENTRIES: u64 = 2_000;
 
-/// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 59
+/// Maximum number of unanswered calls to one server. A call can block for 7 s, which is about 59
 /// heartbeat intervals.
 pub(crate) const MAX_OUTSTANDING_CALLS: usize = 100;
 

@@ -1,5 +1,4 @@
-//! Finds the modules that are reachable from a file, and the paths into other packages that those
-//! modules use.
+//! Finds the modules that are reachable from a file, and lists their references to other packages.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,7 +10,7 @@ use super::modules::{Module, Package, UnreadableFile};
 /// loop if the imports form a cycle.
 const MAX_ALIAS_DEPTH: usize = 8;
 
-/// A path in the source that is not known to refer to the local package, with its file and line.
+/// A Rust path that may refer to another package, with the file and line where it appears.
 #[derive(Debug)]
 pub(super) struct Mention {
     pub(super) file: PathBuf,
@@ -27,8 +26,8 @@ enum ResolvedPath {
     Foreign(Vec<String>),
 }
 
-/// Returns the paths into other packages that are used by the modules in `file`, and by all modules
-/// reachable from them. Returns `None` if `file` contains no module of the package.
+/// Searches the modules in `file` and all modules reachable from them. Returns the Rust paths that
+/// may refer to other packages. Returns `None` if `file` contains no module of the package.
 ///
 /// # Errors
 /// Returns an error if a reachable file cannot be read or parsed.
