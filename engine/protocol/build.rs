@@ -1,5 +1,5 @@
-//! Fails the build with a clear message if the target is not Linux. Everything depends on this
-//! crate, so this script runs before the crates that would otherwise fail with pages of errors.
+//! Fails the build with a clear message if the target is not Linux. Most crates of the toolkit
+//! depend on this crate, so this script runs before they can fail with pages of errors.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");

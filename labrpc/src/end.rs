@@ -166,8 +166,8 @@ impl ClientEnd {
     /// receiver has no such method, or expects a different type, the run reports a warning.
     ///
     /// The network normally applies the same faults to a one-way message as to a request. However,
-    /// the first message that the receiver sends back within 25 ms of the arrival counts as the
-    /// *answer*. The network applies the faults of a reply to that answer.
+    /// the first one-way message that the receiver sends back within 25 ms of the arrival counts as
+    /// the *answer*. The network applies the faults of a reply to that answer.
     ///
     /// # Panics
     /// Panics if `args` cannot be encoded.

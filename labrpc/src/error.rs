@@ -34,7 +34,8 @@ pub enum RpcError {
     #[error("the call failed: no reply")]
     Failed,
     /// The server is running, but has no such service or method. The error message lists the
-    /// server's methods.
+    /// server's methods. This error is also returned if a method needs the sender's ID, but the
+    /// client end has no ID.
     #[error("{0}")]
     NoMethod(String),
     /// The arguments or the reply could not be encoded, or could not be decoded as the expected

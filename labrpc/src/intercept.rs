@@ -44,8 +44,9 @@ use crate::end::NetworkEnd;
 use crate::event::record;
 use crate::exchange::Recipient;
 
-/// A hook that decides whether the messages of one client end are delivered. Its methods run on the
-/// thread of the call.
+/// A hook that decides whether the messages of one client end are delivered. For a call, its
+/// methods run on the caller's thread. For a one-way message, they may run on a thread of the
+/// network.
 pub trait Interceptor: Send + Sync {
     /// Decides whether to deliver `request`. Called just before the request's handler would run.
     fn request(&self, request: &Request<'_>) -> Decision;

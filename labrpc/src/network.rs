@@ -29,8 +29,9 @@ use crate::{ClientEnd, Knobs, Name, Server};
 /// A simulated network. Clones are handles to the same network.
 ///
 /// A new network is reliable and has long reordering disabled. Its `Knobs` specify whether long
-/// delays are enabled. Each call reads the fault modes and the connections once, when its request
-/// is sent. A later change does not stop a request that is already in flight.
+/// delays are enabled. The faults and the destination of a call are chosen when its request is
+/// sent. A later change does not stop that request. However, the call fails if its end is disabled
+/// or its server is removed before the handler returns.
 ///
 /// The test chooses the names of client ends and servers, so an unknown name is a bug in the test.
 /// Some methods panic on an unknown name, as their documentation states.

@@ -158,7 +158,8 @@ impl Service {
     }
 
     /// Adds a method like [`relayed`](Self::relayed), but also passes the sender's ID to the
-    /// handler. The ID is `None` if the sender is not part of a test cluster.
+    /// handler. The ID is `None` if the sender is unknown, for example because its client end does
+    /// not belong to a test cluster.
     #[must_use]
     pub fn relayed_with_sender(
         self,

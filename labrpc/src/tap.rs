@@ -1,7 +1,8 @@
 //! Defines *taps*, which are hooks that let a test observe the calls of a client end or a server.
 //!
-//! A tap sees messages in their encoded form, and runs on the thread of the call. It must not block
-//! on anything that the `labrt` scheduler manages. It may stop the simulation.
+//! A tap sees messages in their encoded form, and runs on the thread that sends or handles the
+//! message. A tap must not block on anything that the `labrt` scheduler manages. A tap may stop the
+//! simulation.
 
 use serde::Deserialize;
 
@@ -38,7 +39,8 @@ pub trait SendTap: Send + Sync {
     /// Called when a call has finished, before the caller receives `answer`. Does nothing by
     /// default.
     ///
-    /// Every network fault is reported as [`RpcError::Failed`], regardless of its cause.
+    /// Every network fault is reported as [`RpcError::Failed`], regardless of its cause. A one-way
+    /// message has no reply, so it is reported with the same error as soon as it is sent.
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
         let _ = (call, answer);
     }

@@ -2,7 +2,9 @@
 //!
 //! A message is due if the leader has sent nothing for one heartbeat interval. A message is also
 //! due if there are entries to send and no earlier entries are waiting for an acknowledgement. In
-//! both cases, the message carries the entries from the follower's next index onwards. As a result:
+//! both cases, the message carries the entries from the follower's next index onwards. An
+//! unresponsive follower is an exception, and gets only empty heartbeats. These rules have the
+//! following effects:
 //!
 //! - Commands that are started while entries are in flight are batched into the next message.
 //! - Entries are sent once, unless a heartbeat interval passes without an acknowledgement.

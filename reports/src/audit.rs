@@ -62,10 +62,12 @@ pub struct Audit {
     /// Maximum number of iterations of the suites that only run on the real clock.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_count: u64,
-    /// Number of iterations of each suite against each correct solution.
+    /// Number of iterations of each suite against each correct solution. On the real clock,
+    /// `real_count` limits this number.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub variants_count: u64,
-    /// Whether a signal stopped the audit before all solutions were tested.
+    /// Whether some solutions have no result, because a signal stopped the audit or an error
+    /// occurred.
     pub interrupted: bool,
     /// Wall-clock duration of the whole audit in seconds, including the builds.
     pub wall_s: f64,

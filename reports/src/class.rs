@@ -110,7 +110,8 @@ pub enum Status {
 }
 
 impl Status {
-    /// Returns whether the submission's tests were run, which means that a report exists.
+    /// Returns whether this status implies that the submission's tests were run and a report
+    /// exists. Returns false for `Review`, although such a submission may have a report.
     pub fn has_report(self) -> bool {
         matches!(self, Self::Graded | Self::OutOfTime)
     }
@@ -159,7 +160,8 @@ pub struct Row {
     /// not been graded yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_outdated: bool,
-    /// One-line explanation of the status. `None` if there was no problem.
+    /// One-line explanation of the status and the score, such as a build error or a late penalty.
+    /// `None` if there is nothing to explain.
     pub reason: Option<String>,
     /// The final score of the submission.
     pub score: Score,
@@ -191,7 +193,7 @@ pub struct Row {
     /// The flaky tests, ordered by descending failure rate.
     pub flaky: Vec<FlakyTest>,
     /// One-line description of the sandbox that the runs used. `None` if all protections were
-    /// active.
+    /// active and each server had its own process, or if no sandbox was recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confinement: Option<String>,
     /// Notes about labs that do not build, and about submitted files that were ignored or replaced

@@ -31,7 +31,8 @@ pub struct TestCounts {
     pub runs: u64,
     /// Number of runs that failed.
     pub failed: u64,
-    /// Number of runs in which the toolkit itself failed.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit.
     pub errors: u64,
     /// Whether a property could not be observed because of the submission's design.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -166,7 +166,8 @@ pub struct FailedRun {
     pub replay: String,
 }
 
-/// The runs that produced no verdict, because the toolkit itself failed or the run was killed.
+/// The runs that produced no verdict, for example because the toolkit itself failed or the run was
+/// killed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Undetermined {

@@ -24,7 +24,7 @@ pub fn summary(report: &Report) -> String {
     markdown::render(report, MAX_SUMMARY_BYTES)
 }
 
-/// Returns the annotation lines to print, with an error for each failed test and a warning for each
+/// Returns the annotation lines to print, such as an error for a failed test and a warning for a
 /// flaky test. Source paths are prefixed with `root`, which is the package's folder inside the
 /// repository.
 pub fn annotations(report: &Report, root: &Path) -> String {

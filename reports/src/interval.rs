@@ -116,8 +116,8 @@ fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
 
 /// Computes the Wilson score interval for `k` failures in `n` runs.
 ///
-/// It is used when `n` is too large for the series expansion of the beta function. At that size, it
-/// equals the exact interval in all reported digits.
+/// It is used when `n` is too large for the series expansion of the beta function. At that size,
+/// the difference from the exact interval is negligible.
 fn wilson(k: f64, n: f64) -> (f64, f64) {
     /// The 97.5 % quantile of the standard normal distribution.
     const Z: f64 = 1.959_963_984_540_054;

@@ -144,8 +144,9 @@ fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> TestCaseStatu
     }
 }
 
-/// Classifies a failure for `JUnit`. A failed check is a `Failure`. Anything that ended the run
-/// before its checks is an `Error`.
+/// Classifies a failure for `JUnit`. A `Failure` means that the submission did not meet a
+/// requirement of the test, such as a check or an RPC limit. Other problems, such as a panic or a
+/// deadlock, are an `Error`.
 fn non_success_kind(failure: &FailureGroup) -> NonSuccessKind {
     use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, Safety, Style, TimeLimit};
     match failure.kind {

@@ -40,8 +40,8 @@ impl Parts {
     /// Opens the part files `first` and `others`, and checks that they belong to the same session.
     ///
     /// # Errors
-    /// Returns an error if a file is not a part file, or if two files belong to different sessions
-    /// or contain the same shard.
+    /// Returns an error if a file cannot be read as a part file, or if two files belong to
+    /// different sessions or contain the same shard.
     pub fn open(first: &Path, others: &[PathBuf]) -> Result<Self, PartError> {
         let (first, plan_line) = Part::open(first)?;
         let plan = first.plan(&plan_line)?;

@@ -67,7 +67,7 @@ pub struct Report {
     /// The score of the submission, if points are awarded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Marks>,
-    /// The results of each suite, in the order in which the suites were run.
+    /// The results of each suite, in the order in which the session's plan lists the suites.
     pub suites: Vec<SuiteReport>,
     /// The iteration times of each group of suites that share a time limit.
     #[serde(default)]
@@ -132,8 +132,8 @@ impl Report {
         failures.chain(compared.filter_map(|run| run.timeline.as_ref()))
     }
 
-    /// Returns the tests whose verdict is undetermined because the grader itself failed in some of
-    /// their runs.
+    /// Returns the tests whose verdict is undetermined because some of their runs neither passed
+    /// nor failed, for example because of an error in the grader.
     pub fn not_judged(&self) -> impl Iterator<Item = &TestReport> {
         self.tests().filter(|test| test.verdict == TestVerdict::Undetermined && test.errors > 0)
     }
@@ -223,7 +223,8 @@ pub struct Totals {
     pub pass: u64,
     /// Number of tests that passed in some runs and failed in others.
     pub flaky: u64,
-    /// Number of tests that failed in every run.
+    /// Number of tests that failed in every run. An exploration is counted if any of its runs
+    /// failed.
     pub fail: u64,
     /// Number of tests that reached code that is not implemented yet.
     pub not_implemented: u64,
@@ -240,8 +241,8 @@ pub struct Totals {
     pub runs: u64,
     /// Number of runs that failed.
     pub failed_runs: u64,
-    /// Number of runs in which the toolkit itself failed. These runs count as neither passed nor
-    /// failed.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit.
     pub errors: u64,
     /// Wall-clock time in seconds from the start of the first run to the end of the last run.
     pub wall_s: f64,

@@ -56,7 +56,8 @@ pub struct Plan {
     pub suites: Vec<SuiteInfo>,
     /// Number of runs of each test.
     pub count: u64,
-    /// Whether the user selected the suites by name. If so, a suite that is not implemented fails.
+    /// Whether the user selected suites or tests by name. If so, a test that is not implemented
+    /// counts as a failure for the exit code.
     pub is_named: bool,
     /// The inputs that the runs depend on, such as the submission's sources and the toolkit. The
     /// key is the name of the input.
@@ -372,9 +373,9 @@ impl Lines {
     }
 }
 
-/// Parses and sanitizes JSON like [`harmless::from_json`], but three times as fast. The speedup
-/// comes from using a parser that is compiled as part of `serde_json`, which is optimized while
-/// this crate is not.
+/// Parses and sanitizes JSON like [`harmless::from_json`], but three times as fast in a debug
+/// build. This function uses a parser that is compiled as part of `serde_json`. A debug build
+/// optimizes `serde_json`, but not this crate.
 fn from_json<T: DeserializeOwned>(json: &[u8]) -> Result<T, serde_json::Error> {
     let text = std::str::from_utf8(json).map_err(serde_json::Error::custom)?;
     let mut value: Value = text.parse()?;

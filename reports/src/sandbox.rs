@@ -14,9 +14,9 @@ pub struct Sandbox {
     /// The requested sandbox mode, which is `require`, `auto` or `off`.
     #[cfg_attr(test, schemars(extend("enum" = ["require", "auto", "off"])))]
     pub mode: String,
-    /// The runs in which each server had a separate process. The value is `full` for all runs,
-    /// `none` for no run, and `auto` for the first run of each test. `None` in reports of earlier
-    /// versions, and if the isolation cannot be chosen.
+    /// The runs in which each server had a separate process. `full` means all runs, and `none`
+    /// means no run. `auto` means the first run of each test and the runs on the real clock. The
+    /// field is `None` in reports of earlier versions, and if the isolation cannot be chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Option<crate::schema::Names<Isolation>>"))]
     pub isolation: Option<Isolation>,

@@ -224,8 +224,9 @@ impl Scheme {
 impl Flaky {
     /// Returns the fraction of its points that `test` earns, from 0 to 1.
     ///
-    /// Planned runs that were not executed count as failed. Runs in which the toolkit failed are
-    /// ignored. If fewer runs were planned than `AtLeast` requires, all runs must pass.
+    /// Planned runs that were not executed count as failed. Runs that neither passed nor failed,
+    /// such as toolkit errors, are ignored. If fewer runs were planned than `AtLeast` requires, all
+    /// runs must pass.
     fn earned_fraction(self, test: &TestCounts) -> f64 {
         let graded_runs = test.planned.saturating_sub(test.errors);
         let all_passed = test.verdict == TestVerdict::Pass && test.passed() >= graded_runs;

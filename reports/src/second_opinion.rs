@@ -90,7 +90,7 @@ impl TestReport {
     }
 
     /// Describes the result of the test's real-clock reruns and second attempts. Returns `None` if
-    /// no rerun was requested.
+    /// `second_opinion` is not set.
     pub(crate) fn describe_second_opinion(&self) -> Option<String> {
         let SecondOpinion { passed, failure, is_overruled } = self.second_opinion.as_ref()?;
         let runs = plural(*passed, "run");

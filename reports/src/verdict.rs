@@ -10,11 +10,12 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum TestVerdict {
-    /// At least one run passed, and no run failed.
+    /// At least one run finished, and every finished run passed.
     Pass,
     /// Some runs passed and some failed.
     Flaky,
-    /// At least one run failed, and no run passed.
+    /// At least one run failed, and no run passed. An exploration gets this verdict even if some of
+    /// its runs passed.
     Fail,
     /// The submission does not provide the tested contract (trait), or every run reached code that
     /// is not implemented.
@@ -34,7 +35,8 @@ pub struct Counts {
     /// Number of runs that failed because they reached unimplemented code. These runs are included
     /// in `failed`.
     pub not_implemented: u64,
-    /// Number of runs in which the toolkit itself failed. These runs are not included in `runs`.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit. These runs are not included in `runs`.
     pub errors: u64,
 }
 

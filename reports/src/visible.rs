@@ -9,8 +9,8 @@ use crate::{plain_text, replay};
 
 /// Returns a copy of `report` without the tests for whose full ID `hidden` returns true.
 ///
-/// Everything that could reveal the results of these tests is also removed. This includes their
-/// share of the points and totals, related notes, and the iteration times of their suites.
+/// Data that could reveal the results of these tests is also removed. This includes their share of
+/// the points and totals, related notes, and the iteration times of their suites.
 #[must_use]
 pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     if !report.tests().any(|test| hidden(&test.id)) {

@@ -109,7 +109,8 @@ impl Writer {
     ///
     /// # Errors
     ///
-    /// Returns an error if the write fails. An existing file is then left unchanged.
+    /// Returns an error if the write fails. An existing file is then normally unchanged. One
+    /// exception is a bind-mounted file, which is overwritten in place.
     pub fn write(&self, contents: &[u8]) -> Result<(), WriteError> {
         let result = match &self.target {
             Target::Stdout => write_and_flush(&mut io::stdout().lock(), contents),

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 /// File name of the built program inside a cache folder.
 pub const PROGRAM: &str = "submission";
 
-/// Message to print while waiting for another `grader` process that is running the same build.
+/// Message to print while a build waits for the build of another `grader` process.
 pub const OTHER_BUILDS: &str = "another grader is building, this one waits";
 
 /// A cache folder is removed if it has not been used for this long.

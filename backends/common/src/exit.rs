@@ -10,11 +10,13 @@ use std::io;
 use reports::github::Mistake;
 use reports::writer::WriteError;
 
-/// Every run of every test passed, or a command that runs no tests succeeded.
+/// The command succeeded. For example, every run of every test passed, or a replay reproduced the
+/// failure in its report.
 pub const PASSED: u8 = 0;
-/// The command line, an environment variable or the settings file is invalid.
+/// The command line, an environment variable, the settings file or an input file is invalid.
 pub const USAGE: u8 = 2;
-/// No test matches the user's selection.
+/// There is nothing to do, for example because no test matches the user's selection or a report
+/// contains no failure to replay.
 pub const NO_TESTS: u8 = 4;
 /// Something that the grader needs is missing or broken, such as its toolkit, a report to replay or
 /// a part of the system.
@@ -22,8 +24,9 @@ pub const SETUP: u8 = 96;
 /// The machine lacks a compiler, disk space, file descriptors or threads. This exit code implies
 /// nothing about the submission.
 pub const MACHINE: u8 = 97;
-/// At least one test failed in all of its runs, a required contract is not implemented, or an
-/// iteration exceeded the total time limit of its suites.
+/// At least one test failed in all of its runs, a test that the user selected by name is not
+/// implemented, or an iteration exceeded the total time limit of its suites. Commands such as
+/// `explore` and `check` also use this code if they find a failure.
 pub const TESTS_FAILED: u8 = 100;
 /// The submission does not build.
 pub const BUILD_FAILED: u8 = 101;
@@ -35,8 +38,8 @@ pub const WRITE_FAILED: u8 = 110;
 pub const FLAKY: u8 = 120;
 /// A replayed run did not reproduce the failure that the report describes.
 pub const NOT_REPRODUCED: u8 = 121;
-/// No test failed, but some tests have no verdict. Either the toolkit itself failed in a run, or
-/// the session ended before all runs were complete.
+/// No test failed, but the result is incomplete. For example, the toolkit itself failed in a run,
+/// or the session ended before all runs were complete.
 pub const UNDETERMINED: u8 = 122;
 /// The machine cannot provide the sandbox that `--sandbox require` demands.
 pub const UNCONFINED: u8 = 123;
@@ -106,7 +109,7 @@ impl Defect {
 /// An error that stops a command early. It contains the message for the user and the exit code.
 #[derive(Clone, Debug)]
 pub struct Stop {
-    /// The exit code, which is one of the constants in this module.
+    /// The exit code, as defined in this module.
     pub code: u8,
     /// The party that is responsible for the error.
     pub fault: Fault,

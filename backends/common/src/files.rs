@@ -1,7 +1,7 @@
 //! Helper functions and size limits for the files that `grader` reads and writes.
 //!
-//! The files of a submission, and files that the user specifies, are read only through [`text`] and
-//! [`bytes`].
+//! Use [`text`] and [`bytes`] to read the files of a submission, and files that the user specifies.
+//! Both functions enforce a size limit.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,7 +11,8 @@ pub use handin::files::{absolute, decoded, folder_name};
 
 use crate::exit::{self, SETUP, Stop};
 
-/// Maximum size in bytes of a `Cargo.toml`, a settings file or the formatter's configuration file.
+/// Maximum size in bytes of a small input file, such as a `Cargo.toml`, a settings file or a source
+/// file that the grader inspects.
 pub const SETTINGS_CAP: u64 = 1 << 20;
 
 /// Maximum size in bytes of a class's journal file. This is enough for thousands of students whose
@@ -26,7 +27,7 @@ pub const AUDIT_CAP: u64 = 128 << 20;
 pub const FOUND_CAP: u64 = 512 << 20;
 
 /// Returns the 1-based number of the line of `text` that contains the byte at `offset`. An offset
-/// at or past the end belongs to the last line.
+/// past the end is treated as the end of `text`.
 pub fn line_at(text: &str, offset: usize) -> usize {
     text[..offset.min(text.len())].matches('\n').count() + 1
 }

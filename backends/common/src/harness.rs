@@ -130,9 +130,9 @@ impl Harness {
         command
     }
 
-    /// Enables the determinism check for JSON-lines servers. After each run, every server receives
-    /// all of its events a second time and must give the same responses. Grades and replays rely on
-    /// this determinism.
+    /// Enables the determinism check for JSON-lines servers. After each run on the simulated clock,
+    /// every server receives all of its events a second time and must give the same responses.
+    /// Grades and replays rely on this determinism.
     #[must_use]
     pub fn checking_determinism(mut self) -> Self {
         if let Some(command) = &mut self.program.command {
@@ -157,9 +157,9 @@ impl Harness {
     }
 }
 
-/// Makes this process the parent of all processes that are orphaned from now on, such as those that
-/// a submission leaves running. Compiler servers that were started earlier are not adopted, because
-/// they should keep running.
+/// Makes this process the parent of its descendants that are orphaned from now on, such as
+/// processes that a submission leaves running. Compiler servers that were started earlier are not
+/// adopted, because they should keep running.
 pub fn adopt_orphans() {
     let _ = children::adopt_orphans();
 }

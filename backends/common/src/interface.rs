@@ -44,14 +44,14 @@ pub trait Buildable {
         false
     }
 
-    /// Returns whether the build failure `stop` points to a mistake in the submission. In that case
-    /// the machine is not suspected of causing the failure.
+    /// Returns whether the build failure `stop` points to a mistake in the submission. If not, the
+    /// machine is suspected of causing the failure.
     fn explains(&self, stop: &Stop) -> bool {
         !stop.mistakes.is_empty()
     }
 
-    /// Returns whether every source file of the submission equals the corresponding file in the
-    /// course's test folder.
+    /// Returns whether the submission is an unchanged copy of the source files in the course's test
+    /// folder. Test files are not compared. Only Go submissions can return `true`.
     fn is_the_courses(&self) -> bool {
         false
     }

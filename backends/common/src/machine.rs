@@ -138,7 +138,7 @@ pub fn advice(output: &str) -> Option<&'static str> {
 }
 
 /// Returns a machine error if a line in the `output` of a failed build reports that a thread could
-/// not be created.
+/// not be created. Ignores lines that contain a source location.
 #[deprecated = "a submission can print such a line; use `check_room`"]
 pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
     let has_location =

@@ -159,7 +159,7 @@ impl Screen {
     }
 
     /// Renders `report` as text that fits this stream. On a terminal, the failures are limited to
-    /// one screen, and the user can request more. A file or a CI log gets all failures.
+    /// one screen, unless `detail` is `Detail::All`. A file or a CI log gets all failures.
     pub fn render(self, report: &Report, detail: Detail) -> String {
         self.render_in(report, detail, Layout::default(), 0)
     }

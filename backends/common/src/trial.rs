@@ -28,8 +28,8 @@ pub fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
     trial(&stop.details).err().unwrap_or(stop)
 }
 
-/// Returns whether a broken machine could have caused `stop`. This is the case if the submission or
-/// the judge failed to build or to start.
+/// Returns whether a broken machine could have caused `stop`. This is true if the submission failed
+/// to build or to start, and for any error with the exit code `LISTING_FAILED`.
 fn may_be_machine_fault(stop: &Stop) -> bool {
     stop.defect().map_or(stop.code == LISTING_FAILED, Defect::is_of_build)
 }

@@ -94,7 +94,8 @@ impl File {
 pub enum LeftOut {
     /// The file cannot be read, or it alone exceeds the limit on the total size.
     Unreadable(Unreadable),
-    /// Other files have already used up the limit on the number of files or on their total size.
+    /// The limit on the number of files, on their total size or on the number of scanned directory
+    /// entries is already used up.
     NoRoom,
 }
 

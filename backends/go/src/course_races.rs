@@ -4,9 +4,9 @@
 //!
 //! A race is attributed to the course if both of these conditions hold:
 //!
-//! - None of these runs fails in the same way as the ordinary runs.
-//! - Each failure is a crash or a runtime error in the course's files, or occurs six times in 200
-//!   ordinary runs.
+//! - At least 90% of these runs pass, and none fails in the same way as the ordinary runs.
+//! - Each failure is a crash or a runtime error in the course's files, or occurs at least six times
+//!   in a series of 200 or more ordinary runs.
 //!
 //! The runs use the time budget for retrying failed tests on the real clock.
 

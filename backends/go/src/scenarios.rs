@@ -100,7 +100,7 @@ pub fn allowance() -> Allowance {
 /// Returns the time limit for a run of `scenario`.
 ///
 /// A run reaches this limit only if a call never returns. The judge reports a deadlock if the call
-/// is blocked for the whole second half of the limit.
+/// waits for a lock during the whole second half of the run.
 fn time_limit(scenario: &Scenario) -> Duration {
     let fault_time =
         Duration::from_nanos(ms_to_ns(scenario.until.0) + ms_to_ns(TRIGGER_TIMEOUT_IN_ALL.0));

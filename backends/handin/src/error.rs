@@ -9,7 +9,7 @@ pub enum Error {
     /// it.
     #[error("{0}")]
     Input(String),
-    /// The folder for the reports of the class cannot be written.
+    /// A file or folder cannot be written, such as the folder into which uploads are unpacked.
     #[error("{0}")]
     Write(String),
     /// Something that is required, such as git, is missing on this machine.

@@ -32,7 +32,8 @@ impl Late {
     /// Creates the rules for the deadline `due`. A submission is accepted up to `days` days late,
     /// and loses `penalty` percent of its points per day.
     ///
-    /// Returns `None` if no argument is set, and an error if only `days` or `penalty` is set.
+    /// Returns `None` if no argument is set, and an error if `days` or `penalty` is set without
+    /// `due`.
     pub fn new(
         due: Option<Zoned>,
         days: Option<u64>,

@@ -51,7 +51,8 @@ impl Crash<'_> {
     /// Returns the failure to report, and the number of printed lines that precede the stack trace.
     pub(super) fn to_failure(&self) -> (Failure, usize) {
         // If the process was killed by a signal or exited with status 0, a printed stack trace
-        // belongs to an earlier error that the server survived.
+        // belongs to an earlier error that the server survived. The stack trace of Python's
+        // `SystemExit` is an exception to this rule.
         let may_have_traceback = match self.failure_mode {
             FailureMode::Exited(status) => status.code().is_some_and(|code| code != 0),
             FailureMode::TimedOut(_) => true,

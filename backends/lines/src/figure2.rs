@@ -1,7 +1,8 @@
 //! Converts the bodies of Raft's RPCs between JSON and the network encoding.
 //!
-//! A body with exactly the fields of Figure 2 of the Raft paper is encoded in the same way as for a
-//! Rust server. Limits on the number of bytes sent therefore mean the same in every language.
+//! The Raft contract defines the fields of Figure 2 of the Raft paper, plus the hint `next_index`.
+//! A body with exactly the contract's fields is encoded in the same way as for a Rust server.
+//! Limits on the number of bytes sent therefore mean the same in every language.
 
 use std::borrow::Cow;
 

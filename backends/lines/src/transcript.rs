@@ -182,7 +182,8 @@ impl Lives {
     /// events of each process to a new process, one process at a time. Returns a failure for the
     /// first process whose responses differ.
     ///
-    /// `is_required` specifies whether the run's verdict depends on this check. If it is false, the
+    /// `is_required` specifies whether the run's verdict depends on this check. If it is true, a
+    /// transcript that was too large to record completely is also a failure. If it is false, the
     /// check gives up after a timeout.
     pub fn retell(&self, command: &NodeCommand, is_required: bool) -> Option<Failure> {
         self.stop();

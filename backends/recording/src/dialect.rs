@@ -83,9 +83,9 @@ impl Default for StartSignature {
 }
 
 impl Dialect {
-    /// Returns the format of `method`, or `None` if the method is not a standard Raft RPC. If the
-    /// method was not seen during inference, guesses the format from the field names in the request
-    /// `json`.
+    /// Returns the format of an RPC method, or `None` if the method is not known to be a standard
+    /// Raft RPC. If the method was not seen during inference, tries to guess the format from the
+    /// method's name and the field names in the request `json`.
     fn method_format(&self, method: &str, json: &[u8]) -> Option<Cow<'_, MethodFormat>> {
         if let Some(format) = self.methods.get(strip_service(method)) {
             return format.as_ref().map(Cow::Borrowed);
@@ -191,8 +191,9 @@ impl Dialect {
         Fields::parse(json)?.get(path)?.number()?.try_into().ok().filter(|term| *term > 0)
     }
 
-    /// Returns the index and term that a call of `Start` returned, or `None` if the server was not
-    /// the leader. `end` is the record of the call's return.
+    /// Returns the index and term that a call of `Start` returned. Returns `None` if the server was
+    /// not the leader, or if the results are not positive numbers. `end` is the record of the
+    /// call's return.
     pub(crate) fn parse_start_result(&self, end: &Record<'_>) -> Option<Position> {
         let result =
             |is_second: bool| parse_json(end.field(is_second.into())).filter(|number| *number > 0);

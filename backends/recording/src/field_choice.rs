@@ -98,8 +98,9 @@ pub(crate) struct Candidate<'a> {
     pub(crate) path: &'a str,
     /// Whether the field's name suggests the role that is being assigned.
     pub(crate) has_matching_name: bool,
-    /// Whether the field has the name that Figure 2 of the Raft paper uses for the role. If so, a
-    /// plausible but wrong value is treated as a bug, and the field keeps the role.
+    /// Whether the field has a standard name for the role, which is the name in Figure 2 of the
+    /// Raft paper or a common variant of it. If so, a plausible but wrong value is treated as a
+    /// bug, and the field keeps the role.
     pub(crate) has_paper_name: bool,
 }
 

@@ -111,7 +111,7 @@ pub(crate) struct Group {
     /// The RPC calls, handlers and method calls that are in progress, keyed by call ID.
     pending: HashMap<u64, PendingCall>,
     /// The reason why the checkers can no longer follow the cluster, and the time in nanoseconds
-    /// when that happened.
+    /// when that happened. The time is 0 if the reason concerns how a server was started.
     unobservable: Option<(String, u64)>,
     /// The time of the latest record from a running server, in nanoseconds.
     last_alive_ns: u64,

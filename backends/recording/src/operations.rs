@@ -134,8 +134,8 @@ impl RejectedHistory {
     }
 }
 
-/// Assigns a client ID to each operation that has none. The operation gets the first new ID that is
-/// not busy at the time of its call.
+/// Assigns a client ID to each operation whose ID is missing or negative. The operation gets the
+/// first new ID that has no other operation in progress at the time of the call.
 fn assign_client_ids(operations: &mut [Operation]) {
     const MAX_CLIENTS: usize = 256;
     let mut free_from = [0; MAX_CLIENTS];

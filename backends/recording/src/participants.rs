@@ -124,7 +124,8 @@ impl Participants {
                 if self.get(record.object).is_none() =>
             {
                 // The object is unknown, because its constructor has not returned yet or was not
-                // recorded. Attribute it to the caller's node.
+                // recorded. Attribute the object to the caller's node, or to a new node if the
+                // caller has none.
                 let raft = self.get(record.caller).and_then(|participant| participant.raft);
                 let node = self.caller_node_or_new(record);
                 self.nodes[node].is_server |= record.class != Class::Client;
@@ -134,8 +135,8 @@ impl Participants {
         }
     }
 
-    /// Returns the node of the record's caller. Creates a new node if the caller has none, which is
-    /// the case for the test itself.
+    /// Returns the node of the record's caller. Creates a new node if the caller has none, for
+    /// example if the caller is the test itself or a new process.
     fn caller_node_or_new(&mut self, record: &Record<'_>) -> NodeId {
         self.node(record.caller).unwrap_or_else(|| {
             if record.caller.process != TEST_PROCESS_ID {

@@ -26,8 +26,8 @@ pub struct Played {
     /// IDs of the situations that the cluster reached, which guide an exploration. See
     /// [`protocol::Record::situations`].
     pub situations: Vec<u32>,
-    /// The warnings of the checkers that an exploration can follow up. See
-    /// [`protocol::Record::leads`].
+    /// The checkers' hints about which state the servers seem to forget. An exploration can follow
+    /// up on these hints. See [`protocol::Record::leads`].
     pub leads: BTreeSet<Lead>,
     /// Number of servers in the cluster.
     pub servers: u32,

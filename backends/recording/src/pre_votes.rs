@@ -11,8 +11,9 @@ use crate::sample::{Observations, SampledRpc};
 /// Finds the field that marks a real vote in `vote_calls`, among the `unassigned_paths`. Returns
 /// the field's path and its value in a real vote.
 ///
-/// The field must have exactly two values. Each Raft must start with the pre-vote value, and become
-/// leader only after it has sent the other value to every peer that it contacted.
+/// The field must have exactly two values, and each Raft must start with the pre-vote value. In the
+/// first won election and in most others, the winner must have sent the other value to every peer
+/// that it contacted.
 pub(crate) fn find_real_vote_field(
     facts: &Observations<'_>,
     vote_calls: &[&SampledRpc<'_>],

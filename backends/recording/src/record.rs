@@ -34,7 +34,8 @@ pub enum Hook {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Class {
-    /// An object that makes RPC calls.
+    /// An object that makes RPC calls but has no RPC handlers. This is also the placeholder in
+    /// records that do not concern a server or a client.
     Client,
     /// An object that has RPC handlers.
     Server,
@@ -44,7 +45,8 @@ pub enum Class {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RecordKind {
-    /// A recorded function is called. The first field of the record is the function's name.
+    /// A recorded function is called. The first field of the record is the function's name, except
+    /// for a [`Hook::Constructor`].
     Begin(Hook),
     /// A recorded function returns.
     End(Hook),
@@ -138,7 +140,7 @@ impl<'a> Record<'a> {
         self.fields().nth(index).unwrap_or_default()
     }
 
-    /// Returns the first field as a string. In a `Begin` record, this is the name of the called
+    /// Returns the first field as a string. In most `Begin` records, this is the name of the called
     /// function.
     pub(crate) fn name(&self) -> &'a str {
         str::from_utf8(self.field(0)).unwrap_or_default()

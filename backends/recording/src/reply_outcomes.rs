@@ -63,8 +63,9 @@ pub(crate) fn choose_outcome_field(
         {
             Some(other)
         }
-        // Always trust a flag that is named as in Figure 2 of the Raft paper. If a Raft ignores
-        // that flag, it has a bug and not a different convention.
+        // Otherwise trust a flag with a standard name, as in Figure 2 of the Raft paper, even
+        // against the evidence. If a Raft ignores that flag, it has a bug and not a different
+        // convention.
         (Some(by_name), _)
             if part.rank(by_name.path).is_some() || !by_name.evidence.contradicts() =>
         {

@@ -30,8 +30,8 @@ pub(crate) fn infer_start_signature(facts: &Observations<'_>) -> StartSignature 
         }
     }
     let best = match_counts.into_iter().rev().max_by_key(|(_, count)| *count);
-    // If no command was applied, fall back to a method with the right signature, and prefer the
-    // name `Start`.
+    // If no call matched an applied entry, fall back to a method with the right signature, and
+    // prefer the name `Start`.
     let by_signature = || {
         let answer = candidates().min_by_key(|answer| answer.method != "Start")?;
         Some(StartSignature { method: answer.method.to_owned(), ..StartSignature::default() })

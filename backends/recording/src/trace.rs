@@ -120,9 +120,9 @@ impl<'a> TraceWriter<'a> {
         line.write(&mut self.buffer);
     }
 
-    /// Returns the trace lane of `node`, or `None` if the node is a server that is no longer
-    /// running. On the node's first event, also writes its start line, so a node needs no recorded
-    /// constructor.
+    /// Returns the trace lane of `node`, or `None` if the node has no lane or is a server that is
+    /// no longer running. On the node's first event, also writes its start line, so a node needs no
+    /// recorded constructor.
     fn active_lane(&mut self, node: Option<NodeId>) -> Option<usize> {
         let lane = self.lanes.node_lane(node)?;
         let is_client = lane >= self.lanes.server_count;
@@ -204,8 +204,8 @@ impl<'a> TraceWriter<'a> {
         let is_client = lane >= self.lanes.server_count;
         match kind {
             EventKind::NodeCrashed if !is_client => {
-                // Show a crash only if the test continues afterwards. If the test does nothing more
-                // and starts no server, this is a normal shutdown.
+                // Show a crash only if the test continues afterwards. If the run ends within 100 ms
+                // and no other node starts, this is a normal shutdown.
                 let rest = &self.event_log.events[event_index..];
                 let continues_test = |event: &Event| {
                     event.ns > self.ns + 100 * SAME_CHANGE_WINDOW_NS

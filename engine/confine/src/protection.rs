@@ -10,10 +10,10 @@ use thiserror::Error;
 pub enum Kind {
     /// A program can read, execute and modify only the paths that its rules list.
     Files,
-    /// A program cannot open or accept network connections.
+    /// A program cannot open or accept network connections, unless its rules allow that.
     Network,
-    /// A program cannot start processes, leave its process group, inspect or signal other
-    /// processes, or use kernel features that it does not need.
+    /// A program cannot leave its process group, inspect other processes, or use kernel features
+    /// that it does not need. It can start or signal other processes only if its rules allow that.
     SystemCalls,
     /// A process that [runs on the simulated clock](crate::Seal::enforce_on_guest) cannot read the
     /// machine's time.

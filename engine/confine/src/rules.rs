@@ -29,8 +29,9 @@ pub struct Rules {
     /// Whether the program may use Unix sockets that have a path. Socket pairs need no permission.
     /// Other sockets are denied, except internet sockets if `network` is also set.
     pub sockets: bool,
-    /// Whether the program may use a network. The program gets a private network if the [machine
-    /// supports that](crate::Sandbox::own_network), and the machine's network otherwise.
+    /// Whether the program may use a network, which also requires `sockets`. The program gets a
+    /// private network if the [machine supports that](crate::Sandbox::own_network), and the
+    /// machine's network otherwise.
     pub network: bool,
     /// Whether the program may change file modes and owners by path, as linkers do. Landlock does
     /// not restrict these changes, so the program can change any file that its user can change.
@@ -59,8 +60,8 @@ pub struct Rules {
 pub struct Limits {
     /// Maximum size of the address space in bytes, including memory that is reserved but unused.
     pub address_bytes: Option<u64>,
-    /// Maximum total number of processes and threads, in addition to those that the user already
-    /// had.
+    /// Maximum total number of processes and threads. If the job has no separate user ID, the limit
+    /// is raised to leave room for the user's other processes.
     pub processes: Option<u64>,
     /// Maximum size of a written file, in bytes. A process that writes more is killed by SIGXFSZ.
     pub file_bytes: Option<u64>,
@@ -153,8 +154,8 @@ impl Rules {
     /// Returns the rules that nearly every program needs. They allow access to the system's
     /// libraries and programs, and to devices such as `/dev/null`.
     ///
-    /// A program can always read `/proc/self`. A program that runs as root can read only the files
-    /// there that do not expose its memory.
+    /// The sandbox also lets the program read `/proc/self`. A program that runs as root can read
+    /// only a few files there, which do not expose its memory.
     pub fn of_system() -> Self {
         Self {
             read: SYSTEM_READ_PATHS.map(PathBuf::from).into(),

@@ -82,8 +82,8 @@ impl Sandbox {
         self.0.mode
     }
 
-    /// Returns each protection with its status. The user ID protection is omitted if the current
-    /// user is not root, because jobs then run as the current user.
+    /// Returns each protection with its status. The user ID protection is omitted if it was not
+    /// tested, for example because the current user is not root. Jobs then run as the current user.
     pub fn protections(&self) -> Vec<Protection> {
         let Inner { mode, features, .. } = &*self.0;
         let launcher_status = match mode {
@@ -180,7 +180,8 @@ impl Sandbox {
         Ok(Job { sandbox: self.clone(), id: None, token: random_token()? })
     }
 
-    /// Returns whether every user can access the file or folder at `path`.
+    /// Returns whether every user can access `path`. A file must be readable and executable, and a
+    /// folder must be traversable.
     pub fn is_open(&self, path: &Path) -> bool {
         place::is_accessible(path)
     }
@@ -296,8 +297,8 @@ impl Job {
     }
 
     /// Returns the launcher's error message if the launcher failed to start the program. `stderr`
-    /// is the complete standard error output of the process. The program cannot fake this message,
-    /// because the message starts with a secret token.
+    /// must begin with the first line of the process's standard error output. The program cannot
+    /// fake this message, because the message starts with a secret token.
     pub fn refusal<'a>(&self, stderr: &'a str) -> Option<&'a str> {
         stderr.strip_prefix(&self.token)?.lines().next().map(str::trim)
     }

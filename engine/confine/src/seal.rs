@@ -46,8 +46,9 @@ impl Seal {
     }
 
     /// Permanently isolates a process that runs on the simulated clock. Afterwards, the process can
-    /// only compute and use its open file descriptors. It cannot open files, start threads, read
-    /// the time or sleep.
+    /// only compute and use its open file descriptors. It cannot open files, start threads, sleep,
+    /// or ask the kernel for the time. If `calls` is false, this method only does the same as
+    /// `enforce`.
     ///
     /// # Errors
     /// Fails if the kernel rejects a restriction.

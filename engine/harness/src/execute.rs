@@ -32,8 +32,8 @@ pub(crate) enum WorkError {
     NotImplemented(String),
 }
 
-/// Runs the test or scenario that `request` specifies, and returns the record of the run. `start`
-/// is the time at which the process started.
+/// Runs the test or scenario that `request` specifies, and returns the record of the run. The
+/// wall-clock time in the record is measured from `start`.
 pub(crate) fn run(harness: Harness, request: &Request, start: Instant) -> Record {
     run_work(harness, request, start).unwrap_or_else(|SetupError(reason)| {
         with_failure(Record::passed(request), Failure::new(FailureKind::Internal, reason))

@@ -113,11 +113,11 @@ pub(crate) fn adapt_result(
     }
 }
 
-/// Replays each server's events to a new process, and adds any difference in the responses to
-/// `failure`.
+/// Replays each server's events to a new process, and compares the responses. A difference is added
+/// to the details of `failure`, or becomes the failure if the run had passed.
 ///
-/// The check runs after a failure, to show whether the failure is reproducible. It also runs if
-/// `request` enables it.
+/// The check needs the simulated clock. It runs after a failure, to show whether the failure is
+/// reproducible. It also runs if `request` enables it.
 fn check_determinism(
     failure: Option<Failure>,
     request: &Request,
@@ -139,8 +139,8 @@ fn check_determinism(
     }
 }
 
-/// Adds advice to `failure` about the source lines at which the servers wait outside the
-/// simulation.
+/// Adds advice to `failure` about source lines of the servers that cannot work in a simulation,
+/// such as lines that wait on the real clock or write a file.
 fn with_advice(mut failure: Failure, request: &Request) -> Failure {
     if let Some(command) = request.command.as_ref().filter(|_| !failure.kind.says_nothing()) {
         failure.details.extend(habits::advice(&command.folder, false));
@@ -171,8 +171,9 @@ struct SpecialRun<'a> {
 }
 
 impl SpecialRun<'_> {
-    /// Runs the test to check the servers' protocol. The run fails only if a server exits, violates
-    /// the protocol or is not deterministic. Any other failure of the test becomes a warning.
+    /// Runs the test to check the servers' protocol. The run fails if a server exits, violates the
+    /// protocol or is not deterministic. A wrong result in the test itself causes at most a
+    /// warning.
     fn check_protocol(&self, mode: Mode) -> Result<Record, SetupError> {
         let command =
             self.request.command.as_ref().ok_or_else(|| SetupError("no command".into()))?;

@@ -14,8 +14,8 @@ use serde::de::DeserializeOwned;
 
 use crate::Persister;
 
-/// A value that can be sent between a test and an object. This trait is implemented for every type
-/// that implements `Serialize`, `Deserialize` and `Debug`.
+/// A value that can be sent between a test and an object. This trait is implemented for every
+/// `'static` type that implements `Serialize`, `Deserialize`, `Debug` and `Send`.
 ///
 /// ```
 /// #[derive(Debug, serde::Serialize, serde::Deserialize)]
@@ -83,8 +83,9 @@ pub trait Contract: Sized + 'static {
     /// filter selects all messages.
     const DESCRIBED: Filter = |_, _| true;
     /// Whether an object in a separate process is scheduled only when all threads of the test are
-    /// blocked. The calls of all those threads then overlap, and no simulated time passes while
-    /// they are collected. Set this flag for a lab that tests locking. The default is `false`.
+    /// blocked. The calls of all those threads then overlap, without an extra delay on the
+    /// simulated clock to collect them. Set this flag for a lab that tests locking. The default is
+    /// `false`.
     const GATHERS_CALLS: bool = false;
     /// Whether one of the toolkit's own tests checks that the contract's types can be serialized
     /// and deserialized. If `true`, runs skip that check.

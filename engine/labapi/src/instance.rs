@@ -131,8 +131,8 @@ impl<C: Contract> Instance<C> {
         self.contract_violated(&format!("a call was answered by {answer:?}"))
     }
 
-    /// Ends the run with a failure of the submission. The failure message is
-    /// `NAME broke its contract: `, followed by `reason`.
+    /// Ends the run with a failure of the submission. The failure message contains the object's
+    /// name and `reason`, which describes the violation.
     pub fn contract_violated(&self, reason: &str) -> ! {
         self.process.broke(reason)
     }
@@ -187,7 +187,7 @@ impl<C: Contract> Instance<C> {
 
     /// Makes the object write each of its next `count` saves to the storage separately, so that a
     /// crash can happen between two saves. By default, an object in a separate process merges saves
-    /// that directly follow each other.
+    /// that directly follow each other. On the real clock, saves are never merged.
     pub fn separate_saves(&self, count: u32) {
         self.process.tell(Call::SeparateSaves(count));
     }

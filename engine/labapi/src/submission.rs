@@ -137,8 +137,8 @@ impl Submission {
 
     /// Returns whether this submission implements the contract named `kind`.
     ///
-    /// For a submission that runs in other processes, the result is always `true`, because the only
-    /// way to find out is to start an object.
+    /// For a Rust submission that runs in other processes, the result is always `true`, because the
+    /// only way to find out is to start an object.
     pub fn has(&self, kind: &str) -> bool {
         self.launcher.is_some()
             || self.factories.contains_key(kind)
@@ -147,7 +147,8 @@ impl Submission {
     }
 
     /// Creates an object of the contract `C` from `init` and `env`. Returns `None` if the
-    /// submission has no solution of `C`.
+    /// submission has no solution of `C`. If the submission runs in other processes, a missing
+    /// solution ends the run instead.
     ///
     /// `name` identifies the object in logs and failure messages. Only tests of a single object
     /// need this method, because a `labkit::Cluster` starts its servers itself.

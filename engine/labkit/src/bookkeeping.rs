@@ -21,8 +21,8 @@ pub(crate) static LOCK_WAITS: Lock<BTreeMap<u64, Wait>> = Lock::new(BTreeMap::ne
 /// change the run.
 ///
 /// Never hold the lock across a call, a sleep, or anything that ends the run. If a thread waits for
-/// the lock for a long time, the result of the run is undetermined. Solutions use
-/// `labrt::sync::Mutex` instead.
+/// the lock for a long time and the test then fails, the result of the run is undetermined.
+/// Solutions use `labrt::sync::Mutex` instead.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -50,8 +50,8 @@ impl<T> Lock<T> {
         Self(Mutex::new(value))
     }
 
-    /// Acquires the lock, and returns a guard that releases it when dropped. A panic does not
-    /// poison the lock.
+    /// Acquires the lock, and returns a guard that releases it when dropped. This also works after
+    /// a thread has panicked while holding the lock.
     #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
         match self.try_lock() {
@@ -70,7 +70,8 @@ impl<T> Lock<T> {
         Wait::track(&LOCK_WAITS, NEXT_WAIT_ID.fetch_add(1, Ordering::Relaxed), location, acquire)
     }
 
-    /// Tries to acquire the lock without blocking. Returns `None` if the lock is held.
+    /// Tries to acquire the lock without blocking. Returns `None` if the lock is held, or if a
+    /// thread has panicked while holding it.
     ///
     /// Use this method in a [monitor](crate::Context::set_monitor), because a run may end while one
     /// of its threads holds the lock.

@@ -2,7 +2,7 @@
 //! finish, and a checker must never block.
 //!
 //! If the suite breaks a rule, the run is undetermined, because the submission is not responsible
-//! for the result.
+//! for the result. A blocking checker is reported only if the run fails.
 
 use std::collections::BTreeMap;
 use std::panic::Location;

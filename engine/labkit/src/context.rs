@@ -47,8 +47,8 @@ pub struct Tally {
     /// The actions performed on the cluster, one line each with a timestamp. Only tests whose
     /// actions are not known before the run record them.
     pub history: Vec<String>,
-    /// Coverage IDs of the states that the cluster reached. They are only collected if the run is
-    /// part of a search for new states.
+    /// Coverage IDs of the states that the cluster reached. `grader explore` uses them to search
+    /// for new states.
     pub situations: Vec<u32>,
 }
 
@@ -210,7 +210,7 @@ impl fmt::Debug for Context {
 
 impl Context {
     /// Returns whether the checkers that inspect every message should run. Returns `false` only
-    /// while `grader bench` measures the cost of those checkers.
+    /// while the toolkit measures or tests those checkers, for example in `grader bench`.
     pub fn checkers(&self) -> bool {
         self.checkers
     }

@@ -34,7 +34,7 @@ pub struct Limit {
     pub name: &'static str,
     /// The value that is used if the course does not override the limit.
     pub default: f64,
-    /// The description of the limit that `grader list` prints.
+    /// The description of the limit that `grader list --steps` prints.
     pub about: &'static str,
 }
 

@@ -89,8 +89,8 @@ impl Lab {
 pub struct Explorer {
     /// The [kind](labapi::Contract::KIND) of the contract that this explorer tests.
     pub needs: &'static str,
-    /// Maximum time that a run may take after the scenario's last event, in seconds on the run's
-    /// clock (simulated or real).
+    /// Time that the cluster gets to recover after the scenario ends, in seconds on the run's clock
+    /// (simulated or real). This time is added to the run's time limit.
     pub recovery_s: f64,
     /// The function that starts a cluster, executes the scenario on it, and checks the result. The
     /// network in the context already has the loss rates and delays of the scenario.

@@ -136,8 +136,9 @@ pub fn check_stack() {
     }
 }
 
-/// Notes that the running thread has produced output to which other processes may respond. From
-/// then on, the guest does not skip more idle time than the fastest response would take.
+/// Notes that the running thread has produced output to which other processes may respond. For the
+/// rest of its time slice, the guest does not skip more idle time than the fastest response would
+/// take.
 pub fn speak() {
     if let Some(sim) = context::sim_in_task() {
         sim.expect_response();

@@ -74,8 +74,8 @@ pub fn open_reserved_stacks() -> Range<usize> {
 }
 
 /// Preallocates the stack and heap for the OS thread that will run a simulation. Call this function
-/// after [`prepare_memory`]. The heap gets about `bytes` bytes, and at most 3 MiB. The process is
-/// single-threaded again when this function returns.
+/// after [`prepare_memory`]. The heap gets about `bytes` bytes. Do not ask for more than 3 MiB. The
+/// process is single-threaded again when this function returns.
 #[doc(hidden)]
 pub fn prepare_thread(bytes: usize) {
     crate::os::memory::prepare_thread(bytes);
@@ -104,8 +104,8 @@ pub fn pass(time: Duration, worked: Duration) {
 }
 
 /// Returns the next time at which another thread of the simulation can run. This is the current
-/// time if a thread is already runnable. Returns `None` if all other threads are waiting for each
-/// other or for the calling thread.
+/// time if a thread is already runnable. Returns `None` outside a simulation, or if all other
+/// threads are waiting for each other or for the calling thread.
 pub fn next_event() -> Option<Duration> {
     let sim = context::sim_in_task()?;
     let next = sim.next_event_time();

@@ -44,8 +44,9 @@ pub fn resume(server: &str) {
 /// Marks the current threads of `server` as crashed, together with any threads that they spawn
 /// later.
 ///
-/// The threads keep running, but warnings do not mention them. Thread lists omit them unless a
-/// thread that has not crashed is waiting for one of their locks. This is not a scheduling point.
+/// The threads keep running, but warnings do not mention them. The list of the simulation's threads
+/// omits them, unless a thread that has not crashed is waiting for one of their locks. A `Group`
+/// still lists them. This is not a scheduling point.
 pub fn crash(server: &str) {
     if let Runtime::Sim(sim) = context::runtime() {
         sim.crash_machine(server);

@@ -1,8 +1,8 @@
 //! Describes what threads are waiting for, grouped by cause. This helps to explain why a program
 //! makes no progress.
 //!
-//! A thread that waits for a lock is not listed as a cause. The cause is the thread that holds the
-//! lock, together with whatever that thread is waiting for.
+//! A thread that waits for a lock is usually not listed as a cause. The cause is the thread that
+//! holds the lock, together with whatever that thread is waiting for.
 
 use std::fmt::Write as _;
 use std::panic::Location;
@@ -80,7 +80,7 @@ pub fn here() -> Vec<Thread> {
 ///
 /// 1. Threads that hold a lock that other threads are waiting for.
 /// 2. Other threads that may be delaying the rest.
-/// 3. Threads that wait for a lock with an unknown holder, for data to read, or for work.
+/// 3. Groups of idle threads, and threads that wait for data or for a lock with an unknown holder.
 /// 4. Threads that listen for connections.
 ///
 /// ```

@@ -117,8 +117,8 @@ impl Host for JudgeLink {
     }
 }
 
-/// Returns the threads that the submission started, and the threads that are currently inside a
-/// function of the submission.
+/// Returns the threads that may be running the submission's code. A thread is left out if its last
+/// known location is in the toolkit's hosting code and the thread holds no lock.
 fn submission_threads() -> Vec<Thread> {
     let mut threads = waits::here();
     threads.retain(|thread| !thread.at.as_deref().is_some_and(is_ours) || !thread.holds.is_empty());

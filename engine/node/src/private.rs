@@ -58,7 +58,7 @@ impl PrivateOutput {
 /// then sees an empty standard input.
 ///
 /// # Errors
-/// Fails if no file descriptor is available.
+/// Fails if no file descriptor is available, or if `/dev/null` cannot be opened.
 pub fn take_input() -> io::Result<OwnedFd> {
     let input = fcntl_dupfd_cloexec(stdin(), MIN_PRIVATE_FD)?;
     close_input()?;

@@ -45,8 +45,9 @@ struct ControlSocket {
 pub struct Life(u32);
 
 impl Spawner {
-    /// Starts a template process that forks nodes of `program` for the given `clock`. `role` is
-    /// passed to `program` in the `ROLE_MARKER` environment variable.
+    /// Starts a template process that forks nodes of `program` for the given `clock`. Unless
+    /// `program.anew` is set, `role` is passed to `program` in the `ROLE_MARKER` environment
+    /// variable.
     pub fn start(program: &NodeProgram, role: &str, clock: Clock) -> io::Result<Self> {
         let mut template = if program.anew {
             // Use the judge's own binary as the template, so that the template contains no code of

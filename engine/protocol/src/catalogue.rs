@@ -69,7 +69,7 @@ pub struct SuiteInfo {
     /// Whether a run starts subprocesses that communicate with each other.
     #[serde(default, skip_serializing_if = "is_false")]
     pub processes: bool,
-    /// Whether the submission's servers run in separate processes.
+    /// Whether the submission's servers run in separate processes when a run is isolated.
     #[serde(default, skip_serializing_if = "is_false")]
     pub nodes: bool,
     /// The kind of the contract that the suite tests, or `None` if the suite tests the toolkit
@@ -176,7 +176,7 @@ pub struct Offer {
 pub struct Catalogue {
     /// The [`PROTOCOL`](crate::PROTOCOL) version of the harness.
     pub protocol: u32,
-    /// Name of the submission that is linked into the harness.
+    /// Name of the submission that the harness tests. Empty if there is no submission.
     pub submission: String,
     /// The source folders of the submission that were passed to the harness. A suite may read them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -15,7 +15,8 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Cause {
-    /// The grader stopped the run at a limit on wall-clock time, CPU time, memory or disk usage.
+    /// The run reached a limit on real resources, such as wall-clock time, CPU time, memory or disk
+    /// usage.
     Limit,
     /// A process received a termination signal that the grader did not send, or one of the grader's
     /// own processes failed.

@@ -28,8 +28,9 @@ impl Clue {
     /// Appends this clue to the message of `failure`, replacing any earlier hint about which code
     /// to inspect.
     ///
-    /// This only applies to a failed check, a lack of progress or an exceeded limit. Other failures
-    /// already state their cause, and are returned unchanged.
+    /// This only applies to a failed check, a lack of progress, or an exceeded limit on time, RPCs
+    /// or bytes. Other failures already state their cause, and are returned unchanged. So is a
+    /// failure whose message already contains `WAITS_WITH_LOCK`.
     pub fn explain(&self, mut failure: Failure) -> Failure {
         use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
         let Self { fact, code } = self;

@@ -24,7 +24,8 @@ pub enum FailureKind {
     DataRace,
     /// Threads are waiting for each other, or no runnable thread is left.
     Deadlock,
-    /// A thread took a very large number of steps without ever blocking.
+    /// A thread took a very large number of steps without ever blocking, or the run had more
+    /// busy-waiting threads than its limit allows.
     BusyWait,
     /// A thread kept running without ever calling into `labrt`, which indicates an endless loop.
     EndlessLoop,
@@ -40,13 +41,14 @@ pub enum FailureKind {
     Abort,
     /// The process called `exit` before the test finished.
     Exit,
-    /// The process was terminated by a signal.
+    /// A process crashed, for example because a signal terminated it.
     Crash,
     /// The run exceeded its time limit, measured on the run's clock (simulated or real).
     TimeLimit,
-    /// The process exceeded the grader's limit on wall-clock time or CPU time.
+    /// The process exceeded the grader's limit on wall-clock time or CPU time, or was killed from
+    /// outside with `SIGKILL`.
     Killed,
-    /// The run exceeded the grader's memory limit.
+    /// The run exceeded the grader's memory limit, or a memory allocation failed.
     Memory,
     /// The run exceeded the grader's limit on disk usage.
     Disk,
@@ -64,8 +66,8 @@ pub enum FailureKind {
     /// The run cannot be judged on the simulated clock. This is not evidence for or against the
     /// submission.
     NeedsRealClock,
-    /// The run neither passed nor failed, because a checker exceeded its step limit or the suite
-    /// has a mistake.
+    /// The run neither passed nor failed. For example, a checker exceeded its step limit, the suite
+    /// has a mistake, or a problem with the machine disturbed the run.
     Undetermined,
     /// The harness itself failed. This is not evidence for or against the submission.
     Internal,

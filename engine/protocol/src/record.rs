@@ -132,7 +132,7 @@ pub struct Record {
     pub virtual_s: f64,
     /// Wall-clock duration of the run, in seconds.
     pub wall_s: f64,
-    /// CPU time of the process, in seconds.
+    /// CPU time of the run's process and of the child processes that it has waited for, in seconds.
     pub cpu_s: f64,
     /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: u32,

@@ -79,11 +79,12 @@ pub struct Request {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub core: Option<u32>,
     /// The file with the [`Schedule`](crate::Schedule) of the run's processes, which is rewritten
-    /// several times per second. `None` if the run has only one process.
+    /// several times per second. `None` if the run does not need these statistics, for example
+    /// because it has only one process.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<PathBuf>,
-    /// The program that hosts the submission's code, or `None` if that code runs in the harness
-    /// process.
+    /// The program that hosts the submission's code. `None` if that code runs in the harness
+    /// process, or if `command` starts the servers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeProgram>,
     /// The command that starts the submission's servers if they speak the JSON lines protocol.
@@ -179,8 +180,9 @@ pub struct NodeCommand {
     /// harness parses this string. It is empty if the processes are not sandboxed.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub seal: String,
-    /// Whether to replay all events to the servers after every run, to check that they give the
-    /// same responses. If `false`, this check happens only after a failed run.
+    /// Whether to replay all events to the servers after every simulated run, to check that the
+    /// servers give the same responses. If `false`, this check happens only after a failed
+    /// simulated run.
     #[serde(default, rename = "retold", skip_serializing_if = "std::ops::Not::not")]
     pub check_determinism: bool,
     /// The kinds of the contracts that the command's servers implement.

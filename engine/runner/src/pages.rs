@@ -12,7 +12,7 @@ use rustix::fs::{Mode, OFlags};
 const MAX_PAGES: usize = 2;
 const MAX_PAGE_BYTES: u64 = 16 << 20;
 
-/// Returns the contents of the HTML files in a run's `folder`, sorted by file name.
+/// Returns the contents of at most `MAX_PAGES` HTML files in a run's `folder`, sorted by file name.
 pub(crate) fn read_html_pages(folder: &Path) -> Vec<Vec<u8>> {
     let files = walk::entries(folder).filter(|file| file.path.extension() == Some("html".as_ref()));
     files.filter_map(|file| read_regular_file(&file.path)).take(MAX_PAGES).collect()

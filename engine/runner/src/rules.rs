@@ -20,7 +20,8 @@ const MAX_RUNTIME_THREADS: u64 = 64;
 /// Maximum number of lab threads on the real clock. Half of this is the runtime's own limit, and
 /// the other half is for threads that a solution starts directly.
 const MAX_REAL_CLOCK_THREADS: u64 = 16_000;
-/// Maximum total number of processes and threads in a run that has several processes.
+/// Maximum total number of processes and threads in a run that has several processes. Some runs get
+/// a higher limit, for example if their test starts other programs.
 pub const PROCESSES: u64 = 1_000;
 /// Number of concurrent programs to allow for a test that starts programs. Each program may have
 /// one thread per core.

@@ -64,7 +64,7 @@ pub(crate) fn apply_limits(child: &Process, allowance: &Allowance) {
 
     let set_limit = |resource, soft, hard| {
         let limit = Rlimit { current: Some(soft), maximum: Some(hard) };
-        // Ignore errors, because `prlimit` fails here only if the process has already exited.
+        // Ignore errors, because the process may already have exited.
         let _ = prlimit(Some(child.pid()), resource, limit);
     };
     set_limit(Resource::Core, 0, 0);

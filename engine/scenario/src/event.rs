@@ -119,8 +119,8 @@ pub struct Messages {
     pub from: Option<Victim>,
     /// The receiver of the messages.
     pub to: Option<Victim>,
-    /// The length of the period in which matching messages are held back. Later messages are
-    /// delivered normally.
+    /// The length of the period in which matching messages are captured. The captured messages are
+    /// held back until they are released or discarded. Later messages are delivered normally.
     pub during: Option<Millis>,
 }
 
@@ -136,8 +136,8 @@ pub enum Holds {
 /// The servers or clients that an action targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Victim {
-    /// The leader at the time of the event. Among the running servers that claim to be leader, this
-    /// is the server with the highest term.
+    /// The leader at the time of the event, as the lab determines it. In Raft, this is the server
+    /// with the highest term among the running servers that claim to be leader.
     Leader,
     /// The server with this index.
     Server(usize),

@@ -34,7 +34,7 @@ pub enum ParseError {
     /// A setting or an event contains an invalid word.
     #[error("`{word}` in `{part}`: expected {expected}")]
     Word {
-        /// The invalid word, or an empty string if a word is missing.
+        /// The invalid word.
         word: String,
         /// The text of the setting or event that contains the invalid word.
         part: String,

@@ -3,7 +3,7 @@
 //!
 //! Clippy's lints are listed individually instead of by group, so that a new toolchain does not
 //! change a submission's score. The compiler's default warnings are reported too. An `allow` or
-//! `expect` attribute is respected if it specifies a reason.
+//! `expect` attribute is itself reported if it does not specify a reason.
 
 /// A lint, or a group of compiler lints, that the `style` suite enables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -168,7 +168,8 @@ pub const LOOKED_FOR: &[Lint] = &[
     ),
 ];
 
-/// The lints in the compiler's `unused` group. Their warnings belong to `Rule::Unused`.
+/// The compiler's lints about unused code, such as those in its `unused` group. Their warnings
+/// belong to `Rule::Unused`.
 pub(crate) const UNUSED_LINTS: &[&str] = &[
     "dead_code",
     "map_unit_fn",

@@ -42,7 +42,8 @@ struct ModuleAttribute<'a> {
     text: &'a str,
 }
 
-/// Returns the attributes in `text` that apply to a whole file or module.
+/// Returns the attributes in `text` that apply to a whole file or module. Every inner attribute
+/// (`#![…]`) is included, even if it is inside a function.
 ///
 /// The text is tokenized but not parsed, because deeply nested code in a submission could overflow
 /// the parser's stack.

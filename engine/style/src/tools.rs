@@ -11,8 +11,8 @@ use crate::lints::{self, Lint};
 /// output. If it exits with a nonzero code, standard error contains the reason.
 ///
 /// rustfmt runs in the file's folder, so the submission's `rustfmt.toml` applies as it does for
-/// `cargo fmt`. Only its `disable_all_formatting` option is overridden. A course that requires a
-/// uniform style passes the path of its own `rustfmt.toml` as `config`.
+/// `cargo fmt`. Only its `disable_all_formatting` option is overridden. To require a uniform style
+/// instead, pass the path of another `rustfmt.toml` as `config`.
 pub fn rustfmt(edition: &str, config: Option<&str>) -> Vec<String> {
     let mut args =
         ["--edition", edition, "--emit", "stdout", "--quiet"].map(str::to_owned).to_vec();

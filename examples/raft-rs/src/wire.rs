@@ -165,7 +165,7 @@ impl Request {
             // A raft-rs heartbeat specifies no previous entry, but implies that the follower has
             // the entry at `commit`. Use that entry as the previous entry.
             MessageType::MsgHeartbeat => match log.term(message.commit) {
-                Ok(0) | Err(_) => append(0, 0), // The leader has discarded that entry.
+                Ok(0) | Err(_) => append(0, 0), // `commit` is 0, or that entry was discarded.
                 Ok(term) => append(message.commit, term),
             },
             MessageType::MsgSnapshot => {

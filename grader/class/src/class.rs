@@ -202,8 +202,8 @@ impl DecidedClass {
         Ok(())
     }
 
-    /// Saves the answers that were passed with `--answer`. Fails if an answer refers to a question
-    /// that was not asked.
+    /// Saves the answers that were passed with `--answer`. Fails if an answer is invalid, for
+    /// example because it refers to an unknown question.
     fn save_answers(&mut self) -> Result<()> {
         let ClassState { answers, facts, .. } = &mut self.state;
         export::repeat_export_questions(&self.plan, facts, answers);

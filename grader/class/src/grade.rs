@@ -55,8 +55,8 @@ impl SubmissionGrader<'_> {
     /// [storage folder](results).
     ///
     /// # Errors
-    /// Fails if the problem is not caused by the submission: the reports cannot be written, the
-    /// machine or the toolkit is broken, or the command was interrupted.
+    /// Fails if the problem is not caused by the submission. For example, the reports cannot be
+    /// written, the machine or the toolkit is broken, or the command was interrupted.
     pub(crate) fn grade(&self, job: &Job, turn: TaskContext<'_>) -> Result<JournalEntry> {
         let start = Instant::now();
         let source = job.source.as_ref().map_err(Stop::clone)?;

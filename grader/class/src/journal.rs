@@ -120,13 +120,15 @@ impl JournalEntry {
         }
     }
 
-    /// Returns whether the student submitted anything.
+    /// Returns whether the row has a submission. An upload that contains no package does not count
+    /// as a submission.
     pub(crate) fn has_work(&self) -> bool {
         self.row.status != Status::NoSubmission
     }
 
-    /// Returns whether the score is a zero that the machine may have caused. This is the case if no
-    /// test ran and the machine was not checked.
+    /// Returns whether the score is a zero that the machine may have caused. Such a submission
+    /// failed to build or start, or ran out of time, before any test ran. The machine has not been
+    /// ruled out as the cause.
     pub(crate) fn is_unverified_zero(&self) -> bool {
         let row = &self.row;
         let did_not_finish =
@@ -366,8 +368,10 @@ pub(crate) fn read_shard_grades(
 impl Journal {
     /// Opens the journal in `folder`, or creates it with `params`.
     ///
-    /// For an existing journal, `params` adopts the journal's grader version, and also its seed
-    /// unless `seed_given` is true. All other settings must match.
+    /// If the journal already contains valid grades, `params` adopts the journal's seed unless
+    /// `seed_given` is true, and the settings must match. If another version of the grader created
+    /// the journal, only the settings that select the tests and their runs must match. A journal
+    /// without valid grades is restarted with `params`.
     ///
     /// # Errors
     /// Fails if the journal cannot be read or written, is damaged, or was created with different

@@ -102,7 +102,8 @@ pub struct ClassPlan {
     _lock: FolderLock,
     /// The tests to run, the number of runs, and the options for running them.
     pub tests: TestPlan,
-    /// Whether the user specified the base seed. Otherwise the seed is random.
+    /// Whether the base seed is fixed, by the user or by a merged shard. Otherwise the seed comes
+    /// from the existing journal, or is random for a new class.
     pub(crate) seed_given: bool,
     /// The scoring rules, and the tests that are hidden from students.
     pub scoring: ScoringRules,

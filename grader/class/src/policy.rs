@@ -26,7 +26,8 @@ use crate::state::ClassState;
 /// uploads arrive. Accounts that are not `in_download` are assigned to their earlier owners in
 /// `roster`.
 ///
-/// If there is no student list, a student who was graded before stays in the roster.
+/// If there is no student list, a student who was graded before stays in the roster, unless
+/// `--accept-missing` was passed.
 pub(crate) fn assign_accounts(
     roster: &mut Roster,
     in_download: &BTreeSet<String>,

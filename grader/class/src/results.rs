@@ -73,8 +73,8 @@ fn try_copy(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the compiler output from the text report in `folder`, for a submission whose tests were
-/// not run.
+/// Returns the error details, such as compiler output, from the text report in `folder`. That
+/// report belongs to a submission whose tests were not run.
 pub(crate) fn read_failure_details(folder: &Path) -> String {
     let text = fs::read_to_string(folder.join(TEXT_REPORT)).unwrap_or_default();
     text.split_once("\n\n").map_or("", |(_heading, details)| details).to_owned()

@@ -94,7 +94,8 @@ impl JobRunner<'_> {
     /// Returns the jobs that are not in `tried` yet, and adds them to `tried`.
     ///
     /// If `for_grades` is true, returns the jobs for rows that have no points yet. Otherwise,
-    /// returns the jobs that test other versions, to find out whether a question affects a grade.
+    /// returns the jobs that test the students' other submitted versions. Those results are needed
+    /// for `--explain`, or to find out whether a question for the instructor affects a grade.
     fn pending_jobs(
         &self,
         class: &DecidedClass,

@@ -58,7 +58,7 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
         rows.push(with_explanation(row, grade, publisher, grades)?);
     }
     // A student's row IDs change when the number of packages changes from one to several, or back.
-    // Keep the earlier rows until the student has a new row.
+    // If there is no student list, keep the earlier rows until the student has a new row.
     let shown_ids: names::Ids<'_> =
         rows.iter().map(|row| row.id.split('/').next().unwrap_or_default()).collect();
     let without_row: names::Ids<'_> =

@@ -323,8 +323,9 @@ pub(crate) fn take_over_removed_commits(plan: &ClassPlan, members: &[Member], le
     }
 }
 
-/// Accepts the questions that several rows share, for each row that version 1.1 left without open
-/// questions. That version stored a single answer for all rows together.
+/// Answers `accept` to the questions about lateness or about the whole class that several rows
+/// share. This applies to each row that version 1.1 of the grader left without open questions. That
+/// version stored a single answer for all rows together.
 pub(crate) fn migrate_shared_answers(
     plan: &ClassPlan,
     decision: &Decision,

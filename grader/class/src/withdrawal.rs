@@ -12,8 +12,11 @@ use crate::selection::RowSelection;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// Withdraws three kinds of results: results selected with `--again`, results in which a test gave
-/// no verdict, and zeros that an earlier version gave because of a machine fault.
+/// Withdraws three kinds of results:
+/// - results that were selected with `--again`,
+/// - results with an open question about a failure that may not be the submission's fault, such as
+///   a test that gave no verdict,
+/// - zeros that an earlier version of the grader gave to a submission that now builds and starts.
 pub(crate) fn withdraw_results(
     class: &mut DecidedClass,
     selection: &RowSelection,

@@ -211,8 +211,8 @@ impl ReportWriter<'_> {
         Ok(())
     }
 
-    /// Writes the reports for a submission whose tests were not run. `details` contains the
-    /// compiler output.
+    /// Writes the reports for a submission whose tests were not run. `details` describes the error,
+    /// and contains for example the compiler output.
     fn write_failure(&self, entry: &JournalEntry, details: &str) -> Result<()> {
         let row = &entry.row;
         let redacted = &*self.redactor.redact(details, row);

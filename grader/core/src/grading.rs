@@ -77,7 +77,8 @@ impl<'a> Grading<'a> {
     /// Selects the tests of `harness` that `plan` specifies.
     ///
     /// # Errors
-    /// Fails if no test matches, or if the plan specifies a name that the harness does not have.
+    /// Fails, for example, if no test matches, or if the plan specifies a suite or test that the
+    /// harness does not have.
     pub fn new(
         plan: &'a TestPlan,
         source: &'a Source,

@@ -49,8 +49,8 @@ impl Outputs {
     /// settings file.
     ///
     /// # Errors
-    /// Fails if a destination is not writable, if two reports would go to standard output, or if
-    /// the owner of the result is unknown.
+    /// Fails, for example, if a destination is not writable, if two reports would go to the same
+    /// destination, or if a result for Classroom 50 is requested and its owner is unknown.
     pub fn open(mut args: OutputArgs, settings: &Settings) -> Result<Self> {
         for (format, file) in settings.reports.iter() {
             args.files.0.entry(format.name).or_insert_with(|| file.clone());
@@ -164,7 +164,8 @@ impl Outputs {
         self.files.iter().any(|(format, _)| format.gives_points())
     }
 
-    /// Writes the final report to all destinations.
+    /// Writes the final report to all destinations. If the grader itself failed in a test, the
+    /// files with points are removed instead of written.
     ///
     /// # Errors
     /// Fails if a destination cannot be written. The other destinations are still written. If a

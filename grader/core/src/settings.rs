@@ -184,8 +184,8 @@ impl Settings {
     /// in the file.
     ///
     /// # Errors
-    /// Fails if the file cannot be read, sets a key that it may not set, or does not contain the
-    /// profile.
+    /// Fails if the file cannot be read, is invalid, or sets a key that it may not set. Also fails
+    /// if `profile` is not found.
     pub fn find(
         explicit_file: Option<&Path>,
         profile: Option<&str>,

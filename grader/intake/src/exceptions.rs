@@ -2,8 +2,9 @@
 //! submission time or score. The table has one line per student.
 //!
 //! A line applies to all submissions of its student, but not to the student's partners. A line is
-//! rejected if it matches no student or more than one. An unknown column is rejected if it looks as
-//! if it should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
+//! rejected if it matches no student. It is also rejected if it matches several students, unless it
+//! gives the name of their group's upload. An unknown column is rejected if it looks as if it
+//! should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -139,7 +140,7 @@ impl Exceptions {
     /// `ids` lists all rows of the grade summary, including rows that are not in `entries`.
     ///
     /// # Errors
-    /// Fails if a line matches no student, several students, or a student who already has an
+    /// Fails if a line matches no student, is ambiguous, or matches a student who already has an
     /// exception. Also fails if two cells of a line refer to different students.
     pub fn by_id<S>(
         &self,
@@ -242,8 +243,9 @@ impl<'a> StudentIndex<'a> {
             row_students.insert(name);
         }
         let mut matched = self.find_by_cell(name);
-        // Prefer the summary row only if the ID is in the column `id` or does not conflict. In
-        // another column, the same text may be the number of a different student.
+        // Use only the summary row with this ID if the ID is in the column `id`, or if the lookup
+        // did not find that row's student. Otherwise keep all matches, because in another column
+        // the same text may also be the number of a different student.
         if is_row && (line.has_id_cell || matched.is_disjoint(&row_students)) {
             matched.clone_from(&row_students);
         }

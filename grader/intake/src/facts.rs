@@ -37,8 +37,8 @@ pub struct Noted {
     /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
     /// without a submission are omitted.
     pub uploads: BTreeMap<String, String>,
-    /// For each row of the grade summary, maps each stated submission time and each manual score to
-    /// the content that the upload had when that value was first seen.
+    /// For each student ID, maps each submission time from a table and each manual score to the
+    /// digest that the student's work had when that value was first seen.
     pub given: BTreeMap<String, BTreeMap<String, String>>,
     /// The past exports, keyed by file name and then by the heading of the grade column.
     pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,

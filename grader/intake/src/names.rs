@@ -76,8 +76,8 @@ pub fn means(name: &str, id: &str) -> bool {
     is_in(id, name) || unescaped.is_some_and(|bare| is_in(id, bare))
 }
 
-/// Replaces the Windows separator `\\` in `path` with `/`. Returns `path` unchanged if a file with
-/// exactly that path exists in the folder `class`.
+/// Replaces each backslash in `path`, which Windows uses as a separator, with `/`. Returns `path`
+/// unchanged if a file with exactly that path exists in the folder `class`.
 pub fn with_slashes(class: &Path, path: &str) -> String {
     let exists = class.join(path).symlink_metadata().is_ok();
     if exists { path.to_owned() } else { path.replace('\\', "/") }

@@ -107,8 +107,8 @@ impl EntryAuditor<'_> {
         })
     }
 
-    /// Returns the number of iterations for each suite of `lab`. `count` is the number for the
-    /// simulated clock, and may be reduced if the lab runs on the real clock.
+    /// Returns the number of iterations for each suite of `lab`. `iteration_count` is the number
+    /// for the simulated clock, and may be reduced if the lab runs on the real clock.
     pub(crate) fn iteration_count(&self, lab: &Lab, count: u64) -> u64 {
         self.plan.count_for_clock(count, self.clock(lab))
     }
@@ -140,8 +140,8 @@ impl EntryAuditor<'_> {
         self.environment.grade(&source, &tests, options, logs, task)
     }
 
-    /// Explores a bug on all cores for at most `time`, and stops when a run fails or produces a
-    /// warning. Returns `None` if the exploration was interrupted.
+    /// Explores a bug for at most `time`, with as many parallel runs as the plan allows. Stops when
+    /// a run fails or produces a warning. Returns `None` if the exploration was interrupted.
     pub(crate) fn explore(
         &self,
         packaged: &PackagedEntry<AboutBug>,

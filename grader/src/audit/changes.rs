@@ -49,8 +49,8 @@ pub(crate) fn base_variant(text: &str) -> Result<Option<String>> {
 /// files, before any replacement is made.
 ///
 /// # Errors
-/// Returns an error if `text` is invalid or a snippet cannot be located. The caller prepends the
-/// name of the changes file to the message.
+/// Returns an error if `text` is invalid, a snippet cannot be located, or two changes overlap. The
+/// caller prepends the name of the changes file to the message.
 pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
     let ChangesFile { change: changes, .. } = parse(text)?;
     let mut edits = Vec::new();

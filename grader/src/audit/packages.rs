@@ -200,7 +200,7 @@ impl Packages {
     /// Reads the audit corpus, and generates a package for each selected entry.
     ///
     /// # Errors
-    /// Returns an error if an entry is invalid, or if no entry is selected.
+    /// Returns an error if, for example, an entry is invalid or no entry is selected.
     pub(crate) fn generate(plan: &AuditPlan, toolkit: &Toolkit) -> Result<Self> {
         let has_corpus = |lab: &Lab| toolkit.lab_folder(lab).join(AboutBug::FOLDER).is_dir();
         if plan.labs.iter().all(|lab| lab.folder.is_none())
@@ -234,8 +234,8 @@ impl Packages {
         }
     }
 
-    /// Returns the temporary folder that contains the generated packages and the files that are
-    /// derived from them.
+    /// Returns the temporary folder that contains the generated packages. The audit also writes the
+    /// logs of its runs there.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }

@@ -117,8 +117,8 @@ pub(crate) fn run_benchmarks(args: BenchArgs, base: &BaseConfig) -> Result<u8> {
     Ok(exit::PASSED)
 }
 
-/// Runs all benchmarks and returns their metrics. The runtime benchmarks use the submission
-/// `source`.
+/// Runs all benchmarks and returns their metrics. The benchmarks of the runtime, of test runs and
+/// of exploration use the submission `source`.
 fn measure_all(
     source: &Source,
     mapreduce: Option<PathBuf>,

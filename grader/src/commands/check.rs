@@ -31,8 +31,8 @@ const MAX_OUTPUT_LINES: usize = 20;
 /// covers an election.
 const RAFT_RESTART_TEST: &str = "part3/basic-persistence";
 
-/// Runs the first test of each contract that the submission's servers implement, and reports the
-/// first protocol violation or test failure.
+/// Runs the first simulated test of each contract that the submission's servers implement. For
+/// Raft, also runs `RAFT_RESTART_TEST`. Reports the first protocol violation or test failure.
 pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> {
     let source = intake::resolve_source(&args.submission, base)?;
     let Some(ServerSpec { command, implements, .. }) = source.servers() else {

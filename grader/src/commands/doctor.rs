@@ -35,7 +35,7 @@ enum CheckOutcome {
     Satisfied(String),
     /// The requirement is not met, but grading works without it.
     Degraded(String),
-    /// The requirement is not met, and nothing can be graded without it.
+    /// The requirement is not met, and grading does not work without it.
     Missing(String),
     /// The check was skipped, because it needs a long build that may be unnecessary.
     Skipped(String),
@@ -233,8 +233,8 @@ fn check_style_tools(base: &BaseConfig) -> CheckOutcome {
     }
 }
 
-/// Converts the result of a trial with a known-good submission to a `CheckOutcome`. A failure is
-/// fatal only if `is_needed` is true, which means that the course uses the language.
+/// Converts the result of a trial with a known-good submission to a `CheckOutcome`. A failure
+/// becomes `Missing` if `is_needed` is true, and `Degraded` otherwise.
 fn trial_outcome(trial: Result<()>, is_needed: bool) -> CheckOutcome {
     match trial {
         Ok(()) => Satisfied("a known-good submission builds and runs".to_owned()),

@@ -99,8 +99,8 @@ fn needs_machine_check(command: &Command) -> bool {
 /// Returns which settings files `command` may use if they were found automatically and not
 /// specified by the user.
 ///
-/// If the environment variable `CI` is set, no such file is used, except by `grader class`. In a CI
-/// job, the author of the submission controls every file in the repository.
+/// In a CI job (see [`protocol::is_ci`]), only `grader class` uses automatically found files. The
+/// reason is that the author of the submission controls every file in the repository.
 fn allowed_implicit_settings(command: &Command) -> DiscoveredFiles {
     match command {
         Command::Class(_) => DiscoveredFiles::OutsideSubmissions,

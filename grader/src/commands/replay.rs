@@ -48,7 +48,8 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     base.start_date = args.date.unwrap_or_default();
     let views = TraceViews::open(&args)?;
     // Use the default settings for the simulation, because a replay's command line contains
-    // everything that affects the run. Only the build options of the settings file apply.
+    // everything that affects the run. Other parts of the settings file, such as the build options,
+    // still apply.
     let run_environment = RunEnvironment::new(&args.world, &Settings::default());
     views.check_clock(run_environment.clock)?;
     let source = find_submission(&args, &mut base)?;

@@ -100,7 +100,8 @@ impl RunCommand<'_> {
     /// Builds and grades the submission, and returns the exit code. `start` is the start time of
     /// the session.
     ///
-    /// An error means that no test was run, or that a report could not be written.
+    /// Returns an error if, for example, no test could be run, the machine turns out to be faulty,
+    /// or a report could not be written.
     fn grade(&self, start: Instant) -> Result<u8> {
         let Self { plan, base, outputs } = *self;
         base.hint_at_course();
@@ -231,8 +232,8 @@ impl RunCommand<'_> {
         Ok(Harness { isolation: Some(Isolation::Auto), ..joined })
     }
 
-    /// Checks, before the slow build, that the plan is valid for awarding points and that the
-    /// shard's result file is writable.
+    /// Performs the checks that are possible before the slow build. For a graded run, checks the
+    /// plan and the machine's limits. For a shard, also checks that the result file is writable.
     fn check_before_build(&self) -> Result<()> {
         if self.outputs.gives_points() {
             self.plan.scoring.check_run_count(self.plan.tests.count)?;

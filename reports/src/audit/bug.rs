@@ -55,7 +55,8 @@ pub enum BugStatus {
     /// The bug's suites catch it with a probability below 99 %, but an exploration found the bug as
     /// expected.
     Explored,
-    /// An exploration is expected to find the bug, but no exploration was run.
+    /// The bug's suites catch it with a probability below 99 %. An exploration is expected to find
+    /// the bug, but no exploration was run.
     NotExplored,
     /// There is no result, because the faulty solution does not build or its runs produced no
     /// verdict.

@@ -13,9 +13,9 @@ pub struct Explored {
     pub runs: u64,
     /// Wall-clock time in seconds from the first run to the last run.
     pub wall_s: f64,
-    /// Zero-based index of the earliest failed run. `None` if no run failed.
+    /// Zero-based index of the earliest run that found the bug. `None` if no run found the bug.
     pub found: Option<u64>,
-    /// One-line failure message of the earliest failed run.
+    /// One-line message of the failure or the warning that revealed the bug.
     pub message: Option<String>,
 }
 

@@ -46,8 +46,8 @@ pub enum VariantStatus {
     LeftAlone,
     /// A run failed although the solution is correct, which means that the suite is wrong.
     FalseAlarm,
-    /// There is no result, because the variant does not build or not all planned runs were
-    /// executed.
+    /// There is no result, for example because the variant does not build, or because some planned
+    /// runs produced no verdict.
     Broken,
 }
 
@@ -81,7 +81,8 @@ pub struct Variant {
     pub reason: Option<String>,
     /// Total number of runs of the tests that apply to the variant.
     pub runs: u64,
-    /// Number of runs in which the toolkit itself failed.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit.
     pub errors: u64,
     /// The tests that failed on this correct solution.
     pub alarms: Vec<Alarm>,

@@ -18,7 +18,8 @@ pub struct TestCatches {
 }
 
 /// Returns, for each test, which of `bugs` the test catches. The tests are in the order in which
-/// they were run. `count` maps the name of a lab to the number of iterations for its bugs.
+/// they first appear in `bugs`. `count` maps the name of a lab to the number of iterations for its
+/// bugs.
 pub fn worths(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<TestCatches> {
     let mut catches: Vec<TestCatches> = Vec::new();
     for test in bugs.iter().flat_map(|bug| &bug.by_test) {

@@ -18,7 +18,8 @@ use crate::units::plural;
 pub struct ListedHandIn {
     /// The kind and the name of the upload, such as `commit 1bf5eaf29e on lab3`.
     pub what: String,
-    /// The time of the upload in the class's time zone, if the time is known.
+    /// The time of the upload as text for display, in the class's time zone. The text is "marked as
+    /// late" if only that fact is known. `None` if nothing is known about the time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
     /// Number of days by which the upload was late. `None` if there is no deadline or the upload

@@ -38,19 +38,21 @@ pub enum Topic {
     Upload,
     /// It is unclear which commit should be graded.
     Commit,
-    /// It is unclear when the work was uploaded or when it was due.
+    /// The question is about a deadline, for example whether the grade can wait until a student's
+    /// extension ends.
     Time,
-    /// Some tests produced no verdict, because the course's code or the machine failed.
+    /// Some tests produced no verdict, for example because the course's code or the machine failed.
     Undetermined,
     /// Some tests fail on the simulated clock, but the failure is not confirmed on the real clock.
     Disputed,
-    /// The upload contains something that may be the student's work but was not tested. This
-    /// question applies only if the submission lost points.
+    /// Some of the student's work may not have been tested, for example an ignored part of the
+    /// upload. This question applies only if the submission lost points.
     Untested,
-    /// Most of the class lost all points for the same reason, and that reason is not a failing
-    /// test.
+    /// The question is about the setup of the class or about its download. For example, most of the
+    /// class lost all points for the same reason, and that reason is not a failing test.
     Class,
-    /// An export would change a grade that already exists on the platform.
+    /// An export to the platform's gradebook may be wrong, for example because it would change an
+    /// existing grade.
     Gradebook,
     /// It is unclear how late the work is. This question applies only if the submission's tests
     /// awarded points.

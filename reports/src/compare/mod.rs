@@ -9,8 +9,11 @@
 //! A failure rate has changed if Fisher's exact test (two-sided) is significant at level `alpha`. A
 //! cost has changed if the Mann-Whitney test on the passing runs is significant *and* the median
 //! differs by at least 10 %. Holm's correction for multiple tests is applied separately to the
-//! failure rates and to the costs. A change of verdict that is not significant is reported as
-//! undecided, never as a regression.
+//! failure rates and to the costs.
+//!
+//! A change of verdict that is not significant is reported as undecided. Some changes need no
+//! significance test, for example if a source code check now fails, or if a test is no longer
+//! implemented.
 
 mod statistics;
 mod terminal;
@@ -127,7 +130,7 @@ pub enum Change {
     Undecided,
     /// No significant change in the test's result was found.
     Same,
-    /// The test is missing or not implemented in the older report.
+    /// The test is missing from the older report, or is implemented only in the newer report.
     New,
     /// The test is missing from the newer report.
     Gone,
@@ -178,7 +181,8 @@ impl Compared {
             || self.costs.iter().any(CostChange::is_more)
     }
 
-    /// Returns `true` if neither the test's result nor its costs changed significantly.
+    /// Returns `true` if the test's result is [`Change::Same`], and none of its costs changed
+    /// significantly.
     pub fn is_same(&self) -> bool {
         self.change == Change::Same && self.costs.is_empty()
     }

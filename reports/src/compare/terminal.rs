@@ -71,7 +71,7 @@ fn print_sections(page: &mut Page, compared: &[Compared], heading_prefix: &str) 
     }
 }
 
-/// Returns `true` if `entry` is a test of a lab that the submission does not implement.
+/// Returns `true` if the test has the verdict "not implemented" in every report that contains it.
 fn is_absent(entry: &Compared) -> bool {
     let sides = [entry.before, entry.after].into_iter().flatten();
     entry.change != Change::Worse

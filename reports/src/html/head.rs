@@ -29,7 +29,7 @@ impl Header {
     }
 }
 
-/// Links to the tests that did not pass.
+/// Links to the tests that did not pass, and to the labs that do not build.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct FailedTests {
     tests: Vec<FailedTest>,
@@ -37,7 +37,7 @@ pub(super) struct FailedTests {
     more: usize,
 }
 
-/// A link to a test that did not pass.
+/// A link to a test that did not pass, or to a lab that does not build.
 #[derive(Debug, Serialize)]
 pub(super) struct FailedTest {
     /// Full ID of the test, which is also the ID of the test's HTML element.

@@ -37,8 +37,8 @@ pub(super) struct ReportView<'a> {
     pub(super) head: Header,
     /// The labs that do not build. The page lists these labs first.
     unbuilt: Vec<UnbuiltLab>,
-    /// The tests that did not pass, except tests of labs that do not build. The page lists these
-    /// tests before the suites.
+    /// The tests that need the reader's attention, such as failed or flaky tests (see
+    /// `is_listed_first`). The page lists these tests before the suites.
     failed: Vec<TestView<'a>>,
     /// The suites, each with its tests that are not already listed in `failed`.
     suites: Vec<SuiteView<'a>>,

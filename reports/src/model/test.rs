@@ -30,9 +30,10 @@ pub struct TestReport {
     /// The points awarded for the test, if the session awards points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
-    /// The result of rerunning the test on the real clock. Reruns happen if the test affects the
-    /// points, and its simulated runs failed often or were replaced by second attempts. If a rerun
-    /// passes and none fails, the test is marked as disputed and gets its points.
+    /// The result of rerunning the test on the real clock. A test that affects the points is rerun,
+    /// for example, if its simulated runs failed often or were replaced by second attempts. If a
+    /// rerun passes and none fails, the test is marked as disputed. It then gets its points, unless
+    /// the instructor overrules the reruns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
     /// Number of runs that were requested.
@@ -69,8 +70,8 @@ pub struct TestReport {
     /// The fraction of runs that failed, with its 95 % confidence interval. `None` if there were no
     /// runs.
     pub failure_rate: Option<Rate>,
-    /// Duration per run, in seconds on the clock in use (simulated or real). `None` if no run wrote
-    /// a result record.
+    /// Duration per run, in seconds on the clock in use (simulated or real). `None` if no duration
+    /// was measured on that clock.
     pub virtual_s: Option<Spread<f64>>,
     /// Wall-clock time per run in seconds, including process startup. `None` if there were no runs.
     pub wall_s: Option<Spread<f64>>,
@@ -204,8 +205,8 @@ impl TestReport {
         }
     }
 
-    /// Returns `true` if the test passed all its planned runs, ignoring runs with toolkit errors.
-    /// Also returns `true` if a pass on the real clock replaces the verdict of the simulated runs.
+    /// Returns `true` if all planned runs of the test finished and passed. Also returns `true` if a
+    /// pass on the real clock replaces the verdict of the simulated runs.
     pub fn is_passed(&self) -> bool {
         (self.verdict == TestVerdict::Pass && self.not_made() == 0) || self.passes_on_real_clock()
     }
@@ -304,8 +305,8 @@ pub struct Warning {
     /// Number of runs that produced this warning.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
-    /// The command that replays a run with this warning. It is present for an exploration, or if
-    /// the warning is about a violated property.
+    /// The command that replays a passing run with this warning. It is recorded only for an
+    /// exploration, or if the warning is about a violated property.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replay: Option<String>,
 }
@@ -320,7 +321,9 @@ impl From<(String, u64)> for Warning {
 /// A group of runs that failed in the same way.
 ///
 /// Two failures are the same if they have the same kind, property and source location, and their
-/// messages differ only in numbers. The detailed fields describe the first run of the group.
+/// messages differ only in numbers. The location and the message are ignored for a liveness
+/// failure, and for a failure that specifies a property. The detailed fields describe the first run
+/// of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailureGroup {
@@ -410,8 +413,9 @@ pub struct SampledRun {
     /// Zero-based index of the run's failure in the test's `failures`. `None` if the run passed or
     /// its failure is not listed.
     pub failure: Option<usize>,
-    /// Duration of the run, in seconds on the clock in use (simulated or real). If the run wrote no
-    /// result record, this field is `None`, and so are `rpcs`, `bytes` and `commits`.
+    /// Duration of the run, in seconds on the clock in use (simulated or real). `None` if the run
+    /// fell back to the real clock. If the run wrote no result record, this field is `None`, and so
+    /// are `rpcs`, `bytes` and `commits`.
     pub virtual_s: Option<f64>,
     /// Wall-clock time of the run, in seconds.
     pub wall_s: f64,

@@ -37,7 +37,8 @@ pub(super) struct FailureCause<'a> {
     has_trace: bool,
 }
 
-/// Groups all failures of `report` by cause, in the order of the report's tests.
+/// Groups the failures of `report` by cause, in the order of the report's tests. Skips the tests
+/// that are not implemented or whose lab does not build.
 pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
     let mut causes: Vec<(Option<Key>, FailureCause<'_>)> = Vec::new();
     for suite in &report.suites {
@@ -172,8 +173,8 @@ impl FailureCause<'_> {
     }
 }
 
-/// Prints the failure's kind and message in at most `max_lines` lines. If the message ends with a
-/// hint about which code to look at, the hint gets a separate, labelled line.
+/// Prints the failure's kind and message in at most `max_lines` lines. The message may end with a
+/// hint about which code to look at. If there is room, that hint gets a separate, labelled line.
 fn print_headline(page: &mut Page, failure: &FailureGroup, max_lines: usize) {
     let width = page.width - INDENT;
     let mut text = failure.as_failure().headline();

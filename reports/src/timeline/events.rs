@@ -163,11 +163,12 @@ pub enum Fate {
     None,
     /// The message arrives at its receiver.
     Arrives,
-    /// The message is lost in transit.
+    /// The message is lost in transit, or the network holds it back and it is never answered.
     Lost,
     /// The message cannot be delivered, because the sender or the receiver is disconnected or down.
     Unreachable,
-    /// The sender or the receiver is disconnected or crashes before there is a reply.
+    /// The sender or the receiver is disconnected or crashes before there is a reply. Also used for
+    /// a request that no handler accepts.
     CutOff,
     /// The message arrives after the caller has stopped waiting for it.
     TooLate,

@@ -49,7 +49,8 @@ pub struct Timeline {
     /// Number of servers in the cluster, or 0 if the test has no cluster. Servers are numbered from
     /// 0.
     pub servers: usize,
-    /// Start time of the timeline, in microseconds. This is 0 unless early events were dropped.
+    /// Start time of the timeline, in microseconds. For a run, this is 0 unless early events were
+    /// dropped.
     pub start_us: u64,
     /// The time at which the run ended, in microseconds.
     pub end_us: u64,
@@ -131,14 +132,14 @@ pub struct OperationSpan {
     pub is_blamed: bool,
 }
 
-/// A period during which a server has one role.
+/// A period during which a server's role and term do not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoleSpan {
     /// ID of the server that has the role.
     pub server: usize,
-    /// The time at which the server took the role, in microseconds.
+    /// The time at which this period began, in microseconds.
     pub from_us: u64,
-    /// The time at which the server left the role, in microseconds.
+    /// The time at which this period ended, in microseconds.
     pub to_us: u64,
     /// The server's Raft role during this period.
     pub role: RoleName,
@@ -167,9 +168,10 @@ pub enum RoleName {
 pub struct Absence {
     /// ID of the unavailable server.
     pub server: usize,
-    /// The time at which the server became unavailable, in microseconds.
+    /// The time at which this period began, in microseconds.
     pub from_us: u64,
-    /// The time at which the server became available again or the run ended, in microseconds.
+    /// The time at which this period ended, in microseconds. The server became available again, the
+    /// reason (`why`) changed, or the run ended.
     pub to_us: u64,
     /// The reason why the server is unavailable.
     pub why: AbsenceCause,

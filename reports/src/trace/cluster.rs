@@ -58,7 +58,8 @@ impl Cluster {
         self.running.contains(&server)
     }
 
-    /// Returns `true` if `server` is running and connected to the network.
+    /// Returns `true` if `server` is connected to the network. Starting, crashing or stopping a
+    /// server also disconnects it.
     pub(crate) fn is_connected(&self, server: Server) -> bool {
         self.connected.contains(&server)
     }

@@ -56,8 +56,8 @@ impl Trace {
         is_lab && !self.events.iter().any(is_raft)
     }
 
-    /// Returns the ID of the replica group that `server` belongs to. Returns 0 if there is only one
-    /// group.
+    /// Returns the ID of the replica group that `server` belongs to. Returns 0 if the trace
+    /// specifies no group for the server.
     pub fn group(&self, server: Server) -> usize {
         self.lanes.get(&server).map_or(0, |lane| lane.group)
     }

@@ -12,11 +12,11 @@ const TEARDOWN_NS: u64 = 100_000_000;
 impl Trace {
     /// Returns the time at which the run last made progress, in nanoseconds of simulated time.
     /// Progress means that the test took a step or changed the cluster, or that all servers
-    /// connected to a majority applied a command. If commands were accepted after that time,
-    /// returns the time of the first such command instead.
+    /// connected to a majority applied a command. If a command was accepted after that time and at
+    /// least `MIN_STALL_NS` before the end, returns the time of the first such command instead.
     ///
     /// Returns `None` if the run ended soon after its last progress, has not ended, or does not use
-    /// Raft.
+    /// Raft. Also returns `None` if the trace is truncated, or if no server can reach a majority.
     pub fn last_progress_ns(&self) -> Option<u64> {
         let end_ns = self.end.as_ref().filter(|_| self.servers > 0 && !self.is_cut)?.at_ns;
         let is_raft = self.events.iter().any(|event| matches!(event.what, EventKind::Role(_)));

@@ -1,9 +1,9 @@
 //! Parses the lines of a trace file into the events of a run.
 //!
 //! An RPC consists of several lines with the same ID: the request, the reply, and the outcome for
-//! the caller. This module joins these lines, so that each request stores its delivery outcome. A
-//! line with unexpected content is shown as it is and causes no error, because a different version
-//! may have written the trace.
+//! the caller. This module joins these lines, so that each request stores its delivery outcome. An
+//! event with an unknown kind or unexpected text is shown as it is and causes no error, because a
+//! different version of the toolkit may have written the trace.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::model::{Arrival, Event, EventKind, Level, Message, Server};
 
-/// A filter for the trace events that the user wants to see. The test's steps and its final result
-/// are always shown.
+/// A filter for the trace events that the user wants to see. Selecting servers or topics does not
+/// hide the test's steps or its final result.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
     /// The servers whose columns are shown. `None` shows all servers.
@@ -22,8 +22,8 @@ pub struct Selection {
     pub to_ns: Option<u64>,
     /// The topics whose events are shown. `None` shows all topics.
     pub topics: Option<BTreeSet<Topic>>,
-    /// Whether to also show the events that are hidden by default: requests that change nothing,
-    /// replies that arrive promptly, the ends of failed calls, and writes to stable storage.
+    /// Whether to also show the events that are hidden by default: requests and replies that change
+    /// nothing, the ends of calls that failed or returned promptly, and writes to stable storage.
     pub all: bool,
 }
 

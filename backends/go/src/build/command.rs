@@ -50,7 +50,8 @@ pub(super) struct GoCommand<'a> {
 pub(super) struct GoOutcome {
     /// Whether the `go` command succeeded.
     pub(super) is_ok: bool,
-    /// The lines that `go` wrote to stderr.
+    /// The lines that `go` wrote to stderr, or a message from the grader, for example about a
+    /// timeout.
     pub(super) errors: Vec<String>,
 }
 

@@ -18,7 +18,7 @@ use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 use crate::process::{self, End, Line};
 
-/// Wall-clock timeout for a `go` command that downloads modules.
+/// Timeout for a `go` command that runs outside the sandbox, for example to download modules.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Substring of the error that `go` prints if it needs to download a module while downloads are

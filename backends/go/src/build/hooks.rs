@@ -272,8 +272,9 @@ fn is_handler(function: &Function<'_>) -> bool {
         && results.len() < 2
 }
 
-/// Returns the hook for `function` if it creates, connects, enables or disables a network endpoint.
-/// The endpoint type is the receiver of the `Call` method in `file_functions`.
+/// Returns the hook for `function` if it creates, connects, enables or disables a network endpoint,
+/// or if it sets a network mode. The endpoint type is the receiver of the `Call` method in
+/// `file_functions`.
 fn network_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Option<HookCall> {
     let endpoint =
         file_functions.iter().find(|candidate| is_rpc_call(candidate))?.receiver.as_ref()?;

@@ -140,7 +140,7 @@ fn download_with_go(
 }
 
 /// Runs the download `command`, and returns the last line of its stdout. On failure, the error
-/// message consists of `error_context` and the command's error output.
+/// message consists of `error_context` and one line of the command's stderr.
 fn run_download(
     command: &mut Command,
     error_context: &str,

@@ -93,7 +93,7 @@ impl GoBuilder<'_> {
     }
 
     /// Waits for the lock file `name`, and returns the locked file. Closing the file releases the
-    /// lock.
+    /// lock. Returns `None` if the file cannot be created.
     ///
     /// The lock prevents several processes from compiling Go's standard library at the same time,
     /// which would only duplicate work.
@@ -168,7 +168,8 @@ impl GoBuilder<'_> {
         Ok(stage)
     }
 
-    /// Returns a hash of all inputs of the judge's build, for use as a cache key.
+    /// Returns the cache key of the judge. It is a hash of the Go version, `JUDGE_SOURCES`, the
+    /// patched runtime and the settings that affect the build.
     pub(super) fn judge_cache_key(&self) -> String {
         let mut hash = Sha256::new_with_prefix(&self.toolchain.version);
         for (name, text) in JUDGE_SOURCES {

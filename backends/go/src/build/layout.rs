@@ -59,8 +59,8 @@ impl GoBuilder<'_> {
     /// Creates the `Program` that runs the tests of `lab`, which was compiled in `stage`. Also
     /// returns the handles of the files that the program needs.
     ///
-    /// If `obstacle` is set, each failed run is reported as undetermined, with `obstacle` as the
-    /// reason.
+    /// `obstacle` is a reason why even a correct submission may fail, such as a package that needs
+    /// cgo. If it is set, the judge reports most failures as undetermined, with this reason.
     pub(super) fn lab_program(
         &self,
         lab: &Lab,

@@ -49,8 +49,8 @@ pub(super) fn instrument(file: &Path, text: &str, spins: &IdleAnalysis<'_>) -> S
         };
         edits.extend(declaration);
         if is_paced {
-            // Do not pause a loop that uses `time`, because a pause would use up the time until the
-            // loop's deadline.
+            // The runtime may pause a tester's loop while the tester sleeps. Exclude a loop whose
+            // header uses `time`, because a pause would use up the time until the loop's deadline.
             let may_pause = is_tester && !header_has("time");
             edits.push((brace.start + 1, format!(" {STATE_VAR}.Next({may_pause});")));
         }

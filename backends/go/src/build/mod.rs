@@ -515,7 +515,7 @@ fn read_course_lab(course: &Course) -> Result<Lab> {
 }
 
 /// Adds the files of the submission `package` that the build uses to `hash`. If the submission
-/// cannot be read as a lab, adds all its files.
+/// cannot be read as a lab, adds the files that the default `work::Rules` select instead.
 pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     if !package.labs.is_empty() {
         return package.labs.iter().for_each(|lab| self::hash(lab, hash));

@@ -1,10 +1,11 @@
 //! Decides whether the runs of a lab get network access.
 //!
-//! Most labs that import `net` use only Unix sockets, which are files and need no network. A
-//! private network is harmless, so each such lab gets a private network if the machine supports it.
+//! Most labs that import `net` use only Unix sockets, which are files and need no network. But a
+//! private network is harmless, so each lab that imports `net` gets one if the machine supports
+//! private networks.
 //!
-//! Otherwise, only a lab that needs TCP or UDP gets the machine's network. If the course's tests
-//! are used, only the course's files are checked for TCP or UDP.
+//! On other machines, only a lab that needs TCP or UDP can get the machine's network. If the
+//! course's tests are used and the sandbox is on, the course's own files must need TCP or UDP.
 
 use std::sync::LazyLock;
 

@@ -152,8 +152,9 @@ fn disable_annotation(function: &Function<'_>) -> Option<(usize, String)> {
     Some((function.body_start, statement.to_owned()))
 }
 
-/// Returns the source of [`ENTRY_FILE`]. The generated code records notes with class 2 (Raft),
-/// because such notes are recorded even if tracing is off.
+/// Returns the source of [`ENTRY_FILE`]. The generated code gives the player's notes class 2
+/// (Raft), so that they are recorded even if tracing is off. Notes that are only for the trace get
+/// class 0.
 fn entry_source(package: &str, interface: &RaftInterface) -> String {
     let RaftInterface {
         constructor,

@@ -40,7 +40,8 @@ impl Lab {
     /// Reads `package` and all files that are needed to build it.
     ///
     /// # Errors
-    /// Fails if the files cannot be read, or exceed the limits on count and size.
+    /// Fails if the files cannot be read, exceed the limits on count and size, or lack a required
+    /// part. For example, the tested package must contain a submitted file.
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
         Self::read_with(package, LabReader::choose_base_folder)
     }
@@ -204,8 +205,8 @@ impl<'a> LabReader<'a> {
 
     /// Determines the lab's module name, and the other modules that the lab may use.
     ///
-    /// If the course's tests are used, a student's `go.mod` can only set the Go version. It does so
-    /// only if the course has no `go.mod`.
+    /// If the course's tests are used, a student's `go.mod` cannot add dependencies. It sets the Go
+    /// version only if the course has no `go.mod`.
     fn find_module(&mut self) {
         let course_folder = self.package.course.as_ref().map(|course_folder| &course_folder.folder);
         let read_text = |root: &Path, file: &str, links| {
@@ -366,8 +367,8 @@ impl<'a> LabReader<'a> {
         let mut submitted_files = self.files.iter().filter(|(path, file)| {
             path.parent() == Some(Path::new(&folder)) && !file.is_from_course
         });
-        // Skip the check if there is no course, or if only the course's files are read (the
-        // submission's folder is then empty).
+        // Skip the check if there is no course, or if only the course's files are read
+        // (`package.folder` is then an empty path).
         let is_exempt = self.package.course.is_none() || self.package.folder == Path::new("");
         if is_exempt || submitted_files.next().is_some() {
             return Ok(());

@@ -13,7 +13,8 @@ const REDIRECTED_FUNCTIONS: [(&str, &[&str]); 2] =
 /// The alias under which a rewritten file imports the package `judge/std`.
 const REPLACEMENT_ALIAS: &str = "graderStd";
 
-/// Returns the Go source `text` with all calls of `REDIRECTED_FUNCTIONS` redirected to `judge/std`.
+/// Returns the Go source `text` with the calls of `REDIRECTED_FUNCTIONS` redirected to `judge/std`.
+/// Skips a declaration in which a variable may shadow the package's name.
 pub(super) fn redirect_calls(text: &str) -> String {
     let (tokens, imports) = (tokenize(text), GoFile::read(text).imports);
     let (mut edits, mut dummy_uses) = (Vec::new(), Vec::new());

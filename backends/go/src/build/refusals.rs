@@ -75,9 +75,9 @@ pub(super) fn check_submission(lab: &Lab) -> Vec<Refusal> {
     check_files(lab, lab.files.iter().filter(|(_, file)| !file.is_from_course))
 }
 
-/// Returns a `Refusal` for each submitted assembly file, because assembly is as powerful as
-/// `unsafe`. Without the course's files to compare with, packages in `vendor` are assumed to come
-/// from the course.
+/// Returns a `Refusal` for each assembly file that the student added or changed, because assembly
+/// is as powerful as `unsafe`. If there are no course files to compare with, packages in `vendor`
+/// are assumed to come from the course.
 pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
     let refusal = |path: &PathBuf| {
         let is_vendored =

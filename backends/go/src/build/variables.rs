@@ -6,7 +6,8 @@ use super::lab::Lab;
 use crate::plan::package::GoPackage;
 use crate::plan::syntax::{Token, TokenKind, tokenize};
 
-/// Environment variables that the judge sets to the same value in every run.
+/// Environment variables that the judge itself sets for a test. It sets `LANG` and `TZ` only in
+/// seeded runs.
 const FIXED_VARIABLES: [&str; 9] =
     ["HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TMPDIR", "TZ", "USER"];
 
@@ -27,7 +28,7 @@ pub fn read_by(package: &GoPackage) -> BTreeSet<String> {
 }
 
 /// Returns the variable names that are passed to `Getenv` or `LookupEnv`. An argument is recognised
-/// if it is a string literal, or an identifier to which a string literal is assigned.
+/// if it is a string literal, or an identifier to which a string literal is assigned with `=`.
 fn getenv_arguments<'a>(tokens: &[Token<'a>]) -> Vec<&'a str> {
     let is_getenv_call = |call: &&[Token<'_>]| {
         (call[0].is("Getenv") || call[0].is("LookupEnv")) && call[1].is("(") && call[3].is(")")

@@ -50,8 +50,9 @@ impl GoPackage {
 
     /// Finds the labs in `folder`, to be graded with their own tests.
     ///
-    /// If `folder` itself has tests, it is the only lab. Otherwise all labs below it are used.
-    /// Returns `None` if `folder` contains no Go code, or is another kind of submission.
+    /// If `folder` itself has tests, it is the only lab. Otherwise the labs below it are used.
+    /// Returns `None` if `folder` is a Rust package, or if it has no labs and does not directly
+    /// contain a Go file.
     pub fn find(folder: &Path) -> Option<Self> {
         let top = folder.canonicalize().ok().filter(|path| !path.join("Cargo.toml").exists())?;
         let root = if top.join("go.mod").is_file() { top.clone() } else { top.join("src") };

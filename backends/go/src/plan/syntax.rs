@@ -105,7 +105,8 @@ impl Token<'_> {
         Name { text: self.text.to_owned(), line: self.line, byte_range }
     }
 
-    /// Returns whether a line break after this token ends the statement.
+    /// Returns whether a line break after this token ends the statement. Unlike in Go, this is
+    /// false after `++` and `--`, because each of their characters is a separate token.
     pub(crate) fn can_end_statement(&self) -> bool {
         match self.kind {
             TokenKind::Word => !CONTINUING_KEYWORDS.contains(&self.text),

@@ -82,7 +82,8 @@ impl Calendar {
     /// Converts `moment` to an exact time with a time zone.
     ///
     /// # Errors
-    /// Returns an error if the date or the time zone abbreviation is ambiguous.
+    /// Returns an error if the order of day and month is needed but unknown. Also fails if `moment`
+    /// has an ambiguous time zone abbreviation that does not match the calendar's zone.
     pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<Zoned> {
         let date = match (moment.day, self.order) {
             (ParsedDate::Known(date, _), _)

@@ -32,8 +32,9 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
             (head.contains("[running"), calls.collect())
         })
         .collect();
-    // Blame a goroutine if it is running, or if it is blocked in the student's code. A goroutine
-    // that is blocked in the server library is not at fault.
+    // Blame the first goroutine that is running in the student's code or in the server library, or
+    // that is blocked in the student's code. A goroutine that is blocked in the server library is
+    // not at fault.
     let is_at_fault = |(is_running, calls): &(bool, Vec<ParsedFrame>)| {
         let innermost = calls.iter().find(|call| !matches!(call, ParsedFrame::Other));
         innermost.is_some_and(|call| *is_running || matches!(call, ParsedFrame::Student(_)))

@@ -15,10 +15,12 @@ pub(super) struct Message {
     /// standard Raft RPC.
     pub(super) method: Box<str>,
     pub(super) original_name: Box<str>,
-    /// The parsed request, or `None` if it was not recognised as a standard Raft RPC.
+    /// The parsed request, or `None` if the request is not a standard Raft RPC or could not be
+    /// parsed as one.
     pub(super) parsed: Option<Request<'static>>,
     pub(super) unread: Unread,
-    /// A description of an impossible term or index in the request, if it contains such a value.
+    /// A description of an impossible term or index in the request. It is set only after the
+    /// cluster's log numbering has been confirmed.
     pub(super) invalid_value: Option<String>,
     _charge: MemoryCharge,
 }

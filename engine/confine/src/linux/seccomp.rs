@@ -39,7 +39,8 @@ pub(super) struct FilterOptions {
     pub(super) fakes_mode_changes: bool,
     /// Whether to also deny the system calls that reveal information about other processes.
     pub(super) is_isolated: bool,
-    /// Whether the process may query file metadata by path, which interpreters need.
+    /// Whether the process may query file metadata by path, which interpreters need. If this is
+    /// false, socket pairs are also denied.
     pub(super) may_stat_paths: bool,
     /// Whether the process may only compute and use its open file descriptors.
     pub(super) is_compute_only: bool,

@@ -2,7 +2,7 @@
 //!
 //! Some calls are always denied, and others are denied only for certain arguments. The tables cover
 //! calls that affect the machine, other processes, or files that landlock does not protect. Calls
-//! that affect only the calling program are allowed.
+//! that affect only the calling program are normally allowed.
 
 use std::collections::BTreeMap;
 
@@ -139,8 +139,9 @@ const METADATA_CALLS: &[c_long] = &[
     libc::SYS_fremovexattr,
 ];
 
-/// System calls that change the mode or timestamps of an open file. The filter makes them succeed
-/// without effect, because programs that copy a file use these calls and must not fail.
+/// System calls that change the mode or timestamps of an open file. For a process that may not
+/// change modes, the filter makes these calls succeed without effect. Programs use these calls when
+/// they copy a file, and the copy must not fail.
 const OPEN_FILE_METADATA_CALLS: &[c_long] = &[libc::SYS_fchmod, libc::SYS_utimensat];
 
 /// System calls that leak information between processes. For example, they reveal locks on shared
@@ -274,8 +275,8 @@ const NAMESPACE_FLAGS: [i32; 7] = [
     libc::CLONE_NEWNET,
 ];
 
-/// Socket types that are denied for socket pairs, because a datagram socket can send to any
-/// address.
+/// Socket types that a process without the socket permission may not use for socket pairs. A
+/// datagram socket could send to any address.
 const DATAGRAM_SOCKET_TYPES: [i32; 2] = [libc::SOCK_DGRAM, libc::SOCK_RAW];
 
 /// The `ioctl` requests that inject input into a terminal or take control of a terminal.
@@ -378,7 +379,8 @@ pub(super) fn deny_rules(options: &FilterOptions) -> DenyRules {
         calls.extend(side_channel_rules());
     }
     if !options.may_stat_paths {
-        // Allow `stat` on an open file descriptor (`AT_EMPTY_PATH`), and deny it on a path.
+        // Allow `stat` only with the flag `AT_EMPTY_PATH`, which callers set to query an open file
+        // descriptor. A filter cannot read the path itself.
         let by_path = |flags: u8| vec![match_all([arg_masked_eq(flags, libc::AT_EMPTY_PATH, 0)])];
         calls.extend([(libc::SYS_newfstatat, by_path(3)), (libc::SYS_statx, by_path(2))]);
     }

@@ -53,7 +53,7 @@ impl<S: Servers> Cluster<S> {
         self.0.members.lock()[server].connected
     }
 
-    /// Lets messages pass between `server` and every connected server.
+    /// Lets messages pass between `server` and every connected server. Links that are cut stay cut.
     pub fn connect(&self, server: ServerId) {
         super::trace_action(TraceEvent::Connect, server, "connect");
         self.set_connected(server, true);
@@ -62,8 +62,8 @@ impl<S: Servers> Cluster<S> {
     /// Disconnects `server` from all other servers. The server keeps running, and the test can
     /// still call it.
     ///
-    /// An RPC to an unreachable server fails after up to 7 s. After
-    /// `ctx.network().long_delays(false)`, it fails after up to 0.1 s.
+    /// With the default network settings, an RPC to an unreachable server fails after up to 7 s.
+    /// After `ctx.network().long_delays(false)`, it fails after up to 0.1 s.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -201,9 +201,9 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Makes the network reliable (the default) if `on` is true, or unreliable otherwise. An
-    /// unreliable network drops 10% of the requests and 10% of the replies, and delays requests by
-    /// up to 30 ms.
+    /// Makes the network reliable (the default) if `on` is true, or unreliable otherwise. With the
+    /// default network settings, an unreliable network drops 10% of the requests and 10% of the
+    /// replies, and delays requests by up to 30 ms.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -222,8 +222,8 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Enables or disables long reordering. Long reordering delays about two thirds of the replies
-    /// and one-way answers by 0.2 to 2.2 s.
+    /// Enables or disables long reordering. With the default network settings, long reordering
+    /// delays about two thirds of the replies and one-way answers by 0.2 to 2.2 s.
     pub fn long_reordering(&self, on: bool) {
         if on {
             self.lab().on_event(ClusterEvent::Reordering(true));

@@ -6,7 +6,7 @@
 //! is *connected* while it can send and receive messages.
 //!
 //! A *client* is like a server, but it only sends RPCs and never receives any. Client IDs follow
-//! the server IDs. Functions that take a `server` also accept a client.
+//! the server IDs. Most functions that take a `server` also accept a client.
 //!
 //! Start with [`Cluster`]. [`Topology`] adds groups and roles.
 

@@ -70,9 +70,10 @@ pub trait Servers: Sized + Send + Sync + 'static {
     /// consecutive saves.
     fn separate_saves(instance: &Self::Instance, count: u32);
 
-    /// Called for each change in the cluster. The call comes before a crash or a disconnect, but
-    /// after a start or a heal. This order ensures that a checker never wrongly assumes that a
-    /// server is connected or that the network is reliable.
+    /// Called for each change in the cluster. The call comes before a disconnect or a network fault
+    /// begins. It comes after a server is connected or a network fault has ended. This order
+    /// ensures that a checker never wrongly assumes that a server is connected or that the network
+    /// is reliable.
     fn on_event(&self, event: ClusterEvent) {
         #[expect(deprecated, reason = "an earlier suite implements only that")]
         self.changed(event.into());

@@ -9,8 +9,8 @@ use crate::cluster::ServerId;
 /// which faults a solution must survive. See [`Player`](super::Player) for an example.
 pub trait Workload {
     /// Starts `count` new requests at each of `servers`. This method should not wait for the
-    /// requests, because that would delay later faults. `servers` is empty if the scenario targets
-    /// the leader and there is no leader.
+    /// requests, because that would delay later faults. `servers` may be empty, for example if the
+    /// scenario targets the leader and there is no leader.
     ///
     /// Returns the text that follows `submit` in the run's history, such as `: server 2 accepts 7`.
     fn submit(&mut self, servers: &[ServerId], count: u32) -> String;

@@ -14,8 +14,8 @@ use crate::real;
 use crate::sim::Sim;
 use crate::time::{Duration, Instant, to_nanos};
 
-/// Creates a channel that delivers one message after `duration`. The message is the time of
-/// delivery.
+/// Creates a channel that delivers one message after `duration`. The message is the time at which
+/// it became due.
 ///
 /// ```
 /// use labrt::channel::{after, unbounded};
@@ -37,7 +37,7 @@ pub fn after(duration: Duration) -> Receiver<Instant> {
 }
 
 /// Creates a channel that delivers a message once every `period`, starting one period from now.
-/// Each message is the time of delivery. Ticks that the receiver misses are skipped.
+/// Each message is the time at which that tick was due. Ticks that the receiver misses are skipped.
 ///
 /// # Panics
 /// Panics if `period` is zero.

@@ -8,8 +8,9 @@
 //! - Locks block only the lab thread.
 //! - `HashMap` gets its hash keys from the seed.
 //!
-//! For all other threads, the functions call the original function, which is looked up once with
-//! `dlsym(RTLD_NEXT)`. New OS threads are also [registered](threads).
+//! For other threads, the functions normally call the original function, which is looked up once
+//! with `dlsym(RTLD_NEXT)`. A few functions, such as `exit` and `write`, also do extra work outside
+//! a simulation. New OS threads are [registered](threads).
 
 use std::cell::Cell;
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};

@@ -53,7 +53,7 @@ pub(super) fn is_judge_code(file: &Path) -> bool {
 }
 
 /// Returns whether `location` (`file:line:column`) is in the toolkit's own code, which a student
-/// cannot read or change.
+/// cannot change.
 pub(crate) fn is_toolkit_code(location: &str) -> bool {
     let file = Path::new(location.split(':').next().unwrap_or_default());
     let is_in_toolkit = (is_judge_code(file) && path_in_course(file).is_none())

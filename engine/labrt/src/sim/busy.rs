@@ -17,8 +17,9 @@ use crate::world::{Busy, EndReason};
 
 /// Number of steps without blocking after which a thread is reported as busy-waiting.
 pub(super) const BUSY_WARNING_STEPS: u32 = 20_000;
-/// Number of additional steps that are sampled to choose the reported source location. A polling
-/// loop has fewer steps than this, so the same loop always yields the same location.
+/// Number of additional steps that are sampled to choose the reported source location. One
+/// iteration of a polling loop usually has fewer steps than this, so the same loop yields the same
+/// location.
 const LOCATION_SAMPLE_STEPS: u32 = 100;
 /// Maximum number of steps that a thread may take without blocking. If a thread exceeds it, the run
 /// fails.

@@ -389,8 +389,8 @@ impl Sim {
     }
 
     /// Returns the running thread's label and the source location of its last call into labrt, for
-    /// use in a signal handler. Returns `None` if the signal interrupted the scheduler while it was
-    /// modifying its state.
+    /// use in a signal handler. Returns `None` if the signal interrupted the runtime while it was
+    /// modifying the simulation's state.
     pub(crate) fn try_label_and_location(&self) -> Option<(String, &'static Location<'static>)> {
         let core = self.core.try_borrow().ok()?;
         let task = core.tasks.get(core.current_slot);

@@ -49,9 +49,10 @@ impl SimCore {
         self.system_rng = SeedableRng::from_rng(&mut seeds);
     }
 
-    /// Like [`watch_step`](Self::watch_step), but only if the thread's previous step was at a
-    /// different source location. This ensures that a breakpoint at the recorded step is hit, and
-    /// has not been passed already.
+    /// Like [`watch_step`](Self::watch_step), but skips the step if the thread's previous step was
+    /// at the same source location. Steps inside a high-level call, such as an RPC, are skipped
+    /// too. This ensures that the thread has not already passed a breakpoint at the recorded
+    /// location.
     #[inline]
     pub(super) fn watch_new_location(&mut self, location: &'static Location<'static>) {
         if self.probe_state.probe.is_some() {

@@ -64,7 +64,8 @@ pub(crate) enum WaitFor {
     Join(TaskRef),
     /// The thread waits on a lock or condition variable of the standard library.
     StdLock,
-    /// The thread waits for an event from outside the simulation.
+    /// The thread waits for an event in the coordination of host and guest simulations, such as
+    /// input from another process.
     External,
 }
 
@@ -130,8 +131,8 @@ pub(crate) struct Task {
     pub(crate) location: &'static Location<'static>,
     /// The thread's backtrace. It is set only while the thread sleeps through the standard library.
     pub(crate) sleep_backtrace: Option<Box<Frames>>,
-    /// Number of steps since the thread last blocked, which is used to detect
-    /// [busy-waiting](super::busy).
+    /// Number of steps since the thread last rested, for example in a long sleep. It is used to
+    /// detect [busy-waiting](super::busy).
     pub(crate) busy_steps: u32,
     /// The source location to report if the thread is busy-waiting. Among the thread's steps after
     /// the warning threshold, this is the location that comes first in the source code.

@@ -88,8 +88,8 @@ impl<W: Write> Sender<W> {
     /// Sends a message. The frame is sent with a single write if the pipe accepts all of it.
     ///
     /// # Errors
-    /// Fails if the other process has closed the pipe, or if the message exceeds the maximum frame
-    /// size.
+    /// Fails if the pipe is closed or fails, or if the message cannot be encoded or exceeds the
+    /// maximum frame size.
     pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
         self.buffer.clear();
         self.buffer.extend([0; PREFIX_BYTES]);

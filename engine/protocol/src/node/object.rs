@@ -20,7 +20,7 @@ pub struct Object {
     pub saved: ByteBuf,
 }
 
-/// A call from the judge to a node. Calls that arrive at the same time run concurrently.
+/// A call from the judge to a node. Calls that arrive at the same time may run concurrently.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Call {
     /// An encoded call of the object's contract. The response is [`Value::Answer`].

@@ -41,7 +41,7 @@ pub struct Turn {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     /// The time at the end of the turn, in simulated nanoseconds since the start of the run. This
-    /// is the turn's `now` plus the time that the node's steps took.
+    /// is the turn's `now`, plus the time that the node's steps took, plus `waited`.
     pub now: u64,
     /// The simulated time at which the node needs its next turn, unless an event arrives earlier.
     /// It is not earlier than `now`. `None` if only an event can wake the node.
@@ -124,7 +124,8 @@ pub const MAKING: u32 = u32::MAX;
 /// An action or result that a node reports to the judge.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Output {
-    /// The node has created its object. This output is sent once, as the first event.
+    /// The node has created its object. This output is sent once. Outputs that the object's
+    /// constructor produces, such as log lines, come before it.
     Ready {
         /// Full names of the RPC methods that peers can call.
         methods: Vec<String>,
@@ -170,7 +171,7 @@ pub enum Output {
     Event(ByteBuf),
     /// A log line from the node.
     Log {
-        /// The time of the log line, in simulated nanoseconds since the start of the run.
+        /// The time of the log line, in nanoseconds on the node's clock (simulated or real).
         at: u64,
         /// The display name of the thread that logged the line.
         thread: String,

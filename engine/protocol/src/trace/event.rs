@@ -66,7 +66,7 @@ events! {
     /// An RPC handler has returned after its call had already failed, so the reply is discarded.
     /// `data` is the hash of the encoded reply, or 0 for an error.
     ReplyDiscarded = 105, "reply discarded";
-    /// A call fails because its reply was lost. `data` is 0.
+    /// A call fails because its reply was lost or withheld. `data` is 0.
     ReplyLost = 106, "reply lost";
     /// A reply reaches its caller. `data` is 0.
     Receive = 107, "receive";
@@ -120,8 +120,8 @@ events! {
     /// A server has accepted a command. `object` is the server's ID, `data` is a hash of the
     /// command and its index, and `text` is an [`Accepted`](super::Accepted).
     Accept = 206, "accept";
-    /// Enough servers agree on a command. `object` is the number of those servers, and `data` is a
-    /// hash of the command and its index.
+    /// Enough servers agree on a command. `object` is the number of servers that the test required,
+    /// and `data` is a hash of the command and its index.
     Agree = 207, "agree";
     /// A server was observed as the leader of a term for the first time. `object` is the server's
     /// ID, and `data` is the term.
@@ -140,7 +140,7 @@ events! {
     /// A test has finished and stops a server. `object` is the server's ID.
     Stop = 213, "stop server";
     /// A server has reported something to the test, such as an event or an answer. `object` is the
-    /// server's ID, and `data` is a hash of the reported value.
+    /// server's ID, and `data` is a hash of the reported value, or 0 if there is no such value.
     Told = 214, "event";
     /// A state machine takes or restores a snapshot. `object` is the server's ID, and `data` is the
     /// snapshot's log index.
@@ -189,7 +189,8 @@ impl From<TraceEvent> for Kind {
 /// A mode of the network that a test switches on and off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NetworkMode {
-    /// No message is lost or delayed.
+    /// The network does not lose messages at random, and does not add the short random delays of an
+    /// unreliable network.
     Reliable,
     /// A call to an unreachable server takes a long time to fail.
     LongDelays,

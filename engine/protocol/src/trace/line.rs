@@ -16,7 +16,7 @@ pub const MOST_TEXT: usize = 4096;
 /// `Display`, and is deserialized with serde as a `Line<String>`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Line<Text> {
-    /// The time of the event, in simulated nanoseconds since the start of the run.
+    /// The time of the event, in nanoseconds since the start of the run, on the run's clock.
     pub ns: u64,
     /// The ID of the thread that emitted the event. IDs are assigned in order of creation.
     pub thread: u32,

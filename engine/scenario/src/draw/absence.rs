@@ -205,8 +205,9 @@ fn add_deposed_leaders(
     at
 }
 
-/// Adds events in which `server`, which returned at the time `at`, soon crashes again. Its first
-/// messages after the return are held back for about the duration of an election.
+/// Adds events in which `server`, which returned at the time `at`, soon crashes again. The first
+/// requests to the server after its return, or its first replies, are held back for at least the
+/// duration of an election.
 ///
 /// Returns the time in milliseconds at which the messages are released. The server restarts at that
 /// time or shortly before.

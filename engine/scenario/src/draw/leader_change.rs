@@ -76,8 +76,9 @@ pub(super) fn add_events(
     timeline.restart_soon(repaired_ms)
 }
 
-/// Adds events in which the new leader crashes before any server learns that its entry is
-/// committed. Returns the time of the last event in milliseconds.
+/// Adds events in which the new leader crashes soon after a write. The aim is that no server knows
+/// yet that the entry of this write is committed. Returns the time of the last event in
+/// milliseconds.
 ///
 /// The old leader may then become leader again, and apply that entry at the log index for which one
 /// of the `stranded` clients is waiting.

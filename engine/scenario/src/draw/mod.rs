@@ -4,10 +4,10 @@
 //! another. The generator therefore first chooses the kinds of faults, their frequency and the
 //! workload, and only then the events (Groce et al., "Swarm Testing", ISSTA 2012).
 //!
-//! A generated network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The fault
-//! phase is usually short, because most bugs appear early. About half of the scenarios have
-//! optional faults. If a Raft supports snapshots, most scenarios take a snapshot every 1 to 12
-//! commands.
+//! A generated network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The
+//! safety phase is usually short, because most bugs appear early. If a lab allows optional faults,
+//! about half of the scenarios have some. If a Raft supports snapshots, most scenarios take a
+//! snapshot every 1 to 12 commands.
 //!
 //! | module | generates |
 //! | --- | --- |
@@ -237,8 +237,8 @@ impl Timeline {
         self.rng.in_range(0..self.servers)
     }
 
-    /// Schedules an event at `ms` that holds back the replies to the current leader for the next
-    /// `during_ms` milliseconds.
+    /// Schedules an event at `ms` that captures the replies sent to the current leader in the next
+    /// `during_ms` milliseconds. These replies are held back until the hold is released.
     fn hold_replies_to_leader(&mut self, ms: u32, during_ms: u32) {
         let (to, during) = (Some(Victim::Leader), Some(Millis(during_ms)));
         self.schedule(

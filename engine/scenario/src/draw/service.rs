@@ -149,8 +149,8 @@ fn add_deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault
     timeline.schedule(end, Action::Heal);
 }
 
-/// Adds events in which a server misses many writes, and then suffers another fault while it
-/// catches up.
+/// Adds events in which a server misses many writes. The server is then disturbed while it catches
+/// up, for example by a restart or by more writes.
 fn add_lagging_server(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
     let victim = if timeline.rng.chance(60) {
         Victim::Leader
@@ -197,8 +197,9 @@ fn add_power_cut(timeline: &mut Timeline, at: u32, _: &[OptionalFault]) {
     timeline.schedule(restart_ms, Action::Restart(victim));
 }
 
-/// Adds events in which a write takes effect, but its client receives no reply. The client retries
-/// after all other clients have written, possibly with a different leader.
+/// Adds events that aim to make a write take effect while its client receives no reply. The client
+/// then retries after the other clients have written, possibly with a different leader. The reply
+/// is dropped only if `OptionalFault::Hold` is allowed.
 fn add_lost_reply(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
     let client = Victim::Client(random_active_client(timeline));
     let retry = at + timeline.rng.log_uniform(300, 1200);

@@ -25,7 +25,7 @@ impl CommonFault {
     /// All kinds of common faults.
     pub const ALL: [Self; 4] = [Self::Crash, Self::Partition, Self::Loss, Self::Delay];
 
-    /// Returns the kind of common fault that `action` causes or repairs, if any.
+    /// Returns the kind of common fault whose exclusion removes `action` from a scenario, if any.
     fn from_action(action: &Action) -> Option<Self> {
         match action {
             Action::Crash(_)

@@ -50,7 +50,8 @@ impl Checker {
         }
     }
 
-    /// Records an event of `server`. Returns an error if the event violates atomicity.
+    /// Records an event of `server`. Returns an error if the event violates a property of atomic
+    /// commit, such as agreement or validity.
     pub fn observe(&mut self, server: ServerId, event: Event) -> Result {
         let (Event::Prepared(txn) | Event::Decided(txn, _)) = event;
         let violated = |property: &str, reason: String| {

@@ -35,7 +35,8 @@ impl Student {
     }
 
     /// Returns the answer to the question whether the repair or the last upload is graded. Chooses
-    /// the better of the two, and updates the repair if it is chosen.
+    /// the repair only if it passes at least as many tests as the upload. In that case, records
+    /// that the repair replaces the last upload.
     pub(super) fn choose_repair(&mut self) -> &'static str {
         match (&mut self.repair, self.uploads.last()) {
             (Some(repair), Some(last))
@@ -53,7 +54,8 @@ impl Student {
 
 impl History {
     /// Deletes any existing repair for the student at `index`. If `passes` is not 0, creates a new
-    /// repair that passes that many tests.
+    /// repair that passes that many tests. Does nothing in some cases, for example if the student
+    /// has no upload or has used a private account.
     pub(super) fn repair(&mut self, index: usize, passes: usize) {
         let uploads = &self.course.students[index].uploads;
         let Some(&original) =
@@ -88,7 +90,7 @@ impl History {
     }
 
     /// If `args` is a `--take-over` flag, checks that each question in `summary` was already open
-    /// in the earlier grades folder.
+    /// in the earlier grades folder. The check applies only to the first lab.
     pub(super) fn check_regrading(&self, args: &str, summary: &Class) {
         let earlier = args.strip_prefix("--take-over ").filter(|_| self.course.lab == 1);
         let Some(earlier) = earlier else { return };

@@ -96,7 +96,7 @@ impl<'a> Artifacts<'a> {
         self.crates.get_or_init(|| self.can_use_packaged_crates().then(find)?).as_ref()
     }
 
-    /// Returns whether cargo has been run for this toolkit before.
+    /// Returns whether cargo has been used before to build the libraries of this toolkit.
     fn has_used_cargo(&self) -> bool {
         features::built_features_file(self.toolkit).exists()
     }

@@ -26,8 +26,9 @@ use crate::terminal::Activity;
 /// A set of cargo features, written like `harness/raft`. Features that do not exist are ignored.
 pub(crate) type FeatureSet = BTreeSet<String>;
 
-/// Returns the features that `source` and the course's crates may need, or `None` if `source` does
-/// not use the toolkit's judge.
+/// Returns the features that `source` and the course's crates may need. Returns `None` if `source`
+/// is neither a Rust package nor a set of servers in another language, or if a source file cannot
+/// be read.
 ///
 /// Every word in the source code is treated as a possible lab name, because code cannot implement a
 /// lab without mentioning its name.
@@ -53,7 +54,7 @@ pub fn required_by(source: &Source, settings: &BuildSettings) -> Option<FeatureS
     Some(texts.iter().flat_map(|text| mentioned_in(text)).chain(bridge).collect())
 }
 
-/// Returns the features that are needed for the reference solutions of `labs`.
+/// Returns the features that add `labs` to the judge.
 pub(super) fn for_labs(labs: &[&str]) -> FeatureSet {
     labs.iter().map(|lab| format!("{HARNESS}/{lab}")).collect()
 }

@@ -25,8 +25,8 @@ struct LabRules {
     is_graded: bool,
 }
 
-/// The lock rules of each lab. Atomics are only searched for in the bank lab, because a bank could
-/// store its balances in them. A Raft may use an atomic as a flag.
+/// The lock rules for the bank, Raft and key/value labs. Only the bank's rules include atomics,
+/// because a bank could store its balances in atomics. A Raft may use an atomic as a flag.
 const LAB_RULES: [LabRules; 3] = [
     LabRules {
         contract: "bank",

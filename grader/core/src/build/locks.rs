@@ -143,8 +143,9 @@ pub(super) fn find_by_function(code: &IrModule) -> Locks {
     Locks { foreign: find(LockKind::Foreign), atomic: find(LockKind::Atomic) }
 }
 
-/// Finds the nearest lock of the given `kind` that is reachable from a solution's entry points.
-/// Returns a message with the lock and a suggested replacement.
+/// Finds a lock of the given `kind` that is reachable from a solution's entry points. Prefers a
+/// lock whose source location is known. Returns a message with the lock and a suggested
+/// replacement.
 ///
 /// An entry point is a function whose symbol contains one of `entry_patterns`.
 pub(super) fn find_in_solution(
@@ -183,7 +184,8 @@ struct CallGraph {
     /// For each node, the nodes that refer to it, each with the source location of the reference in
     /// the submission.
     callers: Vec<Vec<(usize, Option<String>)>>,
-    /// For each node, the lock that it acquires, if any.
+    /// For each node, a lock that the node acquires, if any. After `propagate_to_callers`, this
+    /// includes a lock that is acquired in a called function.
     lock_uses: Vec<Option<LockUse>>,
 }
 

@@ -72,8 +72,9 @@ pub(super) struct PreparedServers {
     pub(super) notes: Vec<String>,
 }
 
-/// Copies the submission and runs its build command, if it has one. If `cache_dir` is given, the
-/// build outputs and the caches of the build tools are stored there.
+/// Prepares `servers` to be started. Normally, this copies the submission and runs its build
+/// command, if it has one. If `cache_dir` is given, the build outputs and the caches of the build
+/// tools are stored there.
 pub(super) fn prepare(
     servers: &ServerSpec,
     cache_dir: Option<&Path>,
@@ -508,8 +509,8 @@ pub(super) fn check_server_starts(
     let Some(test) = first_test(servers, &harness.catalogue, builder) else { return Ok(()) };
     let result = converse(&harness.program(), (GREETING, test), None, builder.interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
-    // Hide the output if it could reveal a hidden test. Only in a course's own lab does the first
-    // event contain a value that the test chose.
+    // Hide the output if it could reveal a hidden test. In a course's own lab, the first event may
+    // contain a value that the test chose. In the Raft lab, it contains no such value.
     if builder.hidden.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
         return Err(Stop::does_not_build(format!(
             "`{}` does not start; all tests are hidden, so its output is shown only with settings \

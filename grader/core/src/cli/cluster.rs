@@ -65,7 +65,7 @@ impl ClusterService {
         }
     }
 
-    /// Returns the maximum number of shards that this service can run in parallel.
+    /// Returns the maximum number of shards that this service accepts for one command.
     pub fn max_shards(self) -> u64 {
         match self {
             // This is Slurm's default limit. An administrator can raise it.

@@ -1,8 +1,9 @@
 //! Defines and parses the command line. The flags here are raw, and [`plan`](crate::plan) resolves
 //! them.
 //!
-//! An absent option stays `None`, so that the plan can distinguish "not given" from a default
-//! value. Each option has an environment variable, which clap reads. A flag overrides the variable.
+//! An absent option usually stays `None`, so that the plan can distinguish "not given" from a
+//! default value. Many options also have an environment variable, which clap reads. A flag
+//! overrides the variable.
 
 mod audit;
 mod batch;

@@ -11,7 +11,8 @@ use super::{Cli, OutputArgs};
 /// The arguments of a `grader` command, grouped by purpose.
 ///
 /// Options that were set through environment variables are included as flags, because another
-/// machine has a different environment. `--shard` is left out, because it differs for each machine.
+/// machine has a different environment. Global variables that describe this machine are left out.
+/// `--shard` is also left out, because it differs for each machine.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct CommandLineParts {
     /// The global options, which every subcommand accepts.
@@ -25,7 +26,7 @@ pub struct CommandLineParts {
 }
 
 impl CommandLineParts {
-    /// Parses a command line as [`parse`](super::parse) does, and splits it into groups.
+    /// Parses a command line and the environment variables, and splits the arguments into groups.
     ///
     /// # Errors
     /// Returns clap's error if the command line is invalid.

@@ -43,7 +43,8 @@ pub struct Findings {
     pub undetermined_runs: u64,
     /// The first few runs with an undetermined outcome, as examples for the report.
     pub(crate) undetermined_examples: Vec<RunFailure>,
-    /// The failure message, if a run reported that the submission does not implement Raft at all.
+    /// The failure message, if a run reported that the submission does not implement the explored
+    /// lab at all.
     pub not_implemented: Option<String>,
 }
 
@@ -82,7 +83,7 @@ impl Findings {
     }
 
     /// Returns an explanation if there was nothing to explore, because the submission does not
-    /// implement Raft or every run stopped at unimplemented code. Otherwise returns `None`.
+    /// implement the lab or every run stopped at unimplemented code. Otherwise returns `None`.
     pub fn unimplemented_reason(&self) -> Option<String> {
         let is_unimplemented = |violation: &&Violation| {
             violation.first_failure.failure.kind == FailureKind::NotImplemented

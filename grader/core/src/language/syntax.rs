@@ -134,7 +134,7 @@ impl Syntax {
     }
 
     /// Returns the names that `text` declares at the top level. For a Go method, the name is
-    /// returned without the receiver.
+    /// returned without the receiver. The result is empty for Rust and Python.
     pub fn declared_names<'a>(&self, text: &'a str) -> Names<'a> {
         let name = |line: &'a str| {
             let line = line.trim_start_matches("public ");
@@ -181,7 +181,8 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
-/// Returns the lines of `text` without C-style comments.
+/// Returns the lines of `text` without `//` comments. Lines that look like part of a `/* */`
+/// comment are skipped.
 pub fn code_lines(text: &str) -> impl Iterator<Item = &str> {
     let lines = text.lines().map(|line| line.split("//").next().unwrap_or(line).trim_start());
     lines.filter(|line| !line.starts_with("/*") && !line.starts_with("* "))

@@ -25,8 +25,8 @@ pub(super) struct LatePenalty {
 
 impl LatePenalty {
     /// Computes the late penalty for a submission. `results` is the path of Gradescope's results
-    /// file, or `None` on other platforms. Returns `None` if the submission is on time, or if its
-    /// lateness is unknown.
+    /// file, or `None` on other platforms. Returns `None` if `[late]` is not set, if the submission
+    /// is on time, or if its lateness is unknown.
     ///
     /// # Errors
     /// Fails if `[late]` is set and either the metadata is invalid or no due date is known.

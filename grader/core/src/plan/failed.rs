@@ -16,7 +16,8 @@ use crate::exit::{Result, Stop};
 use crate::terminal;
 
 /// Returns a plan for the tests that did not pass in the latest session of `source`. The plan
-/// repeats the same runs, unless the flags specify a different count or seed.
+/// repeats the same runs, unless the flags specify a different count or seed. If there are no such
+/// tests, returns the usual plan for all tests.
 ///
 /// # Errors
 /// Fails if the history has no session of this submission, or if the session's report cannot be

@@ -16,6 +16,7 @@ impl LateSettings {
     }
 
     /// Returns the late-penalty rules for the deadline `due`, or `None` if there is no deadline.
+    /// Returns an error if `days` or `penalty` is set without a deadline.
     pub fn rules(&self, due: Option<Zoned>) -> Result<Option<Late>> {
         Ok(Late::new(due, self.days, self.penalty.map(|percent| percent.0))?)
     }

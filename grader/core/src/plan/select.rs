@@ -17,7 +17,8 @@ pub struct Selection {
     /// Suite IDs, lab names or substrings of test names. An empty list does not restrict the
     /// selection.
     pub names: Vec<String>,
-    /// IDs of the selected suites. An empty list selects all suites that the submission implements.
+    /// IDs of the selected suites. If the list is empty, the other criteria and the defaults decide
+    /// which suites are selected.
     pub suites: Vec<String>,
     /// Regular expression that must match a test's ID, or the name that the test has in its
     /// original course.

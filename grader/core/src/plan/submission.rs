@@ -38,8 +38,7 @@ pub struct Executable(pub PathBuf);
 
 /// Evaluates `$body` with `$it` bound to the value inside the `Source` variant `$source`.
 ///
-/// This macro is the only place that matches on all kinds of submission. `build::backends`
-/// implements the behaviour of each kind.
+/// `build::backends` implements the behaviour of each kind of submission.
 macro_rules! dispatch {
     ($source:expr, $it:ident => $body:expr) => {
         match $source {
@@ -105,7 +104,8 @@ impl Source {
     }
 
     /// Returns the reference solution of the course's own lab. If the course defines no lab,
-    /// returns the toolkit's reference solutions.
+    /// returns the toolkit's reference solutions. If the course defines several labs, returns an
+    /// error.
     pub fn reference(toolkit: &Toolkit) -> Result<Self> {
         let references =
             Labs::all().iter().filter_map(|lab| Some(lab.folder.as_ref()?.join("reference")));

@@ -25,7 +25,8 @@ impl Toolkit {
     /// Returns the toolkit at `explicit_root`.
     ///
     /// Without that path, uses the workspace in which `grader` was built, if the executable or the
-    /// current directory is inside that workspace. An installed `grader` uses its embedded toolkit.
+    /// current directory is inside that workspace. The next choice is a toolkit that contains this
+    /// executable as `target/release/grader`. The last choice is the embedded toolkit.
     pub fn find(explicit_root: Option<&Path>) -> Result<Self> {
         match explicit_root
             .map(Path::to_owned)

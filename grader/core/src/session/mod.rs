@@ -59,8 +59,9 @@ pub struct Session {
     pub programs_by_test: std::collections::BTreeMap<String, Program>,
     /// The tests, in the order in which each iteration starts them.
     pub tests: Vec<PlannedTest>,
-    /// Copies of `tests` that use the real clock, for runs that the simulated clock cannot judge.
-    /// Empty if no fallback to the real clock is needed.
+    /// Copies of `tests` that use the real clock. They are used for runs that the simulated clock
+    /// cannot judge, and to check simulated failures. Empty if this session never falls back to the
+    /// real clock.
     pub(crate) real_clock_tests: Vec<PlannedTest>,
     /// The order in which the runs are started.
     pub order: RunOrder,
@@ -107,9 +108,9 @@ pub struct PlannedTest {
 /// The placeholder test ID for runs that execute a scenario.
 pub(crate) const SCENARIO_TEST_ID: &str = "explore";
 
-/// Default time limit in seconds, used if neither the test nor the user sets a limit. It only
-/// determines how long the run's process may take on the real clock. The test itself does not check
-/// this limit.
+/// Default time limit in seconds, used if neither the test nor the user sets a limit. A scenario
+/// gets this time in addition to its own duration. The value only determines how long the run's
+/// process may take on the real clock. The test itself does not check this limit.
 const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
 
 impl PlannedTest {

@@ -17,7 +17,8 @@ pub struct Job {
 pub enum Priority {
     /// The test runs in its normal position in the queue order.
     Normal,
-    /// The test runs only after the other tests have had [many more runs](LOW_PRIORITY_LAG).
+    /// The test runs only after the other tests have had [many more runs](LOW_PRIORITY_LAG), or
+    /// have no runs left.
     Low,
     /// The test gets no more runs.
     Skip,

@@ -5,8 +5,8 @@
 //! in full or without this machine's paths ([`reports::replay`]).
 //!
 //! The command includes every setting that the run depends on, even if the value came from a
-//! settings file. A replay therefore needs only the build settings. Flags with default values are
-//! omitted, except for the date, whose default changes over time.
+//! settings file. A replay therefore needs only the build settings. Most flags with default values
+//! are omitted. The date is not omitted, because its default changes over time.
 
 use std::ffi::OsString;
 use std::fmt;

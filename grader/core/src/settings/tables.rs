@@ -126,7 +126,7 @@ pub struct PointSettings {
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct LateSettings {
     /// The deadline, such as `2026-03-01 23:59`. On Gradescope, the assignment's due date overrides
-    /// this value unless the value includes a time zone.
+    /// this value, unless the value includes a time zone or `time-zone` is set.
     #[serde(deserialize_with = "moment")]
     pub due: Option<Moment>,
     /// Time zone for times that do not specify a zone, such as `America/New_York`. Default: the
@@ -275,8 +275,8 @@ pub struct ClassSettings {
     /// The branch or tag to grade, in each repository where it exists. Default: the checked-out
     /// branch.
     pub branch: Option<String>,
-    /// The e-mail addresses or names that your staff use in commits. Staff commits never count as
-    /// late.
+    /// The e-mail addresses or names that your staff use in commits. A staff commit gets the time
+    /// of the work that it changes, so it does not make that work late.
     pub staff: Vec<String>,
     /// See `--earlier`. If the list includes this lab's own folder, only the folders before that
     /// entry are used.

@@ -131,8 +131,8 @@ fn find_missing_import(
     Some((format!("it imports `{}`, which is not there", excerpt(missing)), "add it to the upload"))
 }
 
-/// Looks for a file of `source` that could not be read only because of its permissions or its size,
-/// or because it is a symlink.
+/// Looks for a file of `source` that could not be read, for example because of its permissions or
+/// its size, or because it is a symlink.
 fn find_unreadable_file(source: &Source) -> Option<CauseAndRemedy> {
     let read = || Files::read(source.path(), Rules::default());
     let files = source.servers().map_or_else(read, ServerSpec::files_as_saved);

@@ -224,8 +224,8 @@ impl Finder {
             .or_else(|| (self.kind == SubmissionKind::Any).then(server_overlay)?)
     }
 
-    /// Adds the missing starter files to `source`. Returns `None` if `source` is a Rust package or
-    /// lacks no file.
+    /// Adds the missing starter files to `source`, if it is a Go lab or has a `node.toml`. Returns
+    /// `None` for other kinds of submission, if no starter fits, or if nothing needs to change.
     fn add_missing_files(&self, source: &Source) -> Option<Overlay> {
         match source {
             Source::Command(servers) if servers.is_from_manifest => {

@@ -25,7 +25,8 @@ use crate::plan::submission::GoPackage;
 const GO_MOD_FILE: &str = "go.mod";
 
 /// Completes the package of `servers` with the starter files that it refers to but lacks, and
-/// corrects the paths of misplaced files. Returns `None` if the package needs no change.
+/// corrects the paths of misplaced files. Returns `None` if no starter fits, or if the package
+/// needs no change.
 pub(super) fn complete_servers(servers: &ServerSpec, starters: &Starters) -> Option<Overlay> {
     let student_files = servers.files_as_saved().taken;
     let candidates = starters.server_starters().filter(|starter| {
@@ -285,9 +286,9 @@ impl<'a> PackageBuilder<'a> {
         versions.map(|(path, _)| path).min_by_key(|path| path.iter().count())
     }
 
-    /// Returns whether the student's own code replaces the file `starter_path`. This is the case if
-    /// the student has a module of that name in another form or folder, or if the starter file is
-    /// only a stub that students must implement.
+    /// Returns whether the student's own code replaces the file `starter_path`. This is assumed if
+    /// the student has a module of that name in another form or folder, or if `starter_path` is the
+    /// Raft stub that students must implement.
     fn has_replaced(&self, starter_path: &Path) -> bool {
         let mut parts = self.files.keys().flat_map(|path| path.iter().map(Path::new));
         language::all().iter().any(|language| starter_path == Path::new(language.raft_file))

@@ -83,8 +83,8 @@ pub fn resolve_source_with_notes(
         (_, Some(Ok(direct))) if opened.notes.is_empty() && opened.folder == real_path => {
             return Ok(direct);
         }
-        // Keep the error of `base.source`, because this search only improves on it for servers and
-        // for loose files.
+        // Keep the error of `base.find_source`, because this search gives a better result only for
+        // servers and for loose files.
         ([Found { package: Ok(source), .. }], Some(Err(stop)))
             if opened.notes.is_empty()
                 && opened.folder == real_path
@@ -104,7 +104,7 @@ pub fn resolve_source_with_notes(
         ([Found { package: Err(reason), .. }], _) if opened.folder == real_path => {
             return Err(Stop::no_package(reason));
         }
-        // Let `base.source` examine the folder. It either finds a Go lab that contains its own
+        // Let `base.find_source` examine the folder. It either finds a Go lab that contains its own
         // tests, or reports why there is no submission.
         _ => skip_wrapper_folders(opened.folder.clone()),
     };

@@ -40,7 +40,8 @@ const ARCHIVE_EXTENSIONS: [&str; 8] = ["zip", "tar", "gz", "tgz", "7z", "rar", "
 /// Suffixes of the names of test files.
 const TEST_FILE_SUFFIXES: [&str; 3] = ["_test.go", "_test.py", "Test.java"];
 
-/// Returns the canonical paths of the files of `source` that the tests run.
+/// Returns the canonical paths of the files of `source` that count as tested. For servers that a
+/// command starts, the result also includes files that cannot be a solution.
 pub(super) fn tested_paths(source: &Source) -> Vec<PathBuf> {
     let relative_paths = match source {
         Source::Package(package) => match Sources::read(&package.path) {
@@ -149,8 +150,8 @@ fn server_files(servers: &ServerSpec) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Returns whether `file` in the folder `top` is a test, a tool, or part of a crate that is not a
-/// submission.
+/// Returns whether `file` in the folder `top` is not part of a solution. Examples are tests, tools,
+/// third-party code, and the sources of a crate that is not a submission.
 pub(super) fn is_auxiliary(file: &Path, top: &Path) -> bool {
     let relative = file.strip_prefix(top).ok().filter(|_| file != top);
     let relative = relative.or(file.file_name().map(Path::new)).unwrap_or(file);

@@ -76,7 +76,7 @@ pub(super) fn find(
     }
 
     // Skip the `starter` setting if the course has no reference and no lab of its own. Such a
-    // course has changed no test, and uses the starter only to complete loose files.
+    // course uses the starter only to complete uploads that contain source files without a package.
     let is_needed = !controls.is_empty() || !course_labs.is_empty();
     let starter = settings.starter.as_ref().filter(|_| is_needed);
     if let Some(folder) = settings.proof.starter.as_ref().or(starter) {

@@ -6,8 +6,9 @@
 //! select tests ─► find references and starters ─► grade, unless cached ─► cache result
 //! ```
 //!
-//! Tests that the setting `excused` lists are skipped. The toolkit's own labs, tests and limits are
-//! covered by the toolkit's test suite, so nothing is run for a course that changes none of them.
+//! Tests that the setting `excused` lists are skipped. Nothing is run for a course that has no lab
+//! of its own and specifies no reference or starter. The toolkit's test suite already covers the
+//! toolkit's own labs, tests and limits.
 //!
 //! | module | purpose |
 //! | --- | --- |

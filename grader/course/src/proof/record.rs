@@ -1,5 +1,5 @@
 //! Caches the results of checking a course's references and starters. The cache key is a hash of
-//! everything that the runs depend on.
+//! the sources and settings that the runs depend on, without the seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -40,8 +40,8 @@ impl<'a> Installer<'a> {
     /// version or another CPU architecture.
     pub fn new(project: &'a Project, settings: &'a Settings) -> Result<Self> {
         settings.download.check().map_err(Stop::usage)?;
-        // Build all parts only if the course changes the judge with its own crates. Otherwise the
-        // prebuilt judge is enough.
+        // Build all parts only if the course needs a custom judge, for example because it has its
+        // own labs. Otherwise the standard judge is enough.
         let part = match project.kind {
             ProjectKind::GoCourse => "command",
             _ if settings.build.needs_custom_judge() => "all",

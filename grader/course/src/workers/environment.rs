@@ -72,8 +72,11 @@ impl Environment<'_> {
     }
 
     /// Builds a submission and runs its tests, abandoning tests that hang. The logs and timelines
-    /// of failing runs are written to the folder `logs`. An incomplete report is returned only if
-    /// the machine passes a [trial run](build::trial) with code that is known to work.
+    /// of failing runs are written to the folder `logs`.
+    ///
+    /// If the report is unexpectedly incomplete, the machine may be at fault. The report is then
+    /// returned only if the machine passes a [trial run](build::trial) with code that is known to
+    /// work.
     pub fn grade(
         &self,
         source: &Source,

@@ -20,8 +20,8 @@ use crate::signals::Interrupt;
 /// Default wall-clock time limit for one submission.
 pub const DEFAULT_SUBMISSION_TIME: Duration = Duration::from_mins(10);
 
-/// A progress message from a worker about one task. An `Err` result means that the task could not
-/// be completed for a reason unrelated to the task itself.
+/// A progress message from a worker about one task. An `Err` result is either the task's own error,
+/// or an error of the pool, such as an interrupt.
 pub type Message<'a, T, R> = parallel::Message<&'a T, Result<R>>;
 
 /// A pool of worker threads that runs tasks, such as grading a submission, under time limits.

@@ -40,8 +40,8 @@ pub struct Export {
     /// The maximum points in the grader and the maximum points on the platform, if they differ. The
     /// exported grades are then scaled.
     pub scaled: Option<(f64, f64)>,
-    /// Warnings about students who were omitted from the file, or whose grades were capped or
-    /// lowered.
+    /// Warnings for the instructor, for example about students who were omitted from the file, or
+    /// whose grades were capped or lowered.
     pub warnings: Vec<String>,
     /// The open review questions for the instructor, keyed by the ID of a row of the grade summary.
     /// The grade of each such row is omitted from the file until the question is answered.

@@ -197,8 +197,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     /// Reports a `Doubt` about the untested `all_files` that were uploaded next to `best`. If the
     /// assumed answer selects some of those files to replace tested files, returns that selection.
     ///
-    /// If `best` contains no student work, the question also covers archive entries that were not
-    /// unpacked (`has_left_out`), and earlier attempts that the platform's download omits.
+    /// If there are no such files and `best` contains no student work, the question is instead
+    /// about archive entries that were not unpacked (`has_left_out`), or about earlier attempts
+    /// that the platform's download omits.
     pub(crate) fn report_untested<'b>(
         &mut self,
         all_files: &'b [Untested],
@@ -297,8 +298,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     /// Returns a `Doubt` about which of the packages `found` in `folder` should be graded. Returns
     /// `None` if there are no two different packages.
     ///
-    /// If all packages except one look like backups, moves that package to the front and sets
-    /// `have_row_each` to false.
+    /// If all packages except one look like backups, moves the remaining package to the front and
+    /// sets `have_row_each` to false. This step is skipped if the instructor has already answered
+    /// the question that version 1.1 asked about these packages.
     pub(crate) fn ask_which_package(
         &mut self,
         folder: &Path,

@@ -60,8 +60,8 @@ pub trait Finder: Sync {
     }
 
     /// Builds a package in `workspace` by copying the single files in `folder` over the starter.
-    /// `finds` is the result of searching `folder`. Returns `None` if none of the files belongs in
-    /// the starter.
+    /// `finds` is the result of searching `folder`. Returns `None` if no package is built, for
+    /// example because none of the files belongs in the starter.
     fn laid_over_starter(
         &self,
         folder: &Path,

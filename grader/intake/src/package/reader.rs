@@ -26,7 +26,8 @@ pub struct Reader<'a, F> {
     pub has_one_row: bool,
 }
 
-/// The packages and notes that were read from an upload, as of its last attempt.
+/// The packages and notes that were read from an upload. The packages come from the latest attempt
+/// that contains student work, if there is such an attempt.
 #[derive(Clone, Debug)]
 pub struct UploadContents<S> {
     /// The folder in which the packages were found.

@@ -1,6 +1,7 @@
 //! Searches an upload for everything that could be the student's submission.
 //!
-//! Nested archives are unpacked level by level. Archives inside a submission are not unpacked.
+//! Nested archives are unpacked level by level. Archives inside a package with student work are not
+//! searched for further submissions.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -83,11 +84,13 @@ pub(crate) struct Search<'a, F: Finder> {
     /// All folders that were searched for submissions.
     pub(crate) locations: Vec<Location>,
     pub(crate) notes: Vec<String>,
-    /// An error message for each archive that was not unpacked.
+    /// Error messages about the parts of the upload that could not be read, such as a damaged
+    /// archive.
     pub(crate) failures: Vec<String>,
     /// The distinct candidates that contain student work, starting with the most likely candidate.
     pub(crate) with_work: Vec<Candidate<F::Package>>,
-    /// The candidates that contain no student work. The most deeply nested candidate is last.
+    /// The candidates that contain no student work. Within one attempt, the most deeply nested
+    /// candidate is last.
     pub(crate) without_work: Vec<Candidate<F::Package>>,
 }
 

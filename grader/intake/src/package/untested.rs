@@ -7,7 +7,7 @@
 //!
 //! Tests, hidden folders and starter files are not reported, unless a file such as `raft_test.py`
 //! resembles the tested `raft.py`. A script that uses neither the toolkit's libraries nor its
-//! protocol is not reported either, such as a script that plots a log. A patch is always reported,
+//! protocol is not reported either, such as a script that plots a log. A patch is reported
 //! regardless of the submission's language.
 
 use std::cell::LazyCell;
@@ -62,8 +62,9 @@ impl TestedFiles {
         sources.filter_map(|file| SourceText::read(file)).collect()
     }
 
-    /// Returns `true` if a file in `language` could replace one of the tested files. This is false
-    /// for a script that plots a log, and for the other packages that come with a Go lab.
+    /// Returns `true` if a file in `language` could replace one of the tested files. For example,
+    /// this is false for a Python script next to a Rust solution, and for the other Go packages
+    /// that come with a Go lab.
     fn accepts_language(&self, language: &Language) -> bool {
         // If no file is tested, the configured command did not find the student's source files, so
         // a file in any language is relevant.

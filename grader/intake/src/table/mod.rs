@@ -23,7 +23,8 @@ pub use handin::Points;
 /// Maximum number of lines at the top of a file that are searched for the heading line.
 const MAX_TITLE_LINES: usize = 20;
 
-/// Labels that mark a line as a summary of the other lines, if they appear in its first cell.
+/// Labels that mark a line as a summary of the other lines, if they appear in its first non-empty
+/// cell.
 const SUMMARY_LABELS: [&str; 8] =
     ["Total", "Totals", "Grand Total", "Sum", "Count", "Average", "Mean", "Median"];
 
@@ -250,8 +251,8 @@ impl Table {
 }
 
 /// Returns `true` if a line whose `first` cell has this text is a comment or a Markdown code fence.
-/// `is_alone` means that the line has no other filled cell. A `#` alone does not mark a comment,
-/// because an ID may start with `#`.
+/// `is_alone` means that the line has no other filled cell. In a line with other filled cells, the
+/// `#` must be followed by a space, because an ID may start with `#`.
 fn is_comment(first: &str, is_alone: bool) -> bool {
     first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
 }

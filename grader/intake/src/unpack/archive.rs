@@ -34,8 +34,8 @@ const BUFFER_BYTES: usize = 128 << 10;
 /// The reason why an archive could not be unpacked.
 #[derive(Debug)]
 pub(crate) enum UnpackError {
-    /// The archive is invalid, which is the fault of its author. The string completes a sentence
-    /// about the archive, such as "is damaged".
+    /// The archive is rejected, for example because it is damaged or too large. This is the fault
+    /// of its author. The string completes a sentence about the archive, such as "is damaged".
     Refused(String),
     /// An I/O error occurred, which is the fault of the grading machine.
     Disk(io::Error),

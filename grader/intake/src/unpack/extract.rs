@@ -60,7 +60,7 @@ impl Usage {
     }
 }
 
-/// The result of unpacking one student's upload.
+/// The state and the result of filling one folder, usually by unpacking an archive.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Extraction {
     pub(crate) usage: Usage,
@@ -194,8 +194,8 @@ impl Extraction {
             return Err(UnpackError::Refused(reason));
         }
         match entry.kind {
-            // Skip the `toolkit` symlink without a note. Every starter package contains it, and the
-            // grader does not need it.
+            // Skip the `toolkit` symlink without a note. Rust starter packages contain this
+            // symlink, and the grader does not need it.
             EntryKind::Link if path.ends_with("toolkit") => return Ok(false),
             EntryKind::Link => self.links.add(path),
             EntryKind::Folder => self.usage.add_file(0)?,

@@ -67,8 +67,8 @@ impl FileKind {
         }
     }
 
-    /// Detects the type of a file that starts with the bytes `head`. The extension of `name`
-    /// decides only if the content does not reveal a language.
+    /// Detects the type of a file that starts with the bytes `head`. The content has priority over
+    /// the extension of `name`.
     fn from_bytes(head: &[u8], name: &Path) -> Self {
         let has_magic = |offset: usize, mark: &[u8]| {
             head.get(offset..).is_some_and(|rest| rest.starts_with(mark))
@@ -113,9 +113,9 @@ impl FileKind {
 }
 
 impl Language {
-    /// Returns `true` if the source `text` may be part of a solution. This is the case if the code
-    /// is in a lab's package, uses a toolkit library or its own crate, or contains the keywords of
-    /// the protocol for other languages.
+    /// Returns `true` if the source `text` may be part of a solution. For example, the code may be
+    /// in a Go package other than `main`, use a toolkit library, or contain the keywords of the
+    /// protocol for other languages.
     pub(crate) fn may_be_solution(&self, text: &str) -> bool {
         let marks: &[&str] = match self {
             Self::Rust => &["contracts", "labrt", "labrpc", "crate::", "super::"],

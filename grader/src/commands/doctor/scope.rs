@@ -27,7 +27,8 @@ pub(super) enum SubmissionKind {
 pub(super) enum Requirement {
     /// This kind of submission must work, so its trial may start a long build.
     Required,
-    /// This kind of submission is tried only if no long build is needed. A failure is not fatal.
+    /// This kind of submission is tried only if no long build is needed. A failed trial is not
+    /// fatal, except for the trial of a Rust package.
     Optional,
     /// This kind of submission is not checked.
     Unused,

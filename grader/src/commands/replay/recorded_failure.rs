@@ -86,8 +86,8 @@ fn failure_mark(test: &TestReport, group: &FailureGroup) -> Mark {
         .seen_in(group.runs, test.runs + test.errors)
 }
 
-/// Returns the report and the name of the current folder's latest session that has a replayable
-/// failure.
+/// Returns the report and the name of the latest session that has a replayable failure. Searches
+/// the sessions of the current folder's package, or all sessions as a fallback.
 fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
     let store = base.history()?;
     let entries = store.package_entries_or_all(&current_folder()?);

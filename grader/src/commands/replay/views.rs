@@ -77,8 +77,9 @@ impl<'a> TraceViews<'a> {
         Ok(self.disable_all(reason))
     }
 
-    /// Disables the trace-based outputs with a warning if a Go lab wrote an empty trace. If the log
-    /// was meant for standard output, prints the run's raw output instead.
+    /// Disables the trace-based outputs with a warning if a Go lab wrote an empty trace and `--why`
+    /// was not given. If the log was meant for standard output, prints the run's raw output
+    /// instead.
     ///
     /// Also saves the HTML pages of the course's tester next to the log file, even if the trace is
     /// not empty.

@@ -154,7 +154,7 @@ fn run_overflow(ctx: &Context) -> Result<(), Failure> {
     }
 
     ctx.step(3);
-    // A solution that compares amounts by subtracting them overflows in these cases.
+    // Most of these cases overflow if a solution compares two amounts by subtracting them.
     for (call, answer) in [
         (Call::Withdraw(1, MAX), Was(false)),
         (Call::Transfer(1, 3, MAX, false), Was(false)),

@@ -46,8 +46,8 @@ enum Operation {
     Deposit,
     /// Reads the balance, and withdraws half of it.
     WithdrawHalf,
-    /// Reads the balance, and withdraws twice that amount. This is an overdraft unless other
-    /// threads deposit in between.
+    /// Reads the balance, and tries to withdraw twice that amount. The bank usually has to refuse,
+    /// unless other threads deposit in between.
     WithdrawTwice,
 }
 

@@ -33,7 +33,8 @@ pub enum Error {
         /// Description of how the file is damaged.
         what: &'static str,
     },
-    /// The application's map or reduce function returned an error.
+    /// The application's map or reduce function returned an error whose message already contains
+    /// the file name or the key.
     #[error("{0}")]
     Application(contracts::mapreduce::Error),
     /// Any other error, described by a one-line message.

@@ -50,7 +50,8 @@ pub(crate) struct Segment {
     pub(crate) path: PathBuf,
     /// Offset of the segment's first byte in the file.
     pub(crate) start: u64,
-    /// Length of the segment in bytes.
+    /// Length of the segment in bytes. `u64::MAX` means that the segment extends to the end of the
+    /// file.
     pub(crate) length: u64,
 }
 

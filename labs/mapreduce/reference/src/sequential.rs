@@ -19,9 +19,9 @@ use crate::{input, run};
 /// earlier jobs from `folder`.
 ///
 /// # Errors
-/// Returns an error if a file cannot be read or written, an input is not UTF-8, another job is
-/// running in the folder, or the application fails. The error identifies the cause, and no output
-/// is written.
+/// Returns an error that identifies the cause, and writes no output, if the job fails. For example,
+/// a file cannot be read or written, an input is not UTF-8, another job is running in the folder,
+/// or the application fails.
 pub fn sequential(
     app: &dyn Application,
     files: &[PathBuf],

@@ -80,7 +80,8 @@ pub fn worker(app: Arc<dyn Application>, workplace: Workplace) -> Result<(), map
 /// If the coordinator is not listening yet, waits up to one second for it.
 ///
 /// # Errors
-/// Returns an error if a task fails on this worker and makes the job fail. Also returns an error if
+/// Returns an error if a task fails on this worker and makes the job fail, or if the communication
+/// with the coordinator fails. A closed connection alone is not an error. Also returns an error if
 /// the coordinator rejects this worker, because the worker has a different build, folder or
 /// application.
 pub fn work(

@@ -20,7 +20,7 @@ const BLOCK_DURATION: Duration = Duration::from_secs(3);
 pub(super) const MAX_IDLE_CPU_SHARE: Limit =
     Limit::new("idle-share", 0.2, "part of a core that idlers may want");
 /// Minimum CPU usage, as a fraction of one core, at which processes can be considered to busy-wait.
-/// Below this usage, the time spent waiting for a core is ignored.
+/// Processes that use less pass the check, regardless of `MAX_IDLE_CPU_SHARE`.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
 /// Number of measurements that must all show too much CPU usage before the test fails.
 const MAX_CPU_MEASUREMENTS: u32 = 2;

@@ -75,8 +75,8 @@ impl fmt::Display for Command {
 /// The message that a server sends to its state machine for each committed entry (§5.3, "applies
 /// log entries to its state machine").
 ///
-/// The messages must be sent in log order and without gaps. After a restart, a server applies the
-/// entries again, starting at index 1.
+/// The messages must be sent in log order and without gaps. After a restart, a server that has no
+/// snapshot applies the entries again, starting at index 1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplyMsg {
     /// The log index of the committed entry. The first entry has index 1.

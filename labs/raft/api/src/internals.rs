@@ -6,10 +6,8 @@ use labrt::time::Duration;
 use super::{AppendEntriesArgs, AppendEntriesReply, RequestVoteArgs, RequestVoteReply, ServerId};
 pub use super::{Follower, Role, State};
 
-/// White-box access to a Raft server that has no peers and no threads.
-///
-/// The test supplies all RPC replies. No method of this trait may send an RPC and wait for the
-/// reply. A method is allowed to resend a request or to advance the commit index.
+/// White-box access to a Raft server. In the `p2unit` suite, the server has no peers and no
+/// threads. In other suites, the checkers read the [`state`](Self::state) of a running server.
 pub trait RaftInternals: Send + Sync + 'static {
     /// Creates a server in exactly the given state, with a newly started election timer.
     fn build(state: State) -> Self

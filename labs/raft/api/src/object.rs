@@ -71,7 +71,8 @@ impl Contract for Internals {
     }
 }
 
-/// A test's call to a method of [`Raft`](crate::Raft) or [`RaftInternals`], with its arguments.
+/// A test's call to a hosted Raft server, with its arguments. Most variants call a method of
+/// [`Raft`](crate::Raft) or [`RaftInternals`].
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the traits say what each does")]
 pub enum Call {

@@ -174,9 +174,9 @@ pub trait Snapshots: Raft {
     /// includes. Does nothing if the snapshot is not newer than the server's current snapshot.
     fn snapshot(&self, snapshot: Snapshot);
 
-    /// Returns the server's state for the checkers. The default returns `None`, in which case the
-    /// checkers verify only the server's network traffic. Never called after the server has been
-    /// killed.
+    /// Returns the server's internal state for the checkers. The default returns `None`. The
+    /// checkers then verify only what is visible from outside, such as the server's network
+    /// traffic. This method is never called after the server has been killed.
     fn inspect(&self) -> Option<Compacted> {
         None
     }

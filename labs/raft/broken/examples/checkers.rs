@@ -58,8 +58,8 @@ fn main() {
     println!("| `{bug}` | {without_checkers} | {with_checkers} | {} |", properties.join(", "));
 }
 
-/// Runs every test on the Raft with `bug`. Returns the highest number of failed runs for a single
-/// test, and the properties that any run reported as violated.
+/// Runs the tests of `part1` to `part4` on the Raft with `bug`. Returns the highest number of
+/// failed runs for a single test, and the properties that any run reported as violated.
 fn measure_detection(bug: &str, adapt: fn(Context) -> Context) -> (u64, BTreeSet<Box<str>>) {
     let (mut failures_by_test, mut properties) = (BTreeMap::<_, u64>::new(), BTreeSet::new());
     for suite in [&part1::SUITE, &part2::SUITE, &part3::SUITE, &part4::SUITE] {

@@ -52,7 +52,7 @@ impl Dialect {
     ];
 
     /// Wraps `submission` so that its servers use this dialect. The running servers do not expose
-    /// their internal state, so tests see only their messages and applied commands.
+    /// their internal state to the tests.
     pub fn of(self, submission: Submission) -> Submission {
         submission.clone().raft_from(move |config| {
             let killed = Arc::new(AtomicBool::new(false));

@@ -20,8 +20,9 @@ pub(crate) struct Follower {
     pub(crate) next_index: LogIndex,
     /// Highest log index that is known to be replicated on the follower.
     pub(crate) match_index: LogIndex,
-    /// Index of the last entry that was sent to the follower but is not yet acknowledged. `None` if
-    /// there is no such entry, or if a request without entries was sent since.
+    /// Index of the last entry that was sent to the follower but is not yet acknowledged, if any.
+    /// It is also reset to `None` when the leader sends a request without entries, or moves
+    /// `next_index` back.
     pub(crate) last_in_flight: Option<LogIndex>,
     /// Time of the last AppendEntries request to the follower, or `None` if no request was sent
     /// yet.
@@ -83,7 +84,8 @@ impl Follower {
     /// leader's log.
     fn next_send_time(&self, last: LogIndex, rules: &Rules) -> Instant {
         let Some(last_sent_at) = self.last_sent_at else { return self.last_reply_at };
-        // Send new entries immediately, unless earlier entries are still in flight.
+        // Send new entries immediately, unless earlier entries are still in flight or the follower
+        // has stopped replying.
         let has_new_entries = self.next_index <= last && self.last_in_flight.is_none();
         if has_new_entries
             && rules.sends_at_once

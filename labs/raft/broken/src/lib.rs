@@ -69,8 +69,9 @@ pub fn submission(name: &str) -> Submission {
     })
 }
 
-/// Like [`submission`], but running servers do not expose their internal state. Tests see only the
-/// messages that the servers send and the commands that they apply.
+/// Like [`submission`], but running servers do not expose their internal state. Tests see only what
+/// is visible from outside, such as the messages that the servers send and the commands that they
+/// apply.
 ///
 /// # Panics
 /// Panics if there is no Raft called `name`.

@@ -20,11 +20,11 @@ use crate::{CourseRule, LogIndex, ServerId};
 pub struct AppliedLog<C> {
     /// The applied entries by index. An index is missing if all servers have skipped it.
     entries: BTreeMap<LogIndex, AppliedEntry<C>>,
-    /// For each server, the last index that the server has applied since it started, or 0 if it has
-    /// applied nothing.
+    /// For each server, the last index that the server has applied or skipped to since it started.
+    /// The index is 0 at the start.
     last_applied: Vec<LogIndex>,
-    /// For each server, the highest index that the server had applied before any restart or jump to
-    /// a snapshot.
+    /// For each server, the highest index that the server had applied before any call of `skip_to`,
+    /// for example before a restart.
     max_applied: Vec<LogIndex>,
 }
 
@@ -60,8 +60,8 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
         self.entries.values().map(|entry| &entry.command)
     }
 
-    /// Makes `server` continue after `index`. Pass the last index of its snapshot, or 0 if the
-    /// server starts without a snapshot.
+    /// Makes `server` continue after `index`. For example, pass the last index of its snapshot, or
+    /// 0 if the server starts without a snapshot.
     pub fn skip_to(&mut self, server: ServerId, index: LogIndex) {
         self.max_applied[server] = self.max_applied[server].max(self.last_applied[server]);
         self.last_applied[server] = index;

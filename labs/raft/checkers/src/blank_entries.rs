@@ -91,8 +91,9 @@ impl Checkers {
 
     /// Returns the log index of the entry that a server applies as `command` at `index`.
     ///
-    /// Returns the first match if several committable entries match, and `None` if there is no
-    /// match.
+    /// If several committable entries contain `command`, returns the index of the first one. If
+    /// none does, returns `index` if the entry there may contain `command` wrapped in a custom
+    /// type. Otherwise returns `None`.
     pub(crate) fn find_applied_entry(&mut self, index: LogIndex, command: u64) -> Option<LogIndex> {
         let commits = &self.commits;
         let is_in_reach = |log_index: &LogIndex| {

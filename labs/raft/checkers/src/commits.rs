@@ -112,8 +112,8 @@ impl Commits {
         (end.term, end.index) > (self.acknowledged_term, self.last_committable())
     }
 
-    /// Replaces the committable entries after `kept_index` with `entries`, because the old entries
-    /// can no longer be committed.
+    /// Appends `entries` to the committable entries up to `kept_index`. Any old entries after
+    /// `kept_index` are removed, because they can no longer be committed.
     ///
     /// `entries` is in reverse order, and each flag says whether the entry may be blank (not
     /// submitted by a client). `holder_events` has one event for each server of the majority that

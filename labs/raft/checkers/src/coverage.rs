@@ -16,8 +16,8 @@ pub struct Watched {
     pub property: Property,
     /// Number of observed events that could have violated the property.
     pub checks: u64,
-    /// Explains which messages of the submission prevent checking the property, and how to fix
-    /// that. `None` if the property can be checked.
+    /// Explains why the property cannot be checked, and may include advice on how to fix that.
+    /// `None` if the property can be checked.
     pub hidden: Option<String>,
 }
 
@@ -25,14 +25,15 @@ pub struct Watched {
 #[derive(Debug, Default)]
 pub(crate) struct Coverage {
     checks: [u64; Property::ALL.len()],
-    /// The RPC methods of the opaque (unparsed) messages that have reached a server.
+    /// The RPC methods of the first opaque (unparsed) messages that have reached a server. At most
+    /// `MAX_LISTED_METHODS + 1` methods are stored.
     opaque_methods: BTreeSet<Box<str>>,
-    /// The reason why votes cannot be observed, with advice on how to fix that.
+    /// The reason why votes cannot be observed. It may include advice on how to fix that.
     hidden_votes_reason: Option<String>,
-    /// The reason why log entries cannot be observed, with advice on how to fix that.
+    /// The reason why log entries cannot be observed. It may include advice on how to fix that.
     hidden_entries_reason: Option<String>,
     /// Whether the servers are free to use other message types than the contract's types. If so,
-    /// the reason for a disabled check contains no advice.
+    /// the reason for a disabled check does not advise using the contract's types.
     pub(crate) has_no_contract: bool,
 }
 
@@ -130,7 +131,7 @@ impl Coverage {
         self.hidden_entries_reason.is_none()
     }
 
-    /// Returns the reason why votes cannot be observed, with advice on how to fix that.
+    /// Returns the reason why votes cannot be observed. It may include advice on how to fix that.
     pub(crate) fn hidden_votes_reason(&self) -> Option<&str> {
         self.hidden_votes_reason.as_deref()
     }

@@ -21,8 +21,8 @@ pub(crate) struct Departures {
 }
 
 impl Departures {
-    /// Returns one line for each departure from Figure 2 by a server that is involved in
-    /// `violation`.
+    /// Returns lines that describe the departures from Figure 2 by the servers involved in
+    /// `violation`. Only the latest departure for each property and server is included.
     pub(crate) fn related_lines(&self, violation: &Violation) -> impl Iterator<Item = String> {
         let related = self
             .latest_messages

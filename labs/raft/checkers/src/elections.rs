@@ -96,7 +96,8 @@ impl Checkers {
     /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
     /// elections several servers stood, and split the votes".
     ///
-    /// Returns `None` if the outcome is unknown, or if a server has won one of these elections.
+    /// Returns `None` if the outcome is unknown. If a server has won one of these elections, the
+    /// result is also `None`, unless another server refuses to follow the winner.
     pub fn elections_after(&self, term: Term) -> Option<String> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
         self.explain_failed_elections(Scope {
@@ -112,7 +113,8 @@ impl Checkers {
     }
 
     /// Describes the outcome of the elections within `scope`. Returns `None` if the outcome is
-    /// unknown, or if a server has won one of these elections.
+    /// unknown. If a server has won one of these elections, the result is also `None`, unless
+    /// another server refuses to follow the winner.
     pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<String> {
         if self.sees_traffic && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());

@@ -279,8 +279,9 @@ impl Checkers {
         }
     }
 
-    /// Describes a server that refused a leader of `term` or a later term, although no entry could
-    /// be missing from its log. Returns `None` if there is no such server.
+    /// Describes a server that refused an AppendEntries from a leader of `term` or a later term,
+    /// although the server was known to have the request's `prev` entry. Returns `None` if there is
+    /// no such server.
     pub fn refused_leader(&self, term: Term) -> Option<String> {
         self.leaders.range(term..).rev().find_map(|(term, leader)| {
             let refusers =
@@ -291,7 +292,7 @@ impl Checkers {
     }
 
     /// Describes how `server` refuses to follow the leader of `term`. Returns `None` if `server`
-    /// has voted for that leader or accepted any of its messages.
+    /// has voted for that leader or accepted any of its messages, or if votes cannot be observed.
     fn describe_non_follower(&self, server: ServerId, term: Term) -> Option<String> {
         let leader = self.leaders.get(&term).filter(|_| self.sees_votes())?;
         let vote = match self.servers[server].votes.get(&term).map(|vote| vote.candidate) {

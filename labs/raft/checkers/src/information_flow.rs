@@ -70,8 +70,8 @@ impl Checkers {
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }
 
-    /// Checks that a leader has previously received every entry of an earlier term that it sends in
-    /// `append`.
+    /// Checks the entries of earlier terms that the leader `server` sends in `append`. The server
+    /// must have received each of these entries, or created it in the entry's term.
     pub(crate) fn check_forwarded_entries(
         &mut self,
         server: ServerId,

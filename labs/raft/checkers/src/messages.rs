@@ -41,7 +41,7 @@ pub struct Encoded<'a> {
 pub enum Unread {
     /// The whole message was parsed.
     Nothing,
-    /// The message has extra number, boolean or string fields.
+    /// The message has extra fields, such as numbers, booleans or strings.
     Fields,
     /// The message may carry anything, including votes and entries. The value is the hash of the
     /// message.
@@ -59,8 +59,8 @@ pub struct Reading {
     /// The [path](crate::Field::path) of the field that has each role, or `None` if no field has
     /// that role. A role that is not in the map is looked up by its usual field names.
     pub paths: BTreeMap<Part, Option<String>>,
-    /// The value to add to each log index. It is 1 if the implementation numbers its entries from
-    /// 0.
+    /// The value to add to the log indices in a request, except for the commit index. It is 1 if
+    /// the implementation numbers its entries from 0.
     pub offset: i128,
     /// The value to add to the commit index.
     pub commit_offset: i128,
@@ -215,8 +215,8 @@ struct ExtraFields {
     has_any: bool,
     has_list: bool,
     has_false: bool,
-    /// Whether an extra field marks the request as a different kind of request, such as
-    /// `pre_vote: true`, `heartbeat: true` or `kind: "PreVote"`.
+    /// Whether an extra field may mark the request as a different kind of request. Any extra flag
+    /// that is `true` counts, such as `pre_vote: true`. So does a name such as `kind: "PreVote"`.
     marks_other_kind: bool,
     /// Whether the field that [`Reading::real_vote`] specifies marks the request as a pre-vote.
     is_pre_vote: bool,

@@ -1,7 +1,8 @@
 //! The methods that pass the events of a cluster to the checkers, in the order in which the events
 //! are observed.
 //!
-//! Events of an incarnation that has crashed are ignored, unless a method documents otherwise.
+//! Most events of an incarnation that has crashed are ignored. The exceptions have a comment in
+//! their method.
 
 use std::time::Duration;
 
@@ -106,7 +107,8 @@ impl Checkers {
     }
 
     /// Records that `receiver` is about to handle `request`. Returns the ticket (the ID of this
-    /// handler call) to pass to [`handled`](Self::handled).
+    /// handler call) to pass to [`handled`](Self::handled). The result is 0 for a request that is
+    /// not tracked.
     pub fn begins(&mut self, receiver: Incarnation, request: &Request<'_>) -> u64 {
         let method = match request {
             Request::Vote(_) => Some("RequestVote"),

@@ -14,7 +14,8 @@ const PERSISTENCE_HINT: &str = "where term, vote and log are saved and restored"
 
 impl Checkers {
     /// Records that `server` restarts with empty storage. Returns a debugging hint if the server
-    /// had voted or followed a leader, and so had state to persist.
+    /// had state to persist, because it had voted for another server, been leader, or acknowledged
+    /// an entry.
     #[doc(hidden)]
     pub fn restores_nothing(&mut self, server: ServerId) -> Option<Clue> {
         (self.servers[server].terms.binding > 0).then(|| {

@@ -25,8 +25,8 @@ enum EventKind {
     /// The server receives a vote. `stale` is true if the vote is for an older term.
     ReceivesVote { stale: bool },
     /// The server receives a follower's reply to entries or a snapshot. `stale` is true if the
-    /// request was from an older term. `late` is true if the reply may be out of order, because the
-    /// follower has already acknowledged more.
+    /// request was from an older term. `late` is true if the reply may be out of order. Such a
+    /// reply acknowledges less than an earlier reply, or refuses after an earlier acknowledgement.
     ReceivesAppendReply { stale: bool, accepted: bool, late: bool },
     /// The server answers a RequestVote. `term` and `log` compare the candidate's term and log with
     /// the server's own term and log.
@@ -228,7 +228,8 @@ impl Situations {
         let [second_last, last] = self.servers[server].last_events;
         let current = event.code() + 1;
         // Skip an event that repeats one of the last two events, because heartbeats and their
-        // replies alternate endlessly.
+        // replies alternate endlessly. A start is skipped only if it directly follows another
+        // start.
         if current == last || (current == second_last && event != EventKind::Starts) {
             return event.trigger();
         }

@@ -1,7 +1,7 @@
 //! Detects whether a cluster has stopped making progress. This is for tests that do not report what
 //! they were waiting for.
 //!
-//! Every diagnosis has two parts. The first part describes the observed messages. The second part
+//! Most diagnoses have two parts. The first part describes the observed messages. The second part
 //! starts with "Look at", and points to the code that is responsible for the missing step.
 
 use std::time::Duration;

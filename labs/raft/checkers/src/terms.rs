@@ -17,8 +17,8 @@ use crate::{ServerId, Term, range};
 pub(crate) struct Terms {
     /// The highest term that was observed for the server.
     pub(crate) highest: Term,
-    /// The highest term in which the server voted for another server, was leader, or acknowledged
-    /// an entry. Forgetting this term is unsafe.
+    /// The highest term in which the server voted for another server or was leader, or of which it
+    /// acknowledged an entry. Forgetting this term is unsafe.
     pub(crate) binding: Term,
 }
 

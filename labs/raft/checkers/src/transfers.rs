@@ -122,8 +122,8 @@ impl Checkers {
         }
     }
 
-    /// Describes the latest InstallSnapshot before `violation`, if that request may have caused the
-    /// violation.
+    /// Describes the latest InstallSnapshot that one of the servers has received, if that request
+    /// may have caused `violation`.
     pub(crate) fn describe_suspect_snapshot(&self, violation: &Violation) -> Option<String> {
         let can_be_cause = |transfer: &&SnapshotTransfer| {
             let Install { leader, last, .. } = transfer.install;

@@ -8,14 +8,13 @@ use raft_trace::Property;
 pub struct Violation {
     /// The violated property.
     pub property: Property,
-    /// A single line that describes what the servers did, and what would have been correct.
+    /// A single line that describes what the servers did wrong.
     pub message: String,
     /// The servers that are involved in the violation.
     pub(crate) servers: Vec<ServerId>,
     /// The terms that are involved in the violation.
     pub(crate) terms: Vec<Term>,
-    /// The log index that is involved in the violation, or `None` if the violation is about an
-    /// election.
+    /// The log index that is involved in the violation, if any.
     pub(crate) index: Option<LogIndex>,
     /// If a server applied an index out of order, the last index that the server had applied
     /// before.

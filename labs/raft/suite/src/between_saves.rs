@@ -201,7 +201,8 @@ fn crash_on_log_change(
     Ok((victim, other))
 }
 
-/// Runs `round` for each combination of a cause and a save number from 1 to `MAX_SAVES`.
+/// Runs `round` for each combination of a cause and a save number from 1 to `MAX_SAVES`. `round`
+/// returns whether it reached the intended situation. If no round did, a few more rounds are run.
 fn run_crash_rounds<C: Copy>(
     cluster: &Cluster,
     property: &'static str,

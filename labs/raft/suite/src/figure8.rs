@@ -126,7 +126,7 @@ impl Figure8 {
         let mut rng = labrt::rand::rng();
         let max_sleep_ms =
             if rng.random_range(0..100) < self.long_percent { self.long_ms } else { self.short_ms };
-        // Sleep for whole milliseconds, so that the sleep is often zero and the leader fails
+        // Sleep for whole milliseconds, so that the sleep is sometimes zero and the leader fails
         // immediately after it accepts the command.
         thread::sleep(Duration::from_millis(rng.random_range(0..=max_sleep_ms)));
 

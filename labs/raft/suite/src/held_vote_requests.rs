@@ -119,8 +119,8 @@ impl Cluster {
     /// sent.
     ///
     /// If `held` contains captured requests, the voter receives the request addressed to it.
-    /// Otherwise, the late servers restart and begin their own election. Until they do, the voter
-    /// is restarted repeatedly, so that its election timer never expires.
+    /// Otherwise, the late servers restart and begin their own election. Until the voter answers
+    /// one of their requests, it is restarted repeatedly, so that its election timer never expires.
     pub(crate) fn request_vote_again(
         &self,
         voter: ServerId,

@@ -1,4 +1,4 @@
-//! Defines the timeouts and other limits that the tests use. The defaults are the values that the
+//! Defines the timeouts and other limits that the tests use. Most defaults are the values that the
 //! courses have published.
 
 use labkit::Limit;

@@ -1,8 +1,9 @@
 //! Forwards every observable event of a cluster to the observers that monitor the run, such as the
 //! safety checkers.
 //!
-//! Observers run on the thread that causes the event. They never block, so they add no scheduling
-//! points. A violation that an observer detects ends the test immediately.
+//! Observers run on the thread that causes the event. Recording an event never blocks, so it adds
+//! no scheduling points. An inspection of a server's internal state may block, because it calls
+//! into that server. A violation that an observer detects ends the test immediately.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -45,7 +46,7 @@ pub(super) struct Observers {
     situations: Option<SituationTracker>,
     /// The sender of each in-flight request that the checkers could not fully decode, by call ID.
     undecoded_senders: Lock<BTreeMap<u32, ServerId>>,
-    /// The InstallSnapshot requests that the servers have sent.
+    /// The first `MAX_STORED_SNAPSHOTS` InstallSnapshot requests that the servers have sent.
     pub(super) snapshot_requests: Lock<Vec<Sent>>,
     /// The most recent vote requests of each candidate.
     pub(super) vote_requests: Lock<BTreeMap<ServerId, VoteRequests>>,

@@ -23,8 +23,8 @@ use super::{Cluster, election_time, filters, late_votes};
 
 /// Interval between two checks of whether a server has entered a new term.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
-/// Time for a server to reply to the message that moved it to a new term. The server does not have
-/// to persist the term before it replies.
+/// Time for a server to reply to the message that moved it to a new term. The test waits this long,
+/// because the server may delay saving the term until just before it replies.
 const REPLY_TIME: Duration = Duration::from_millis(30);
 /// Time for a server to receive a request from the leader and to reply to it.
 const HEARTBEAT_WAIT: Duration = Duration::from_millis(250);

@@ -72,9 +72,9 @@ pub enum Message {
         /// The chunk that the request carries, or `None` if the request carries the whole snapshot.
         chunk: Option<Chunk>,
     },
-    /// A request of a method that the submission or another lab defines.
+    /// Any other request, such as PreVote or a method that the submission or another lab defines.
     Other {
-        /// Name of the method, with the lab's description of the arguments.
+        /// Name of the method. A description of the arguments may follow the name.
         method: String,
     },
 }
@@ -142,14 +142,15 @@ pub enum Reply {
     Append {
         /// The follower's term.
         term: u64,
-        /// Whether the follower's log matches the leader's log.
+        /// Whether the follower accepted the request.
         success: bool,
-        /// Index from which the leader should continue sending entries.
+        /// Index from which the leader should continue sending entries, or 0 if the reply contains
+        /// no such index.
         next: u64,
     },
-    /// A reply to a request of another lab, as that lab describes it.
+    /// Any other reply, with its contents described as text.
     Text(String),
-    /// A reply to any other request, or an error.
+    /// Any other reply whose contents are not described, or an error.
     Other,
 }
 

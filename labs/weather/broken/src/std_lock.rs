@@ -1,5 +1,5 @@
 //! Implements a faulty channel solution that protects its sum with a lock from the standard
-//! library. The runtime cannot detect this lock, so only the check of the source code finds it.
+//! library. The runtime cannot detect this lock, so only an inspection of the code finds it.
 
 use std::sync::{Arc, Mutex};
 

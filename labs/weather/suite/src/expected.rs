@@ -7,7 +7,7 @@ use std::fmt;
 const TOLERANCE: f64 = 1e-6;
 
 /// The temperatures of one batch. The average must include the `required` temperatures. It may
-/// include the `optional` temperatures, which arrived at the very end of the batch.
+/// include the `optional` temperatures, such as those that arrived at the very end of the batch.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExpectedAverage {
     pub(super) required: Vec<f64>,

@@ -118,8 +118,9 @@ impl LinkBuilder {
         Link::new(name, Some(self.url_from_folder(folder, &target) + slash), note)
     }
 
-    /// Returns the URL of `target` for a page in `folder`. The URL is relative if the page and the
-    /// target can be moved together, and absolute otherwise.
+    /// Returns the URL of `target` for a page in `folder`. The URL is usually relative, so that the
+    /// page and the target can be moved together. It is absolute if a relative URL would need `..`,
+    /// and either `has_symlink` is set or the two paths share only the root directory.
     fn url_from_folder(&self, folder: &Path, target: &Path) -> String {
         let common_len = folder.iter().zip(target).take_while(|(a, b)| a == b).count();
         let levels_up = folder.iter().count() - common_len;

@@ -79,8 +79,8 @@ impl LabReader<'_> {
         };
         let may_leave = goes_up || self.files.values().any(|file| uses_path_function(&file.text));
         let Some(root) = root.filter(|_| may_leave) else { return data };
-        // Without a `go.mod`, do not copy all of the package's parent folder, because it may be a
-        // user's home directory.
+        // Copy all of `root` only if it is known to be a lab. Otherwise `root` may be just the
+        // package's parent folder, such as a user's home directory.
         let is_lab = include_all || course.is_some() || root.join("go.mod").is_file();
         let has_programs = |folder: &Path| {
             self.programs.iter().any(|program| program.output.parent() == Some(folder))
@@ -88,8 +88,8 @@ impl LabReader<'_> {
         let is_mentioned = |file: &Path| {
             let mut folders =
                 file.ancestors().skip(1).filter(|folder| !self.tested_folder.starts_with(folder));
-            // Skip a mentioned folder that contains programs, because the tests probably mention it
-            // only to start these programs.
+            // Unless `goes_up` is true, skip a mentioned folder that contains programs. The tests
+            // probably mention such a folder only to start these programs.
             let is_data_folder = |folder: &Path| goes_up || !has_programs(folder);
             path_parts.contains(base_name(file).as_os_str())
                 || folders.any(|folder| {

@@ -153,7 +153,8 @@ impl LabReader<'_> {
                 files.iter().filter(|(_, file)| main_count == 0 || has_main(file))
             {
                 // If a folder has only one `main` function, all files in the folder belong to that
-                // program.
+                // program. The exception is a `main` file with an `ignore` constraint, which is
+                // built alone.
                 let is_whole_folder =
                     main_count == 1 && !super::has_ignore_constraint(&source_file.text);
                 let source = if is_whole_folder { folder.clone() } else { folder.join(file) };

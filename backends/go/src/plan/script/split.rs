@@ -20,7 +20,7 @@ pub(crate) struct Test {
     pub(crate) text: String,
     /// The syntax tree of `text`, serialized as JSON.
     pub(crate) tree: String,
-    /// Total duration of the test's `timeout` and `sleep` commands, in seconds.
+    /// Total duration of the `timeout` and `sleep` commands in `text`, in seconds.
     pub(crate) wait_seconds: f64,
 }
 

@@ -190,8 +190,8 @@ impl Node {
             host::go_last();
         }
         if !has_work() {
-            // The node woke up without an event. Yield, because the node paused only to let other
-            // threads run.
+            // The node woke up without an event. Yield, because the node may have paused only to
+            // let other threads run.
             thread::yield_now();
         } else if !runs_last
             && labrt::rand::rng().random_ratio(BATCH_PROBABILITY.0, BATCH_PROBABILITY.1)

@@ -112,8 +112,8 @@ impl Node {
 
     /// Spawns a thread that sends the node's RPC to `peer` and passes the reply back to the node.
     ///
-    /// `within` is the ID of the judge's call during which the node sent the RPC. The new thread is
-    /// marked as working for the thread that made that call.
+    /// `within` is the ID of the judge's call whose thread in the node sent the RPC, if there is
+    /// such a call. The new thread is marked as working for the judge's thread that made that call.
     fn send_rpc(
         self: &Arc<Self>,
         id: u32,

@@ -32,8 +32,7 @@ pub(crate) trait Policy {
     fn any_ready(&self) -> bool;
 
     /// Chooses which waiter retries a lock or receives a notification, and returns its index. The
-    /// list of waiters is not empty and is in order of arrival. By default, the first waiter is
-    /// chosen.
+    /// list of waiters is not empty and is in queue order. By default, the first waiter is chosen.
     fn pick_waiter(&mut self, _waiters: &[Waiter]) -> usize {
         0
     }

@@ -38,7 +38,7 @@ const UNPACKED_JUDGE: &str = "release/judge";
 const RUSTC_ENTRY: &str = "rustc";
 const CRATES_FOLDER: &str = "crates/";
 
-/// Returns the full path in the zip archive of `part`, such as `JUDGE_ENTRY`.
+/// Returns the full path in the zip archive of `part`, such as `JUDGE_PATH`.
 fn entry_path(part: &str) -> String {
     format!("{}/{part}", embedded::folder_name())
 }

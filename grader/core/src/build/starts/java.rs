@@ -53,7 +53,8 @@ const CLASS_LIST_FILE: &str = "classes.txt";
 const ARCHIVE_FILE: &str = "classes.jsa";
 
 /// Builds the class data sharing archive, or reads it from `cache_folder`. Returns the `java`
-/// arguments that use the archive, or `None` if a step fails.
+/// arguments that use the archive. Returns `None` if the server's command is not supported, or if a
+/// step fails.
 pub(super) fn faster_arguments(
     optimizer: &mut StartupOptimizer<'_>,
     cache_folder: Option<&Path>,

@@ -1,5 +1,5 @@
-//! Collects the files of a submission whose servers are started by a command. Removes anything that
-//! is specific to the student's machine, such as build products and Windows line endings.
+//! Collects the files of a submission whose servers are started by a command. Removes some things
+//! that are specific to the student's machine, such as build products and Windows line endings.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

@@ -16,7 +16,7 @@ use crate::machine::tools::Tool;
 /// find the real program, and a server is not allowed to do that.
 const SHIMS_FOLDER: &str = "shims";
 
-/// The command name that exists on every machine with Python.
+/// The standard command name of the Python interpreter.
 pub(crate) const PYTHON: &str = "python3";
 
 /// The spellings of Java's class path option.

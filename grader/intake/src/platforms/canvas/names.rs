@@ -129,9 +129,9 @@ fn are_canvas_names(names: &[&ParsedName]) -> bool {
             && name.user_id.starts_with("20")
             && name.user_id.parse::<Date>().is_ok()
     };
-    // If all files belong to one student, require IDs as long as those of a real Canvas
-    // installation. Also require (almost) distinct file names, because Canvas numbers files with
-    // the same name.
+    // If there are several files and all belong to one student, require IDs as long as those of a
+    // real Canvas installation. Also require (almost) distinct file names, because Canvas numbers
+    // files with the same name.
     let originals: BTreeSet<&String> = names.iter().map(|name| &name.original).collect();
     let is_one_student = names.len() == 1
         || (names.iter().all(|name| has_long_ids(name)) && names.len() <= originals.len() + 1);

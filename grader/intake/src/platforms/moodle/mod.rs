@@ -28,7 +28,7 @@ pub(super) static PLATFORM: Platform = Platform {
         lists_all_assignments: false,
         comment_column: Some(worksheet::COMMENTS_COLUMN),
         accepts_bonus: false,
-        // Moodle treats an imported 0 as "no change". See
+        // Some versions of Moodle treat an imported 0 as "no change". See
         // `mod/assign/feedback/offline/locallib.php` in Moodle at commit 0bd8f1fd.
         may_skip_zero: true,
         renames_feedback: false,

@@ -43,10 +43,9 @@ pub(super) struct CauseSearch<'a> {
 #[derive(Default)]
 pub(super) struct SearchStats {
     pub(super) runs: u64,
-    /// Number of reruns that failed in a different way than the original run.
+    /// Number of reruns that failed in a different way than the original run, or much later.
     pub(super) other_failures: u64,
-    /// Number of reruns that used a new seed from time 0 and failed in a different way than the
-    /// original run.
+    /// The number of `other_failures` in reruns that used a new seed from time 0.
     pub(super) other_failures_from_start: u64,
     pub(super) time: Duration,
     /// Whether the search stopped before it was complete, because its time ran out.

@@ -60,8 +60,8 @@ pub(super) fn server_id(step: &ThreadStep) -> Option<usize> {
     ServerName::of_thread(&step.thread).map(|ServerName(server)| server)
 }
 
-/// Returns the display name of the thread that performed `step`, without the server prefix and the
-/// thread number.
+/// Returns the display name of the thread that performed `step`, without the server prefix. All
+/// unnamed threads share one name, and so do all threads that handle calls from the test.
 fn thread_name(step: &ThreadStep) -> &str {
     match step.thread.split_once('/').map_or(&*step.thread, |(_, name)| name) {
         "main" | "call" | "kill" | "state" | "internals" => TEST_CALLS_LABEL,

@@ -22,7 +22,7 @@ const NO_VOTE_PERIOD: Duration = Duration::from_millis(350);
 const LEASE_DURATION: Duration = Duration::from_millis(280);
 
 /// For each server, the term and the send time of the latest `AppendEntries` request that the
-/// server has answered.
+/// server has answered in the request's term.
 type LatestAcks = Arc<Mutex<Vec<Option<(Term, Instant)>>>>;
 
 /// A Raft server that tracks a lease, during which no other server can become leader.

@@ -36,8 +36,8 @@ pub struct Hold {
 }
 
 /// A point at which a worker is paused during its first write to a file. The first stop of a plan
-/// applies to the first file that the process writes, the second stop to the second file, and so
-/// on.
+/// applies to the first file that the process writes after pausing is enabled, the second stop to
+/// the second file, and so on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stop {
     /// The file is open but still empty.
@@ -47,7 +47,7 @@ pub enum Stop {
 }
 
 impl Hold {
-    /// Returns the ID of the process that is paused at stop number `stop` of plan number `plan`,
+    /// Returns the ID of the process that has reached stop number `stop` of plan number `plan`,
     /// both counted from 0. Returns `None` if no process has reached that stop yet.
     pub fn held(&self, plan: usize, stop: usize) -> Option<u32> {
         let target = fs::read_link(marker_path(&self.folder, "held", plan, stop)).ok()?;

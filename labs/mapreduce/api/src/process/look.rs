@@ -47,7 +47,7 @@ impl DumpFolder {
     }
 
     /// Returns the time and the threads of the dump of the process with ID `process`. Returns
-    /// `None` if that process has not written a dump yet.
+    /// `None` if that process has not written a valid dump yet.
     pub fn answer(&self, process: u32) -> Option<(Duration, Vec<Thread>)> {
         // The dump is untrusted, because any process of the job can write to this folder. It is
         // therefore used only to explain a failure.

@@ -1,7 +1,7 @@
 //! Defines the exit codes, and an error type that contains an exit code.
 //!
-//! `--help` lists the codes. If `grader` has an exit code for the same situation, both commands use
-//! the same code.
+//! `--help` lists the codes. The codes for success, for an invalid command line and for signals are
+//! the same as the codes of `grader`.
 
 /// Exit code for a job that finished successfully.
 pub(crate) const SUCCESS: u8 = 0;

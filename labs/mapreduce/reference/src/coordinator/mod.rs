@@ -46,13 +46,14 @@ impl Coordinator {
     /// Starts a coordinator like [`make`](mapreduce::Coordinator::make), but with additional
     /// options.
     ///
-    /// Removes the files that earlier jobs left in the folder: `mr-out-*`, `mr-X-Y`, and the
+    /// Removes the files that earlier jobs left in the folder: `mr-out-Y`, `mr-X-Y`, and the
     /// temporary files of a coordinator that was killed. Also replaces the stale socket of a killed
     /// coordinator.
     ///
     /// # Errors
-    /// Returns an error if an input file cannot be read, the folder is not writable, another job is
-    /// running in the folder, or another coordinator is listening at the socket.
+    /// Returns an error if the job cannot start. For example, an input file cannot be read, the
+    /// folder is not writable, another job is running in the folder, or another coordinator is
+    /// listening at the socket.
     pub fn with(job: Job, options: Options) -> Result<Self, Error> {
         if job.reduces == 0 {
             return Err(Error::Other("a job needs at least 1 reduce task".to_owned()));

@@ -44,8 +44,8 @@ pub(super) const SHORT_TIMEOUT: Limit =
     Limit::new("soon-s", 10.0, "seconds for what should happen at once");
 
 /// Maximum length in bytes of the path of the system's temporary folder. With the job's folder name
-/// and the socket name appended, the path must still fit the limit for Unix-domain sockets on every
-/// system.
+/// and the socket name appended, the path must still fit Linux's limit of 107 bytes for the path of
+/// a Unix-domain socket.
 const MAX_TEMP_PATH_BYTES: usize = 90;
 
 /// The temporary folder and the processes of one test. Dropping this value kills the processes and

@@ -31,8 +31,8 @@ impl TestJob<'_> {
     /// Calls `check` repeatedly until it returns a value, and returns that value. Fails after
     /// `timeout`, with a message that contains `expectation`.
     ///
-    /// Also fails if a process exits unsuccessfully without a planned crash, or if the coordinator
-    /// keeps running after all workers have exited.
+    /// Also fails if a process exits unexpectedly, or if the coordinator is still running
+    /// `SHORT_TIMEOUT` after all workers have exited.
     pub(crate) fn wait_for<T>(
         &mut self,
         expectation: &str,
@@ -138,8 +138,8 @@ impl TestJob<'_> {
         }
     }
 
-    /// Waits until all workers have exited. Fails if a worker exits unsuccessfully, unless the test
-    /// crashed that worker deliberately.
+    /// Waits until all workers have exited. Fails after `timeout`, or if a process exits
+    /// unexpectedly. A crash that the test caused is expected.
     pub(crate) fn wait_for_workers(&mut self, timeout: Duration) -> Result<(), Failure> {
         self.poll("every worker to end when the job is done", timeout, |job| {
             job.expect_no_process_failure()?;
@@ -184,8 +184,9 @@ impl TestJob<'_> {
         Failure { details, ..self.ctx.failure(strip_folder(message)) }
     }
 
-    /// Fails if a process has exited unsuccessfully without a planned crash. Also fails if the
-    /// coordinator keeps running after all workers have exited.
+    /// Fails if a process has exited unsuccessfully, except after a planned crash or because it
+    /// found no coordinator at the end of the job. Also fails if the coordinator is still running
+    /// `SHORT_TIMEOUT` after all workers have exited.
     fn expect_no_process_failure(&mut self) -> Result<(), Failure> {
         let unexpected_exit = |process: &mut Process| {
             let exit = process.poll_exit()?;

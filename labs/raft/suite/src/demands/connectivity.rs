@@ -75,8 +75,8 @@ impl Connectivity {
         (0..self.running.len()).filter(|server| self.is_up(*server)).collect()
     }
 
-    /// Returns whether an election can succeed, which requires a reliable network and a majority of
-    /// servers that are running and connected.
+    /// Returns whether the servers are expected to elect a leader. This is the case if the network
+    /// is reliable, and a majority of the servers is running and connected.
     pub(super) fn can_elect(&self) -> bool {
         self.is_reliable() && self.available_servers().len() > self.running.len() / 2
     }

@@ -18,8 +18,8 @@ use crate::traffic::{Reply, Request};
 pub(super) struct FirstMessageTimer {
     timeout: Duration,
     majority: usize,
-    /// The highest term seen in any message. `votes` contains the voters of each candidate in this
-    /// term.
+    /// The highest term in any handled RequestVote or AppendEntries request, or in its reply.
+    /// `votes` contains the voters of each candidate in this term.
     term: Term,
     votes: BTreeMap<ServerId, BTreeSet<ServerId>>,
     /// Whether the connectivity changed during the current term. In that case, it is unknown which

@@ -135,7 +135,9 @@ impl NewLeaderTimer {
         }
     }
 
-    /// Returns an error message if the deadline for electing a new leader has passed.
+    /// Returns an error message if the deadline for electing a new leader has passed. If an
+    /// undecodable RPC may have hidden a leader, marks the property as not observed and returns
+    /// `None` instead.
     pub(super) fn check_deadline(
         &mut self,
         connectivity: &Connectivity,

@@ -4,12 +4,14 @@
 //! specifies. Any number of them can fail at the same time. The cluster does not have to commit
 //! anything in this phase, but the first safety violation ends the run.
 //!
-//! Then the network heals, and the cluster must commit a new command within [`RECOVERY`]. If a
-//! minority of the servers is still down or disconnected, the majority must first commit a command
-//! without them. After that, all servers must commit another command. A missed deadline is a
-//! failure of the kind [`FailureKind::Liveness`].
+//! Then the network heals, and the cluster must commit a new command within [`RECOVERY`]. Scenarios
+//! with hanging RPCs or many commands get extra time. If a minority of the servers is still down or
+//! disconnected, the majority must first commit a command without them. After that, all servers
+//! must commit another command. A missed deadline is a failure of the kind
+//! [`FailureKind::Liveness`].
 //!
-//! Finally, all servers are killed, and their threads must exit.
+//! Finally, all servers are killed. If they run in separate processes, the run also checks that
+//! their threads exit.
 
 mod commands;
 
@@ -80,7 +82,7 @@ pub const HANGING: Duration = Duration::from_secs(7);
 /// [`labkit::knobs`].
 ///
 /// # Errors
-/// Returns a failure if the cluster makes no progress after everything has healed.
+/// Returns a failure if, for example, the cluster makes no progress after the network has healed.
 pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     let compaction = |server| {
         scenario

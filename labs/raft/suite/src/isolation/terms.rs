@@ -79,11 +79,11 @@ fn property_check(cluster: &Cluster, checks: u64) -> PropertyCheck {
 /// Checks that `server` has requested votes in the terms after `old_term`, up to and including
 /// `new_term`.
 ///
-/// Requests in most of these terms are enough. On a busy machine, an election may time out before
-/// the candidate has sent its requests.
+/// Requests in more than two thirds of these terms are enough. On a busy machine, an election may
+/// time out before the candidate has sent its requests.
 ///
 /// Returns the number of terms that were checked. Returns 0 if the vote requests cannot be
-/// observed, or if the server has entered at most one term.
+/// observed, or if at most one of the terms had an election.
 fn expect_votes_requested(
     cluster: &Cluster,
     server: ServerId,

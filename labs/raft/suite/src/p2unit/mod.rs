@@ -1,7 +1,7 @@
 //! The `p2unit` suite of COMP385, which contains white-box tests of a single Raft server.
 //!
-//! Each test builds a server in a given state, without peers or threads. The test then calls one
-//! function, and checks the reply and the new state.
+//! Each test builds a server in a given state, without peers or threads. The test then calls the
+//! server's functions directly, and checks the replies and the new state.
 //!
 //! If a published test of the course is stricter or more lenient than the Raft paper, this suite
 //! follows the paper, and the test's description mentions the difference. The course states that it

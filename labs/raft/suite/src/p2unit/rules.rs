@@ -1,8 +1,8 @@
-//! Selects the Raft rule that is shown for a failed check. The rules use the same wording as the
-//! comments in the starter.
+//! Selects the Raft rule that is shown for a failed check. The comments in the starter explain the
+//! same rules in more detail.
 
-/// A method of `RaftInternals` that a test calls. The starter's `State` has methods with the same
-/// names.
+/// A method of `RaftInternals` that a test calls. Except for `build`, the starter's `State` has
+/// methods with the same names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServerMethod {
     Build,

@@ -4,7 +4,7 @@
 //! current leader, when you start an election, when you grant a vote to another peer". Leaders need
 //! no timer.
 //!
-//! Each test lets the timer expire, makes one call, and checks whether the timer is running again.
+//! Most tests let the timer expire, make one call, and check whether the timer is running again.
 //! The expiry does not start an election, because the server has no threads.
 
 use labkit::expect::that;

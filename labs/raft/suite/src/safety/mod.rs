@@ -143,8 +143,8 @@ impl Safety {
         self.lock().why_it_stood(server)
     }
 
-    /// Describes a server that has refused the leader of its current term, although its log gave no
-    /// reason to refuse. Returns `None` if there is no such server.
+    /// Describes a server that has refused a leader of the server's own term, although its log gave
+    /// no reason to refuse. Returns `None` if there is no such server.
     pub(super) fn describe_refused_leader(&self) -> Option<String> {
         self.lock().refused_leader(0)
     }
@@ -166,8 +166,8 @@ impl Safety {
         self.lock().pre_votes()
     }
 
-    /// Describes the current leader if it has seen a later term but has not stepped down. Otherwise
-    /// returns `None`.
+    /// Describes the current leader if it has received a later term in a reply but keeps leading.
+    /// Otherwise returns `None`.
     pub(super) fn describe_ignored_term(&self) -> Option<String> {
         self.lock().ignores_a_later_term()
     }

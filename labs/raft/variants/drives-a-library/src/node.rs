@@ -163,7 +163,7 @@ impl Node {
 
     fn step(&mut self, message: Message) {
         // Ignore the error. It means that the library has no use for the message, for example a
-        // response to an outdated request.
+        // response from an unknown server.
         let _ = self.raw_node.step(message);
     }
 

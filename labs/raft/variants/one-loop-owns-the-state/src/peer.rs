@@ -81,8 +81,8 @@ impl Peer {
         self.send_immediately = false;
     }
 
-    /// Switches back to probing if the entries in flight have not been acknowledged within
-    /// `STALL_TIMEOUT`.
+    /// Switches back to probing if entries are in flight and the follower has acknowledged no new
+    /// entries for `STALL_TIMEOUT`.
     pub(crate) fn check_for_stall(&mut self, now: Instant) {
         if self.in_flight_count() > 0
             && now.saturating_duration_since(self.last_progress_at) > STALL_TIMEOUT

@@ -2,7 +2,7 @@
 //!
 //! A disk write takes [some time](timing::DISK_WRITE_TIME). One thread does all writes, and each
 //! write stores all changes since the previous write began (group commit). A server persists its
-//! state before it sends a message that depends on that state. The only exception is the leader's
+//! state before it sends a message that depends on that state. The main exception is the leader's
 //! new entries. The leader sends them immediately, and streams more without waiting for replies. It
 //! counts itself towards the majority only after the entries are on its disk.
 //!

@@ -66,8 +66,8 @@ impl Mentions {
         self.imports.extend(name.map(|name| (name, path)));
     }
 
-    /// Collects the paths in the arguments of a macro call. The arguments cannot be parsed as Rust,
-    /// so this scans their tokens for identifiers joined by `::`.
+    /// Collects the paths in the arguments of a macro call. The arguments need not be valid Rust,
+    /// so this method scans their tokens for identifiers joined by `::`.
     fn scan_tokens(&mut self, tokens: TokenStream) {
         let mut path: PathWithLine = PathWithLine::default();
         let mut colons = 0;

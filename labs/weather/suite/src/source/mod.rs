@@ -79,9 +79,9 @@ pub(super) fn find_foreign_locks(
     }
 }
 
-/// Looks up the function `name` in `locks`, the result of inspecting the compiled code. Atomics are
-/// reported only for the solution with channels. They are harmless in the solution with locks,
-/// which must also take a `labrt` lock.
+/// Looks up the function `name` in `locks`, the result of inspecting the compiled code. A lock that
+/// is built from atomics is reported only for the solution with channels. It is harmless in the
+/// solution with locks, which must also take a `labrt` lock.
 fn scan_compiled_code(name: &str, solution: Solution, locks: &Locks) -> SourceScan {
     let atomic = || locks.atomic.get(name).filter(|_| solution == Solution::Channels);
     match locks.foreign.get(name).or_else(atomic) {
