@@ -19,8 +19,9 @@ impl Counters {
         self.calls.fetch_add(1, Ordering::Relaxed) as u32
     }
 
-    /// Returns a new call ID for a request that was held or duplicated. These IDs count down from
-    /// `u32::MAX`, because the delivery must not count as another call by the sender.
+    /// Returns a new call ID for a request that an interceptor has held back or duplicated.
+    /// Delivering such a request must not count as another call by the sender. These IDs therefore
+    /// come from a separate counter, and count down from `u32::MAX`.
     pub(crate) fn next_copy_id(&self) -> u32 {
         u32::MAX - self.copies.fetch_add(1, Ordering::Relaxed)
     }

@@ -36,8 +36,8 @@ pub fn set_logged(is_logged: bool) {
     IS_LOGGED.store(is_logged, Ordering::Relaxed);
 }
 
-/// Returns `true` if messages are written to a log. A [`Filter`] should then also select the
-/// messages whose descriptions only the log needs.
+/// Returns `true` if messages are written to a log. In that case, a [`Filter`] should also select
+/// the messages that need a JSON description only for the log.
 #[doc(hidden)]
 pub fn is_logged() -> bool {
     IS_LOGGED.load(Ordering::Relaxed)
@@ -63,7 +63,8 @@ pub fn split(message: &[u8]) -> (&[u8], Option<&[u8]>) {
     try_split().unwrap_or((message, None))
 }
 
-/// Returns `message` without its JSON description. Only this part is counted and delivered.
+/// Returns the payload of `message`, without its JSON description. The network delivers only the
+/// payload, and counts only the payload's bytes.
 pub(crate) fn payload(message: &[u8]) -> &[u8] {
     split(message).0
 }

@@ -165,9 +165,10 @@ impl ClientEnd {
     /// The message may be lost, delayed or reordered, and the sender is not notified. If the
     /// receiver has no such method, or expects a different type, the run reports a warning.
     ///
-    /// The network normally applies the same faults to a one-way message as to a request. However,
-    /// the first one-way message that the receiver sends back within 25 ms of the arrival counts as
-    /// the *answer*. The network applies the faults of a reply to that answer.
+    /// The network normally applies the same faults to a one-way message as to a request. There is
+    /// one exception. If the receiver sends a one-way message back within 25 ms of the arrival, the
+    /// first such message counts as the *answer*. The network applies the same faults to an answer
+    /// as to a reply.
     ///
     /// # Panics
     /// Panics if `args` cannot be encoded.

@@ -100,8 +100,9 @@ impl Request<'_> {
     /// Returns `true` if this request is a [one-way message](crate::ClientEnd::send) that answers
     /// an earlier message.
     ///
-    /// If an answer is delivered, it is also passed to [`reply`](Interceptor::reply) on the
-    /// interceptor of the earlier message, which can still withhold it.
+    /// Two interceptors can withhold an answer. The answer first passes the interceptor of its own
+    /// client end. It is then passed to [`reply`](Interceptor::reply) on the interceptor of the
+    /// earlier message.
     pub fn is_answer(&self) -> bool {
         self.kind == RequestKind::Answer
     }

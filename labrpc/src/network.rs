@@ -269,7 +269,8 @@ impl Network {
     /// Registers the server `owner` as the sender that uses the connected client end `end`. This
     /// end replaces the owner's earlier ends to the same destination.
     ///
-    /// The network needs the owner to recognize a [one-way message](ClientEnd::send) as an answer.
+    /// The network needs to know the owner, so that it can detect when a [one-way
+    /// message](ClientEnd::send) answers an earlier message.
     ///
     /// # Panics
     ///

@@ -52,8 +52,8 @@ impl Request<'_> {
         }
     }
 
-    /// Sends this one-way message as the answer to `question`, with the delays and losses that
-    /// apply to a reply.
+    /// Sends this one-way message as the answer to the earlier message `question`. The network
+    /// applies the same delays and losses as for a reply.
     fn send_as_reply(&self, question: Packet) {
         let (network, end) = (&self.end.network, self.end.id);
         // The reply to a call travels back through the client end that sent the request. Treat an

@@ -46,8 +46,8 @@ pub(crate) struct Route {
     pub(crate) instance: Arc<ServerInstance>,
 }
 
-/// The slot on which a caller waits for the handler's result. The slot is set to `None` if the call
-/// is aborted.
+/// The slot on which a caller waits for the handler's result. If the call is aborted, the caller
+/// receives `None` as the result.
 pub(crate) type ReplySlot = Slot<Option<Answer>>;
 
 /// A call whose handler is running and whose caller is waiting for the reply.

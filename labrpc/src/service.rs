@@ -12,8 +12,8 @@ use crate::{Name, codec};
 /// The result of an RPC, which is either the encoded reply or an error.
 pub type Answer = Result<Vec<u8>, RpcError>;
 
-/// A function that handles an RPC. It takes the sender's ID, the encoded arguments, and the
-/// server's filter for attaching JSON descriptions to replies.
+/// A function that handles an RPC. It takes the sender's ID, the encoded arguments, and an optional
+/// `Filter`. The filter decides whether a JSON description is attached to the reply.
 pub(crate) type Handler = Arc<dyn Fn(Option<usize>, &[u8], Option<Filter>) -> Answer + Send + Sync>;
 
 /// An RPC handler together with its full name, which has the form `Service.Method`.

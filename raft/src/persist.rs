@@ -126,8 +126,8 @@ impl Persistent {
         }
     }
 
-    /// Returns `true` if the encoded image has the same number of entries as the log. The invariant
-    /// checks use this method.
+    /// Returns `true` if `image`, the encoded copy of the state, has the same number of entries as
+    /// the log. The invariant checks use this method.
     pub(crate) fn image_follows_log(&self) -> bool {
         self.image.entry_count() == self.log.entries().len()
     }

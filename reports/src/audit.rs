@@ -91,8 +91,8 @@ impl Audit {
         self.bugs.iter().filter(|bug| bug.status.is_lapse())
     }
 
-    /// Summarizes how well exploration found the bugs. Returns `None` unless exploration was tried
-    /// on several bugs.
+    /// Summarizes how well exploration (the search with random scenarios) found the bugs. Returns
+    /// `None` if exploration was run on fewer than two bugs.
     pub(crate) fn exploration_summary(&self) -> Option<String> {
         explored::summary(&self.bugs)
     }
@@ -121,8 +121,8 @@ pub(crate) fn suites_run_against<'a>(bugs: impl Iterator<Item = &'a Bug>) -> Vec
     unique_names(bugs.flat_map(|bug| &bug.by_suite).map(|result| &*result.suite))
 }
 
-/// Returns a note that some statistics of `bugs` are based on fewer than `planned` iterations.
-/// Returns `None` if no statistic is based on fewer.
+/// Returns a note if some statistics of `bugs` are based on fewer than `planned` iterations.
+/// Otherwise returns `None`.
 pub(crate) fn few_iterations_note<'a>(
     bugs: impl Iterator<Item = &'a Bug>,
     planned: u64,

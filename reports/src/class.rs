@@ -148,12 +148,12 @@ pub struct Row {
     pub handed_in: HandedIn,
     /// The grading status of the submission.
     pub status: Status,
-    /// For a submission under review, the status that it gets once the instructor accepts the
-    /// assumptions in its questions.
+    /// Set only if the submission is under review. This is the status that the submission gets if
+    /// the instructor accepts the assumptions in `questions`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(extend("not" = { "const": "review" })))]
     pub provisional: Option<Status>,
-    /// The open questions that keep the submission under review.
+    /// The unanswered questions for the instructor that keep the submission under review.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub questions: Vec<Question>,
     /// Whether this row shows the grade of an earlier submission, because the latest submission has
@@ -169,7 +169,8 @@ pub struct Row {
     /// the points are rounded only once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrounded: Option<Score>,
-    /// The points that the tests awarded, if the course then adjusted the score.
+    /// The points that the tests awarded before the course adjusted the score, for example with a
+    /// late penalty. `None` if the score was not adjusted.
     #[serde(default)]
     pub earned: Option<f64>,
     /// Number of days by which the submission was late, rounded up. `None` if there is no deadline
@@ -297,8 +298,8 @@ impl Row {
             pass: totals.pass,
             flaky: totals.flaky,
             fail: totals.fail,
-            // Count the tests of an absent lab as not implemented, because a class is graded on all
-            // assigned suites.
+            // Also count the tests of a lab that the submission lacks as not implemented, because a
+            // class is graded on all assigned suites.
             not_implemented: totals.not_implemented + totals.absent,
             undetermined: totals.undetermined,
         };

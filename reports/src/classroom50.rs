@@ -51,9 +51,9 @@ pub struct About {
     pub submission: String,
     /// The Git commit that was submitted.
     pub commit: String,
-    /// The release that belongs to the submission.
+    /// The URL of the submission's release. The default is the submission's Git tag.
     pub release: String,
-    /// The location at which the submission is reviewed.
+    /// The URL at which the submission can be reviewed. The default is the submitted commit.
     pub review: String,
 }
 
@@ -101,8 +101,8 @@ fn all_rows(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) -> bool) -> 
     let mut hidden_rows = Vec::new();
     for suite in &report.suites {
         for (index, row) in suite_rows(suite, scheme).into_iter().enumerate() {
-            // An extra row after the test rows contains the points of the whole suite, so it covers
-            // all tests of the suite.
+            // A row after the last test row contains the points of the whole suite. That row is
+            // hidden only if all tests of the suite are hidden.
             let tests = suite.tests.get(index..=index).unwrap_or(&suite.tests);
             let is_hidden = tests.iter().all(|test| hidden(&test.id));
             if is_hidden { hidden_rows.push(row) } else { visible_rows.push(row) }

@@ -42,8 +42,8 @@ pub struct Exploration {
     /// The possible cluster sizes. Each run picks one size at random.
     #[cfg_attr(test, schemars(inner(range(min = 1, max = 9))))]
     pub servers: Vec<usize>,
-    /// The suite to which scenarios of this exploration can be added as regression tests. `None`
-    /// for Raft, whose scenarios can go into a new suite.
+    /// The suite to which the scenarios of this exploration can be added as regression tests.
+    /// `None` for the Raft lab, because its scenarios can be added to a new suite.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suite: Option<String>,
     /// The scheduling policy of all runs. `None` if each run picked a policy at random.

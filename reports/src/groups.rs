@@ -99,9 +99,9 @@ pub struct Groups {
 }
 
 impl Groups {
-    /// Adds a failed run to its group. Returns the group's index in order of arrival, and the
-    /// effect of the run on the report. The index is `None` if a new group would exceed
-    /// `GROUP_CAP`.
+    /// Adds a failed run to its group, and returns the group's index in `by_arrival`. The index is
+    /// `None` if a new group would exceed `GROUP_CAP`. The returned `Noted` tells whether the run
+    /// created a group, and whether the run now represents its group.
     pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, Noted) {
         let key = Key::of(failure);
         if let Some(&arrival) = self.index.get(&key) {
@@ -123,8 +123,8 @@ impl Groups {
         self.unlisted
     }
 
-    /// Returns the groups in report order, and a table that maps each group's arrival index to its
-    /// position in that order.
+    /// Returns the groups in report order. Also returns a table that maps each group's index in
+    /// `by_arrival` to its position in the report.
     ///
     /// The most frequent groups come first. Among equally frequent groups, the groups with detail
     /// lines come first.
@@ -194,8 +194,8 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
 }
 
 impl FailureGroup {
-    /// Creates a group for a single failure that the command `replay` repeats. The fields that come
-    /// from a run, such as the seeds and the output, are left empty.
+    /// Creates a group for a single failure. `replay` is the command line that repeats the failure.
+    /// The fields that come from a run, such as the seeds and the output, are left empty.
     pub(crate) fn from_failure(failure: Failure, replay: String) -> Self {
         let Failure { kind, message, property, step, location, details } = failure.bounded();
         Self {

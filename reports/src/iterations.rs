@@ -42,8 +42,9 @@ struct OpenIteration {
 }
 
 impl IterationTimes {
-    /// Creates a tracker for each shared time limit in `suites`. Also returns the index of each
-    /// suite's tracker, which is `None` if the suite has no shared limit or is not implemented.
+    /// Creates a tracker for each time limit that several of `suites` share. Also returns, for each
+    /// suite, the index of its tracker. The index is `None` if the suite has no shared limit, or if
+    /// the suite is marked as not `implemented`.
     pub(crate) fn from_suites(suites: &[SuiteInfo]) -> (Vec<Self>, Vec<Option<usize>>) {
         let mut trackers: Vec<Self> = Vec::new();
         let mut indices = Vec::new();

@@ -30,7 +30,7 @@ pub const FORMAT: Format = Format {
     render_ungraded: None,
 };
 
-/// The nesting depth from which each JSON object is written on a single line, called a row. Such
+/// JSON objects at this nesting depth or deeper are written on a single line, called a row. Such
 /// objects are the parts of a test, for example a failure or a single run. Shallower objects are
 /// indented.
 const ROW_DEPTH: usize = 6;

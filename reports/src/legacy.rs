@@ -18,8 +18,8 @@ const FILE_NOTE_PREFIXES: [&str; 2] = [
     "files that are not the course's are left out",
 ];
 
-/// Sets [`RunOutcome::is_disturbed`] from the failure message, for runs from old shards that lack
-/// this field.
+/// Sets [`RunOutcome::is_disturbed`] if the failure message says that the machine may have
+/// disturbed the run. Shard files of old releases lack this field.
 pub(crate) fn infer_disturbed(run: &mut RunOutcome) {
     run.is_disturbed |= run.failure.as_ref().is_some_and(|failure| {
         failure.kind == FailureKind::Undetermined && failure.message.starts_with(DISTURBED_PREFIX)
@@ -41,8 +41,8 @@ pub(crate) fn infer_subject(note: &str, report: &Report) -> Subject {
     Subject::Suites(suites.filter(|id| note.contains(*id)).cloned().collect())
 }
 
-/// Returns the distinct notes about replaced or ignored files among `lines`. The prefix `note: `,
-/// which such notes have after compiler errors, is removed.
+/// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
+/// prefix `note: `, which a note has when it follows compiler errors.
 pub(crate) fn file_notes<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
     let notes =

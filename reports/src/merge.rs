@@ -32,7 +32,7 @@ pub struct Parts {
 pub struct Merged {
     /// The report of the whole session.
     pub report: Report,
-    /// The shards that were killed before they finished.
+    /// The shards whose part file has no `End` line, for example because the shard was killed.
     pub unfinished: Vec<Shard>,
 }
 
@@ -241,8 +241,8 @@ impl PlannedRuns {
     }
 
     /// Checks that the part file of `shard` may contain run `iteration` of `test`, and adds the run
-    /// to `seen`. An `iteration` of `None` means a source check. Returns the reason for rejecting
-    /// the run, or `None` if the run is valid.
+    /// to `seen`. `iteration` is `None` for a test that only reads the source code. Returns the
+    /// reason for rejecting the run, or `None` if the run is valid.
     fn rejection_reason(
         &self,
         shard: Shard,

@@ -79,8 +79,9 @@ pub struct Report {
     pub sandbox: Option<Sandbox>,
     /// Notes about the whole session.
     pub notes: Vec<String>,
-    /// The subject of each entry in `notes`, and of each note that follows the compiler errors of a
-    /// lab that does not build.
+    /// The notes together with their subjects, which determine where each note is shown. The list
+    /// covers the entries of `notes`. It also covers the notes that are shown after the compiler
+    /// errors if a lab does not build.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<crate::remarks::Note>,
     /// The folder that contains the logs of failed runs, if it exists.
@@ -223,8 +224,8 @@ pub struct Totals {
     pub pass: u64,
     /// Number of tests that passed in some runs and failed in others.
     pub flaky: u64,
-    /// Number of tests that failed in every run. An exploration is counted if any of its runs
-    /// failed.
+    /// Number of tests that failed in every run. An exploration (a test that runs random scenarios)
+    /// is counted if any of its runs failed.
     pub fail: u64,
     /// Number of tests that reached code that is not implemented yet.
     pub not_implemented: u64,
@@ -272,8 +273,8 @@ impl Totals {
         self.errors += test.errors;
     }
 
-    /// Returns the number of tests, the verdict and its label for each verdict that at least one
-    /// test has. Undetermined tests that were not run get a separate entry.
+    /// Returns (number of tests, verdict, label) for each verdict that at least one test has.
+    /// Undetermined tests that were not run get a separate entry.
     pub fn verdicts(&self) -> impl Iterator<Item = (u64, TestVerdict, &'static str)> {
         let entry = |tests, verdict: TestVerdict| (tests, verdict, verdict.words());
         let counts = [

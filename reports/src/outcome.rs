@@ -10,10 +10,12 @@ pub struct Noted {
     pub passed: bool,
     /// Whether the run failed in a way that no earlier run did.
     pub new_failure: bool,
-    /// Whether the run currently represents its failure group. The report shows this run's log and
-    /// replay command, unless a run with a lower iteration number fails in the same way.
+    /// Whether the run is currently the example that the report shows for its kind of failure, with
+    /// the run's log and replay command. A run with a lower iteration number replaces it if that
+    /// run fails in the same way.
     pub told: bool,
-    /// Set if this run made its iteration exceed the shared time limit of its suites.
+    /// Set if this run's duration pushed its iteration over the time limit that a group of suites
+    /// shares.
     pub overrun: Option<Overrun>,
 }
 
@@ -27,7 +29,8 @@ impl Noted {
     }
 }
 
-/// An iteration that exceeded the time limit that a group of suites shares.
+/// An iteration that exceeded the time limit that a group of suites shares. Iteration n consists of
+/// the n-th run of each test in these suites.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Overrun {
     /// Name of the group of suites that share the time limit.

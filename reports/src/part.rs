@@ -110,7 +110,8 @@ pub struct End {
     pub disturbed: BTreeMap<String, u64>,
     /// Notes about the whole shard.
     pub notes: Vec<String>,
-    /// The subject of each note. See [`Report::subjects`].
+    /// The notes with their subjects. A subject determines where its note is shown. See
+    /// [`Report::subjects`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<crate::remarks::Note>,
     /// The timeline files that were written for some of the shard's runs.

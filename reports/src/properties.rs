@@ -1,4 +1,5 @@
-//! Aggregates, over the runs of a test, the results for the properties that must always hold.
+//! Aggregates the results of property checks over the runs of a test. A property is a condition
+//! that must always hold.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -128,9 +129,9 @@ impl Properties {
 }
 
 impl PropertyTally {
-    /// Records a reason why the submission's design left the property unobserved. Only the
-    /// alphabetically first reason is stored, so that the result does not depend on the order of
-    /// the runs.
+    /// Records why the submission's design prevented the checkers from observing the property. Only
+    /// the alphabetically first reason is stored, so that the result does not depend on the order
+    /// of the runs.
     fn add_avoidable(&mut self, reason: &str) {
         if self.avoidable.as_deref().is_none_or(|current| reason < current) {
             self.avoidable = Some(reason.to_owned());

@@ -55,8 +55,8 @@ pub const LEFT_OUT: &str = "files that are not the course's are left out";
 #[doc(hidden)]
 pub const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
 
-/// Returns the distinct notes about replaced or ignored files among `lines`. The prefix `note: `,
-/// which such notes have after compiler errors, is removed.
+/// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
+/// prefix `note: `, which a note has when it follows compiler errors.
 #[deprecated = "it reads the wording of old releases; use `Report::subjects`"]
 pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     legacy::file_notes(lines)
@@ -115,7 +115,8 @@ impl Report {
         stored.map_or_else(|| legacy::infer_subject(note, self), |stored| stored.subject.clone())
     }
 
-    /// Returns one line for each part of the submission that was not graded in its uploaded form.
+    /// Returns one line for each part of the submission that was not graded as uploaded, for
+    /// example because files were replaced or ignored.
     pub(crate) fn notes_on_files(&self) -> Vec<String> {
         if !self.subjects.is_empty() {
             let mut seen = std::collections::BTreeSet::new();

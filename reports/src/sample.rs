@@ -157,8 +157,8 @@ impl MetricStats {
         let Self { min, max, .. } = self;
         let mut values: Vec<u64> = sampled.collect();
         if values.is_empty() {
-            // So few runs have this metric that none of them is in the sample. Use the midpoint of
-            // the range as an estimate of the median.
+            // None of the sampled runs has a value for this metric. Use the midpoint of the range
+            // as an estimate of the median.
             return Spread { min, median: u64::midpoint(min, max), max };
         }
         let middle = (values.len() - 1) / 2;

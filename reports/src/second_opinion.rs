@@ -1,5 +1,5 @@
-//! Handles disputed tests. A test is disputed if its simulated runs failed, but a pass on the real
-//! clock or in a second attempt replaced the failure.
+//! Handles disputed tests. A test is disputed if a simulated run failed, but the test then passed
+//! on the real clock or the run passed in a second attempt. That pass replaces the failure.
 
 use serde::{Deserialize, Serialize};
 
@@ -41,8 +41,9 @@ pub(crate) fn verdict_from_counts(runs: u64, failed: u64, errors: u64) -> TestVe
 }
 
 impl TestReport {
-    /// Returns whether the test is disputed, which means that a pass replaced a failed simulated
-    /// run in a session that awards points.
+    /// Returns whether the test is disputed. This means that a simulated run failed, but the test
+    /// then passed on the real clock or the run passed in a second attempt. Only a session that
+    /// awards points has disputed tests.
     pub fn is_disputed(&self) -> bool {
         let has_replacement = |opinion: &SecondOpinion| opinion.passes() || self.replaced_runs > 0;
         self.second_opinion.as_ref().is_some_and(has_replacement)
@@ -155,8 +156,8 @@ impl Report {
         });
     }
 
-    /// Permanently counts the runs that passed only in a second attempt as failed, in each test for
-    /// which `should_fail` returns true.
+    /// In each test for which `should_fail` returns true, counts a run as failed if it passed only
+    /// in a second attempt. This change is permanent.
     pub fn fail_replaced_runs(&mut self, should_fail: impl Fn(&TestReport) -> bool) {
         self.amend_tests(|test| {
             if should_fail(test) {

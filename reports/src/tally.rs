@@ -272,7 +272,7 @@ struct TestTally {
     planned: u64,
     /// Whether the exploration is currently running.
     is_exploring: bool,
-    /// Whether any run has no result because the machine disturbed it.
+    /// Whether a problem of the machine left any run without a result.
     is_disturbed: bool,
     counts: Counts,
     sample: Sample,
@@ -281,8 +281,8 @@ struct TestTally {
     warnings: Distinct,
     /// The iteration number and the seed of the earliest run that produced a warning.
     earliest_warning: Option<(u64, u64)>,
-    /// The iteration number and the replay command of the earliest passed run for each warning. The
-    /// key is the warning with its numbers masked by `shape`.
+    /// Maps each warning to the iteration number and the replay command of the earliest run that
+    /// passed with this warning. `shape` masks the numbers in the key.
     warning_replays: BTreeMap<String, (u64, String)>,
     servers: u32,
     /// Number of real-clock runs that passed or failed.
@@ -351,8 +351,8 @@ impl TestTally {
             // An exploration fails if any scenario fails, even if most scenarios do not trigger the
             // bug.
             TestVerdict::Flaky if self.is_exploration => TestVerdict::Fail,
-            // Leave the verdict undetermined, because a flaky test's points may depend on the
-            // missing result of the disturbed run.
+            // A problem of the machine left at least one run without a result. The points of a
+            // flaky test may depend on that result, so the verdict is undetermined.
             TestVerdict::Flaky if self.is_disturbed => TestVerdict::Undetermined,
             verdict => verdict,
         }

@@ -212,7 +212,7 @@ fn slow_suite_warning(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     page.styled(TextStyle::Doubtful, &slow);
 }
 
-/// Appends one line that lists the suites whose contract the submission does not provide.
+/// Appends one line that lists the suites whose interface the submission does not implement.
 fn absent_suites_section(page: &mut Page, report: &Report) {
     let suites: Vec<String> = report
         .suites
@@ -342,8 +342,8 @@ pub(crate) fn run_statistics(report: &Report) -> String {
     format!("{}{failed}{errors} {times}{virtual_s}{real}", plural(totals.runs, "run"))
 }
 
-/// Describes `runs` runs of `tests` that neither passed nor failed, either as runs without a
-/// verdict or as internal errors of the grader.
+/// Describes a number of runs that neither passed nor failed. They are called runs "without a
+/// verdict" if one of `tests` lacks verdicts, and internal errors of the grader otherwise.
 pub(crate) fn describe_uncounted_runs<'a>(
     runs: u64,
     mut tests: impl Iterator<Item = &'a TestReport>,

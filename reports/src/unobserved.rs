@@ -1,5 +1,5 @@
-//! Reports properties that were not observed although a run could have checked them. Also defines
-//! how a test is scored if the submission's design prevented the observation.
+//! Reports the properties that the checkers could not observe in a run. Also defines how a test is
+//! scored if the submission's design prevented the observation.
 
 use protocol::{NOT_REACHED, NOT_SHOWN, Observation, Watched};
 use raft_trace::{AFTER_A_VIOLATION, Property};
@@ -27,8 +27,9 @@ pub enum Unobserved {
 /// Returns the reason why `property` was not observed in some run, or `None` if there is no reason
 /// worth reporting.
 ///
-/// Reported reasons are design choices of the submission, and behavior that Raft's checkers could
-/// not follow. `NOT_REACHED` is reported only if the property held in no run.
+/// Two kinds of reason are reported: a design choice of the submission, and behavior that Raft's
+/// checkers could not follow. `NOT_REACHED` (the test could not create the situation that it needs)
+/// is reported only if no run confirmed the property.
 fn unobserved_reason(property: &PropertyReport) -> Option<&str> {
     let never_checked = Watched::default();
     let is_relevant = |reason: &&str| {
@@ -51,8 +52,8 @@ pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Opt
     let hidden: Vec<(&str, &str)> = properties
         .filter_map(|entry| Some((entry.property.as_str(), unobserved_reason(entry)?)))
         .collect();
-    // Compare reasons without their suffix ` (server …)`, because the suffix only locates an
-    // example in one run.
+    // Compare reasons without their suffix ` (server …)`, because the suffix only says where one
+    // example occurred.
     let cause = |reason: &'a str| reason.split(" (server ").next();
     let frequency =
         |reason: &&'a str| hidden.iter().filter(|(_, other)| cause(other) == cause(reason)).count();

@@ -53,9 +53,9 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
 pub(crate) const HIDDEN_ROW: (&str, &str) =
     ("hidden tests", "The points for all hidden tests together.");
 
-/// Returns the name and the text of each extra row without points, for course platforms that cannot
-/// hide rows. The rows report exceeded time limits and disputed tests, without revealing hidden
-/// tests.
+/// Returns the name and the text of each extra row, for course platforms that cannot hide rows.
+/// These rows are worth no points. They report exceeded time limits and tests whose results the
+/// course staff should review. They do not reveal hidden tests.
 pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec<(String, String)> {
     let visible_report = without(report, hidden);
     let disputes = dispute_row(report).map(|(name, full_text)| {

@@ -24,9 +24,13 @@ pub const SETUP: u8 = 96;
 /// The machine lacks a compiler, disk space, file descriptors or threads. This exit code implies
 /// nothing about the submission.
 pub const MACHINE: u8 = 97;
-/// At least one test failed in all of its runs, a test that the user selected by name is not
-/// implemented, or an iteration exceeded the total time limit of its suites. Commands such as
-/// `explore` and `check` also use this code if they find a failure.
+/// The tests failed in one of these ways:
+///
+/// - A test failed in all of its runs.
+/// - A test that the user selected by name is not implemented.
+/// - Several suites share a time limit, and one iteration of their tests exceeded it.
+///
+/// Commands such as `explore` and `check` also use this code if they find a failure.
 pub const TESTS_FAILED: u8 = 100;
 /// The submission does not build.
 pub const BUILD_FAILED: u8 = 101;
@@ -51,8 +55,8 @@ pub const CLASS_UNFINISHED: u8 = 124;
 pub const REGRESSED: u8 = 125;
 
 /// An audit failed, because a known bug was not detected as expected, a correct solution was
-/// flagged, or an entry has no verdict. This code is also used if a course's reference solution or
-/// starter fails the check that precedes grading.
+/// flagged, or a bug or solution got no verdict. This code is also used if a course's reference
+/// solution or starter code fails the check that precedes grading.
 pub const AUDIT_FAILED: u8 = 119;
 
 /// Returns the exit code for a command that was terminated by signal `number`. The code follows the
@@ -82,9 +86,9 @@ pub enum Defect {
     NoPackage,
     /// The submission does not compile, has forbidden content, or does not start a server.
     DoesNotBuild,
-    /// The submission's program fails to list the contracts that it implements.
+    /// The submission's program fails to list the lab interfaces (contracts) that it implements.
     DoesNotList,
-    /// The submission implements none of the tested contracts.
+    /// The submission implements none of the lab interfaces (contracts) that the tests need.
     NoTests,
 }
 
@@ -199,7 +203,7 @@ impl Stop {
     }
 
     /// Returns the defect for which the submission gets no points. Returns `None` if the submission
-    /// is not at fault, in which case it gets no result.
+    /// is not at fault. The submission then gets no result, instead of 0 points.
     pub fn defect(&self) -> Option<Defect> {
         match self.fault {
             Fault::Submission(defect) => Some(defect),

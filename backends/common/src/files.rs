@@ -22,8 +22,8 @@ pub const JOURNAL_CAP: u64 = 1 << 30;
 /// times as large as this project's corpus.
 pub const AUDIT_CAP: u64 = 128 << 20;
 
-/// Maximum size in bytes of the result file of one exploration shard. This is enough for a whole
-/// day of runs, even if every run has a different mix of faults.
+/// Maximum size in bytes of the result file that one shard of `grader explore` writes. This is
+/// enough for a whole day of runs, even if every run has a different mix of faults.
 pub const FOUND_CAP: u64 = 512 << 20;
 
 /// Returns the 1-based number of the line of `text` that contains the byte at `offset`. An offset

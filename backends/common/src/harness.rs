@@ -33,8 +33,8 @@ pub type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
 pub struct Needs<'a> {
     /// Callback that selects the suites that will be run.
     pub suites: Wanted<'a>,
-    /// The process isolation of the runs. Running the tests and the submission in one process
-    /// requires building a second program.
+    /// The process isolation of the runs. If the tests and the submission run in the same process,
+    /// a second program must be built.
     pub isolation: Isolation,
 }
 
@@ -71,7 +71,8 @@ pub struct Harness {
     pub course: Option<String>,
     /// Notes about the inputs of the build, which are included in reports.
     pub notes: Vec<String>,
-    /// The entries of `notes` that are not about the whole session, each with its subject.
+    /// The entries of `notes` that concern a specific subject, such as certain files or tests,
+    /// rather than the whole session. Each entry is stored with its subject.
     pub subjects: Vec<Note>,
     /// Build errors of individual labs, for a Go submission that covers a whole course and builds
     /// only in part. The tests of these labs fail.
@@ -105,9 +106,9 @@ impl Harness {
         }
     }
 
-    /// Returns whether the submission's servers can run without access to the system clocks. This
-    /// is false for servers in other languages, and for submissions that share a process with their
-    /// tests, such as labs in Go.
+    /// Returns whether the submission's servers can run without access to the system clocks.
+    /// Returns `false` for servers in languages other than Rust. Also returns `false` if the
+    /// submission shares a process with its tests, as labs in Go do.
     pub fn can_do_without_clocks(&self) -> bool {
         let Program { command, judge, .. } = &self.program;
         command.is_none()
@@ -146,8 +147,8 @@ impl Harness {
         self.program.clone()
     }
 
-    /// Returns a map from test ID to program, for the tests that one of the `parts` runs instead of
-    /// the main program.
+    /// Returns the program for each test that one of the `parts` runs, keyed by test ID. The main
+    /// program runs all other tests.
     pub fn programs(&self) -> BTreeMap<String, Program> {
         let programs_of_part = |part: &Self| {
             let tests = part.catalogue.suites.iter().flat_map(|suite| &suite.tests);
@@ -157,9 +158,9 @@ impl Harness {
     }
 }
 
-/// Makes this process the parent of its descendants that are orphaned from now on, such as
-/// processes that a submission leaves running. Compiler servers that were started earlier are not
-/// adopted, because they should keep running.
+/// Makes this process adopt each descendant that loses its parent from now on, such as a process
+/// that a submission leaves running. Compiler servers that were started earlier are not adopted,
+/// because they should keep running.
 pub fn adopt_orphans() {
     let _ = children::adopt_orphans();
 }

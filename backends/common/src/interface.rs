@@ -32,8 +32,9 @@ pub trait Buildable {
         vec!["-S".into(), self.path().into()]
     }
 
-    /// Returns whether the toolkit's suites test the submission through contracts. If not, the
-    /// submission shares a process with a course's own tests, and its runs may need the real clock.
+    /// Returns whether the toolkit's suites test the submission through the labs' standard
+    /// interfaces (contracts). If not, the submission shares a process with a course's own tests,
+    /// and its runs may need the real clock.
     fn has_contracts(&self) -> bool {
         true
     }
@@ -45,7 +46,7 @@ pub trait Buildable {
     }
 
     /// Returns whether the build failure `stop` points to a mistake in the submission. If not, the
-    /// machine is suspected of causing the failure.
+    /// grading machine may have caused the failure.
     fn explains(&self, stop: &Stop) -> bool {
         !stop.mistakes.is_empty()
     }
@@ -72,8 +73,9 @@ pub trait Build<S> {
     /// Builds `submission` for the runs that `needs` describes, and lists its tests.
     fn build(&self, submission: &S, needs: Needs<'_>) -> Result<Harness>;
 
-    /// Checks the machine with a known-good submission (a [trial](crate::trial)) after `submission`
-    /// has failed. `output` is the tool output from that failure.
+    /// Checks that this machine works, by building and running a known-good submission (a
+    /// [trial](crate::trial)). Called after `submission` has failed. `output` is the tool output
+    /// from that failure.
     fn trial(&self, submission: &S, output: &str) -> Result<()>;
 }
 
@@ -89,8 +91,8 @@ pub trait List {
     /// Returns the folder of the tests, if the user specified it with `--tests`.
     fn folder(&self) -> Option<&Path>;
 
-    /// Returns the path and text of each of the course's source files, and a string to search for
-    /// in these files to find the definition of `test`.
+    /// Returns the course's source files as (path, text) pairs, and a search string. Searching the
+    /// files for that string finds the definition of `test`.
     fn definition(&self, test: &TestReport) -> (Vec<(PathBuf, String)>, String);
 }
 

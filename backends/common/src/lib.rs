@@ -6,7 +6,7 @@
 //! | [`interface`] | the traits that a backend implements |
 //! | [`work`] | reads and hashes the files of a submission |
 //! | [`harness`] | a built submission, with its judge and its list of tests |
-//! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
+//! | [`trial`] | runs a known-good submission before a failure is blamed on a student |
 //! | [`diagnosis`] | collects compiler errors |
 //! | [`refusal`] | errors for forbidden content in a submission |
 //! | [`cache`] | cached folders, which are removed after a week without use |

@@ -78,9 +78,9 @@ const THREAD_ADVICE: &str = "allow more processes (`ulimit -u`, or the limit of 
 /// Minimum free disk space, in bytes, for temporary files and programs.
 const MIN_FREE_BYTES: u64 = 64 << 20;
 
-/// Error messages of tools that indicate a problem with the machine, each with advice for the user.
-/// A submission's source code may contain the same strings, so a caller that investigates a failed
-/// submission confirms the problem with a [trial](crate::trial).
+/// Error messages that tools print if the machine has a problem, each with advice for the user. A
+/// submission's source code may contain the same strings. If a submission has failed, the caller
+/// must therefore confirm the problem by [building a known-good submission](crate::trial).
 const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
     (
         &["Too many open files"],

@@ -6,9 +6,9 @@
 //! and sandbox. The trial is repeated after each such failure and is never cached, because a
 //! machine can break while a class is being graded.
 //!
-//! If no points are awarded, the trial runs only when a build error suggests a problem with the
-//! machine. Grading a class in Go also starts with a trial, which uses the same clock and the same
-//! number of jobs as the grading.
+//! If the result is not used for a grade, the trial runs only when a build error suggests a problem
+//! with the machine. The grading of a whole class's Go submissions also starts with a trial. That
+//! trial uses the same clock and the same number of jobs as the grading.
 
 use std::{fs, io};
 
@@ -17,8 +17,8 @@ use crate::machine;
 use crate::terminal::Activity;
 
 /// Decides whether the machine is to blame for the error `stop`. If a broken machine could have
-/// caused the error, runs `trial`, and returns the trial's error if it fails. Otherwise returns
-/// `stop`.
+/// caused the error, calls `trial`, which builds and runs a known-good submission. Returns the
+/// error of `trial` if that call fails, and `stop` otherwise.
 ///
 /// `trial` receives the tool output of the original failure, which may mention a missing tool.
 pub fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
@@ -49,8 +49,8 @@ pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
     write().map_err(|error| machine::fault("cannot write a sample submission", error))
 }
 
-/// Runs `trial`, which tries a known-good sample, and reports a failure of the sample as a machine
-/// error.
+/// Calls `trial`, which builds and runs a known-good sample submission. Reports a failure of the
+/// sample as a machine error.
 ///
 /// `sample_name` describes the sample in messages, and `advice` is appended to the error message.
 pub fn attempt(

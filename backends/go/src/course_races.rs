@@ -19,7 +19,8 @@ use runner::Program;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// A lab that is set up so that goroutines are not randomly preempted inside the course's code.
+/// A Go lab that is set up to detect races in the course's own files. Its runs do not randomly
+/// preempt goroutines inside the course's code.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Spared {
@@ -38,7 +39,7 @@ struct CourseSources {
 
 impl Spared {
     /// Returns a copy of `program` that does not preempt the course's code. Returns `None` unless
-    /// `program` runs a lab in Go on the seeded clock.
+    /// `program` runs a Go lab with the patched Go runtime (the seeded clock).
     pub fn of(program: &Program) -> Option<Self> {
         let mut judge_argument: Value =
             serde_json::from_str(program.args.last()?.to_str()?).ok()?;

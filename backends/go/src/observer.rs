@@ -22,8 +22,8 @@ pub(crate) struct RecordingObserver {
     pub(crate) violations: Violations,
     /// Whether scenarios for this lab may take snapshots.
     pub(crate) has_snapshots: bool,
-    /// The meaning of the RPC fields, shared by all runs. If this is `None`, each run infers the
-    /// meaning from its own recording.
+    /// The meaning of each field in the lab's RPC messages, shared by all runs. If this is `None`,
+    /// each run infers the meaning from its own recording.
     pub(crate) dialect: Option<Dialect>,
 }
 
@@ -66,16 +66,18 @@ impl Observer for RecordingObserver {
         let trace_writer = trace.as_mut().map(|file| file as &mut dyn Write);
         let mut review = recording::review_with(recording, trace_writer, inference)?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
-        // Add the test and the seed to each "not observed" reason that ends with a time. Skip this
-        // for a scenario, because a test ID and a seed do not identify its run.
+        // Some "not observed" reasons end with a time in this run. Add the test ID and the seed to
+        // those reasons. Skip this for a scenario, because a test ID and a seed do not identify a
+        // scenario's run.
         let properties = review.findings.watched.iter_mut().filter(|_| request.scenario.is_none());
         for reason in properties.filter_map(|watched| watched.not_observed.as_mut()) {
             if let Some(prefix) = reason.strip_suffix(" s)") {
                 *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
         }
-        // In a scenario, mark unchecked properties as avoidable, so that a course may withhold the
-        // points. The checkers are the only source of a scenario's verdict.
+        // In a scenario, mark unchecked properties as `avoidable` (a change to the submission could
+        // make them observable), so that a course may withhold the points. The checkers are the
+        // only source of a scenario's verdict.
         let unobserved_findings = |reason| {
             let mut findings = Findings::unobserved(reason);
             for watched in &mut findings.watched {
@@ -157,8 +159,8 @@ impl Violations {
             }
             (Ending::Passed, _) => with_first_detail(violation, TEST_PASSES_DETAIL.to_owned()),
             (Ending::Failed(test_failure), record) => {
-                // Keep the failure kind of a run that hangs, so that the session stops repeating
-                // the test early.
+                // If the run hangs, keep the failure kind of the test. The session can then stop
+                // early instead of repeating the test.
                 let hangs = test_failure.kind == FailureKind::EndlessLoop
                     || (record.is_none() && !test_failure.kind.says_nothing());
                 let kind = if hangs { test_failure.kind } else { violation.kind };
@@ -179,9 +181,9 @@ impl Violations {
 /// Adds diagnostic lines to the failure of a run that failed a check, a liveness requirement or the
 /// time limit.
 ///
-/// The lines are `explanation`, which says why a history is not linearizable. If `explanation` is
-/// empty, they say why the Raft servers made no progress. The lines go into the details, because
-/// failures are grouped by their kind and message.
+/// `explanation` says why a history is not linearizable, and is added if it is not empty.
+/// Otherwise, the added line says why the Raft servers made no progress. The lines go into the
+/// failure's details, because failures are grouped by their kind and message.
 fn add_diagnosis(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
     use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {

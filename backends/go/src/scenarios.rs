@@ -91,8 +91,8 @@ pub(crate) fn translate_request(request: &mut Request, has_snapshots: bool) -> i
     Ok(())
 }
 
-/// Returns the resource limits for one run of a scenario. The judge stops a run that computes for
-/// too long before the run reaches these limits.
+/// Returns the resource limits for one run of a scenario. If a run computes for too long, the judge
+/// stops the run before these limits are reached.
 pub fn allowance() -> Allowance {
     Allowance { processes: true, ..Allowance::for_test(Clock::Real, 600.0) }
 }

@@ -32,12 +32,14 @@ pub struct GoSettings {
     /// Path of the `go` command, or of its `GOROOT` folder. `GRADER_GO` overrides this setting.
     /// Default: the `go` in `PATH`.
     pub toolchain: Option<PathBuf>,
-    /// See `--tests`; `grader class` needs it for Go.
+    /// The folder with the course's own tests and other files. See `--tests`. `grader class` needs
+    /// this folder for a lab in Go.
     pub tests: Option<PathBuf>,
     /// The only package in the `tests` folder to grade, such as `raft`. Default: all labs.
     pub package: Option<PathBuf>,
-    /// Other packages in the `tests` folder that students write, such as `["raft"]`. `grader`
-    /// detects such a package by itself if it lacks a name that your files use.
+    /// Other packages in the `tests` folder that students write, such as `["raft"]`. You need not
+    /// list a package that lacks a declaration which your files use, because `grader` detects that
+    /// case.
     pub written: Vec<PathBuf>,
     /// Custom suites, each with a regular expression for test names, such as
     /// `{ vote = "Election" }`. Other tests are grouped by the suffix of their names.
@@ -45,7 +47,7 @@ pub struct GoSettings {
     /// The kind of simulated clock: `seeded` or `synctest`. The default depends on the Go version.
     #[serde(deserialize_with = "word")]
     pub clock: Option<GoClock>,
-    /// See `--race`.
+    /// Whether to run the tests with Go's race detector. See `--race`.
     pub race: bool,
     /// Flags to pass to the tests, such as `["-debug"]`. The only allowed `-test.*` flags are
     /// `-test.v` and `-test.short`.

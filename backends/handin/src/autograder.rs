@@ -51,8 +51,8 @@ impl<'de> Deserialize<'de> for MetadataTime {
 }
 
 impl Metadata {
-    /// Reads the metadata from `file`. The error message is a clause that is meant to follow the
-    /// file name.
+    /// Reads the metadata from `file`. The error message has no subject, so the caller must put the
+    /// file name in front of it.
     pub fn read(file: &Path) -> Result<Self, String> {
         let text = files::text(file, MAX_METADATA_BYTES, Links::Followed)
             .map_err(|error| error.to_string())?;

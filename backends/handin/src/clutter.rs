@@ -71,8 +71,9 @@ pub fn is_folder(folder: &Path, name: &OsStr) -> bool {
         || (name == "build"
             && PROJECT_FILES.iter().any(|file| folder.with_file_name(file).exists()))
         || if has_entry("pyvenv.cfg") {
-            // Check all entries, because `python3 -m venv .` turns the student's own folder into a
-            // virtual environment. Such a folder is not clutter.
+            // The folder is clutter only if all its entries belong to the virtual environment.
+            // `python3 -m venv .` creates a virtual environment directly in the student's own
+            // folder, and that folder must be kept.
             walk::entries(folder).all(is_venv_entry)
         } else {
             has_entry("conda-meta") || has_entry("CACHEDIR.TAG")

@@ -21,8 +21,9 @@ pub fn folder_name(id: &str) -> String {
     let mut name: String = id.chars().map(|c| if is_safe(c) { c } else { '-' }).collect();
     name.truncate(name.floor_char_boundary(MAX_NAME_BYTES));
     let name = name.trim_matches(['.', ' ', '-']).to_owned();
-    // A sanitized name gets a hash, because it could collide with the name of another submission.
-    // An ID that already ends in something like a hash could collide too.
+    // Append a hash if sanitizing changed the ID, because two IDs could get the same name. Also
+    // append a hash if the ID already ends like a hash, because the ID could equal another
+    // submission's folder name.
     if name == id && !id.is_empty() && !ends_in_hash(id) {
         return name;
     }

@@ -54,9 +54,9 @@ pub struct Launcher {
 /// The purpose of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// A normal test run, which produces a verdict. The field controls random event delays. With a
-    /// value of `n`, events are delayed about as often as in a Rust server whose threads are
-    /// delayed at one in `n` scheduling points. A value of 0 disables the delays.
+    /// A normal test run, which produces a verdict. The field `n` sets how often events get a
+    /// random delay, and 0 disables the delays. The delays imitate a scheduler that delays the
+    /// threads of a Rust server at one in `n` scheduling points.
     Test(u32),
     /// A check that the server follows the protocol. This mode also rejects questionable lines that
     /// a normal test accepts.
@@ -230,9 +230,9 @@ impl Bridge {
         self.timers_changed.notify_all();
     }
 
-    /// Occasionally sleeps before an event is delivered, so that other events can overtake it. This
-    /// replaces the delays that the scheduler inserts into the code of a Rust server, which are not
-    /// possible in an external program.
+    /// Occasionally sleeps before an event is delivered, so that other events can overtake the
+    /// event. The scheduler can delay the threads of a Rust server, but cannot delay an external
+    /// program. This sleep replaces those delays.
     pub(super) fn maybe_delay(&self) {
         let mut rng = labrt::rand::rng();
         if let Mode::Test(one_in @ 1..) = self.mode
@@ -272,8 +272,8 @@ impl Bridge {
             )
         });
         let has_send = actions.iter().any(|action| matches!(action, Action::Send { .. }));
-        // Persist all `save` actions first, because the test may crash the server right after the
-        // write, before any other action takes effect.
+        // Persist all `save` actions first. The test may crash the server right after the write to
+        // storage, before any other action takes effect.
         self.config.storage.save(&mut actions);
         for (line, action) in actions.into_iter().enumerate() {
             if let Err(error) = self.execute_action(state, action, is_init) {

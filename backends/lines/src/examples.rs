@@ -1,8 +1,9 @@
-//! Generates example JSON lines for the contracts that a test uses.
+//! Generates example JSON lines for the contracts that a test uses. A contract is the interface
+//! that a submission implements for a lab.
 //!
-//! A suite refers to a contract only by name (its kind). The contract's types become available only
-//! when a test starts an object. The test is therefore run against stub objects, which record the
-//! types.
+//! A suite knows only the name of a contract, which is called its kind. The contract's types become
+//! available only when a test starts an object that implements the contract. This module therefore
+//! runs the test against stub objects, which record the types.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,7 +18,8 @@ use serde_json::json;
 
 use crate::object::require_event_loop_support;
 
-/// The JSON codecs of the contracts that a test has started objects for, keyed by contract kind.
+/// The JSON codec of each contract (lab interface) that a test has used, keyed by the contract's
+/// name.
 #[derive(Clone, Default)]
 pub struct Contracts(Arc<Mutex<BTreeMap<String, Codec>>>);
 
@@ -50,8 +52,8 @@ impl Contracts {
 
 fn example_lines(kind: &str, codec: &Codec) -> serde_json::Result<Vec<String>> {
     let init = format!(r#"grader   {{"type":"init", …, "kind":{}, "init""#, json!(kind));
-    // Leave out the contract's final call. The harness kills the process instead of sending it this
-    // call.
+    // Leave out the call that shuts the object down (`last_call`). The harness kills the process
+    // instead of sending this call.
     let last_call = (codec.last_call)().map(|call| codec.call.to_json(&call)).transpose()?;
     let mut lines = Vec::new();
     for (prefix, json_type, excluded) in [

@@ -22,8 +22,8 @@ pub(super) fn decode_body(method: &str, direction: Direction, body: &[u8]) -> Op
     fn decode_as<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
     }
-    // Trying JSON first is safe. A binary-encoded contract type is never valid JSON, because its
-    // second field is encoded as a control character.
+    // Trying JSON first is safe. The binary encoding of a standard Raft message is never valid
+    // JSON, because its second field is encoded as a control character.
     if let Ok(value) = serde_json::from_slice(body) {
         return Some(value);
     }
@@ -43,9 +43,9 @@ pub(super) fn decode_body(method: &str, direction: Direction, body: &[u8]) -> Op
     }
 }
 
-/// Encodes `value` as an RPC body. A value with exactly the contract's fields uses the same binary
-/// encoding as a Rust server. Any other value is sent as JSON, which the checkers can read without
-/// knowing its type.
+/// Encodes `value` as an RPC body. If `value` has exactly the fields of the lab's standard message
+/// type, it gets the same binary encoding as on a Rust server. Any other value is sent as JSON,
+/// which the checkers can read without knowing its type.
 pub(super) fn encode_body(method: &str, direction: Direction, mut value: Value) -> Vec<u8> {
     let field_count = contract_fields(method, direction).len();
     if let Some(entries @ Value::Null) = value.get_mut("entries").filter(|_| field_count > 0) {
@@ -65,8 +65,8 @@ pub(super) fn encode_body(method: &str, direction: Direction, mut value: Value) 
     message::json_body(value.to_string())
 }
 
-/// Returns the field names that the Raft contract defines for a request or reply of `method`. The
-/// list is empty for any other method.
+/// Returns the field names of the lab's standard request or reply type for `method`. The list is
+/// empty if `method` is not `RequestVote`, `PreVote` or `AppendEntries`.
 fn contract_fields(method: &str, direction: Direction) -> &'static [&'static str] {
     match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Request) => {
@@ -120,8 +120,9 @@ pub(super) fn validate_body(
     })
 }
 
-/// Converts `value` to the contract's Rust type for `method`, and returns its binary encoding.
-/// Returns an empty buffer if `method` is not one of the Figure 2 RPCs or `PreVote`.
+/// Converts `value` to the lab's standard request or reply type for `method`, and returns its
+/// binary encoding. Returns an empty buffer if `method` is not one of the Figure 2 RPCs or
+/// `PreVote`.
 fn encode_as_contract(
     method: &str,
     direction: Direction,

@@ -89,7 +89,7 @@ const LIBRARY_PATTERNS: [LibraryPatterns; 3] = [
 ];
 
 /// Returns advice lines for a failure of the server code in `folder`. The lines list source
-/// locations that wait outside the simulation or write a file.
+/// locations that write a file, wait for the system clock, or run code in the background.
 ///
 /// If `is_nondeterministic` is true, they also list possible sources of nondeterminism, followed by
 /// general advice.

@@ -10,8 +10,9 @@ use serde_json::Value;
 pub(super) struct Event {
     /// Simulated time since the start of the run, in milliseconds.
     pub(super) now: f64,
-    /// A new seed for the server's random number generator. It is sent once, after
-    /// `grader replay --why` has branched the run.
+    /// A new seed for the server's random number generator. `grader replay --why` repeats a run up
+    /// to some point, and then continues it with other random choices. The seed is sent once, after
+    /// that point.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reseed: Option<u64>,
     #[serde(flatten)]

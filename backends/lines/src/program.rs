@@ -99,8 +99,8 @@ pub(super) struct ServerProcess {
 
 impl ServerProcess {
     /// Starts a server process for `command`. Its standard error goes to the run's log. Each
-    /// process has a separate pipe for standard error, because all servers could read a shared
-    /// pipe.
+    /// process has its own pipe for standard error, because a server could read the output of other
+    /// servers from a shared pipe.
     ///
     /// # Errors
     /// Returns an error if the process cannot be started.

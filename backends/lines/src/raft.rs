@@ -45,8 +45,9 @@ pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Subm
     raft_api::compacting::implement(submission, Arc::new(make_compacting))
 }
 
-/// Starts a Raft server process. `disks` is `None` for a Raft that takes snapshots, because the
-/// tests measure the size of its persisted state.
+/// Starts a Raft server process. `disks` keeps the saved values outside the persister. It is `None`
+/// for a Raft that takes snapshots, because the tests measure how much such a Raft stores in the
+/// persister.
 fn launch(launcher: &Launcher, config: Config<Updates>, disks: Option<&Disks>) -> Arc<Server> {
     let Config { peers, me, apply, persister } = config;
     let (storage, has_snapshots) = (Storage::open(persister, disks), disks.is_none());

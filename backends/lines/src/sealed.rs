@@ -19,9 +19,12 @@ use protocol::{NodeCommand, ROLE_MARKER};
 /// server processes. The spawner's arguments are the command that starts a server.
 pub const ROLE: &str = "servers";
 
-/// Value for `PYTHONBREAKPOINT`, which is really a message for the student. Python fails to import
-/// it as a hook, skips the `breakpoint()` call, and logs the source line with this text. This needs
-/// no library support, so it also works with old starters. `--debug` installs a real hook.
+/// Value of the `PYTHONBREAKPOINT` environment variable. Python expects the name of a debugger
+/// function there, but this value is a message for the student. The import of that name fails, so
+/// Python skips the `breakpoint()` call and logs the source line with this text.
+///
+/// This works without support from the server library, so it also works with old starter code.
+/// `--debug` installs a real debugger function.
 const BREAKPOINT_NOTICE: &str =
     "this breakpoint() is skipped; it stops under `grader replay --debug`";
 
@@ -46,8 +49,8 @@ pub(super) fn start_spawner(command: &NodeCommand) -> io::Result<Spawner> {
             .env("PYTHONHASHSEED", "0")
             .env("PYTHONDONTWRITEBYTECODE", "1")
             .env("PYTHONBREAKPOINT", BREAKPOINT_NOTICE)
-            // This variable tells a server library that it may wait for the first event as soon as
-            // it is loaded.
+            // This variable tells the toolkit's server library that it runs under the grader. The
+            // library may then wait for the first event as soon as it is imported.
             .env("LAB_SERVER", "1"),
     )
 }

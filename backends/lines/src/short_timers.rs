@@ -71,8 +71,8 @@ impl ShortTimer {
         self.expiries_with_send * 2 > self.expiries
     }
 
-    /// Returns whether the timer usually causes messages and is shorter than one millisecond. Such
-    /// a message rate is never intended.
+    /// Returns whether the timer is shorter than one millisecond, and the server usually sends a
+    /// message when the timer expires. No student intends to send messages that often.
     pub fn floods(&self) -> bool {
         self.sends() && self.after_ms < 1.0
     }

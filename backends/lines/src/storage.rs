@@ -25,8 +25,9 @@ pub(super) struct Storage {
 pub(super) struct Disks(Mutex<Vec<SharedValues>>);
 
 impl Storage {
-    /// Loads the storage that `persister` contains or refers to. Pass `disks` only if no test
-    /// checks the size of the persisted state.
+    /// Loads a server's saved values. Without `disks`, `persister` contains the values as JSON.
+    /// With `disks`, it contains only an index into `disks`. Pass `disks` only if no test checks
+    /// the size of the persisted state.
     pub(super) fn open(persister: Persister, disks: Option<&Disks>) -> Self {
         let bytes = persister.load();
         let Some(Disks(disks)) = disks else {

@@ -143,8 +143,9 @@ impl Lives {
         file.flush()
     }
 
-    /// Returns a failure if the servers never replied to any event of some type that requires a
-    /// `reply`. `call` events are exempt, because a call may block forever.
+    /// Returns a failure if the servers ignore a whole event type that requires a `reply`, which
+    /// means that no event of that type got a reply. `call` events are exempt, because a call may
+    /// block forever.
     pub fn unanswered(&self) -> Option<Failure> {
         let transcript = self.lock();
         // Maps each event type to the first event of that type. The value becomes `None` once any

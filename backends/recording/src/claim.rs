@@ -1,9 +1,10 @@
 //! Tracks how much of its log a leader has announced, in order to classify the requests that it
 //! sends after a crash.
 //!
-//! Some course testers deliver a request that a server sends after it has crashed. If the request
-//! contains nothing new, the server could have sent it before the crash, so it is harmless. New
-//! content may never have been persisted.
+//! Some course testers deliver a request that a server sends after it has crashed. Such a request
+//! is harmless if it contains nothing new, because the server could have sent it before the crash.
+//! A request with new content is not harmless, because the server may never have persisted that
+//! content.
 
 use raft_checkers::{LogIndex, Request, Term};
 
@@ -28,8 +29,9 @@ impl LeaderClaim {
         }
     }
 
-    /// Returns whether `request` contains nothing beyond this claim. Vote requests are always
-    /// covered, because a vote binds only the server that grants it.
+    /// Returns whether this claim already includes the term and the log entries of `request`.
+    /// Always returns `true` for a vote request, because only the server that grants a vote makes a
+    /// promise.
     pub(crate) fn covers(self, request: &Request<'_>) -> bool {
         let is_within = |other: Self| other.term == self.term && other.last <= self.last;
         matches!(request, Request::Vote(_) | Request::PreVote)

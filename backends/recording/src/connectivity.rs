@@ -12,11 +12,10 @@ const MAX_TRANSIT_NS: u64 = 200_000_000;
 /// Maximum time, in nanoseconds, before a disconnected server tries to send again. Even a follower
 /// sends within this time, because it starts an election.
 const MAX_RETRY_INTERVAL_NS: u64 = 2_000_000_000;
-/// Maximum number of consecutive lost requests that is attributed to an unreliable network instead
-/// of a cut link.
+/// An unreliable network may lose this many consecutive requests. More losses indicate a cut link.
 const MAX_RANDOM_LOSSES: u32 = 3;
-/// Maximum time, in nanoseconds, that a tester takes to stop all servers one by one. If a cluster
-/// keeps running for longer, it was not being shut down.
+/// Maximum time, in nanoseconds, that a test takes to stop all servers at its end. A server that
+/// stopped more than this long before the last server counts as crashed.
 pub(crate) const TEARDOWN_NS: u64 = 100_000_000;
 
 /// Statistics on the requests between two servers, in both directions.
@@ -114,8 +113,8 @@ impl Connectivity {
             a != b && link(a, b).undelivered.is_some_and(is_late)
         };
         // Followers do not send requests to each other, so a link that looks cut may have been
-        // restored. Treat the link as working if both servers have exchanged requests with other
-        // servers much later.
+        // restored. Treat the link as working if both servers still exchanged requests with other
+        // servers at least `MAX_RETRY_INTERVAL_NS` after the last request on this link.
         let arrived_ns = |server| running().map(|other| link(server, other).last_arrived_ns).max();
         let is_separated = |a, b| {
             let retry_deadline_ns =

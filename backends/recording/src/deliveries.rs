@@ -21,8 +21,8 @@ pub(crate) struct Deliveries {
     pub(crate) call_by_handler: HashMap<usize, usize>,
     /// The indices of the RPC calls that had already failed when their handler started.
     pub(crate) late_calls: HashSet<usize>,
-    /// Maps the start event of a handler to its kind of delivery, for requests that the network
-    /// held back or duplicated.
+    /// The requests that the network held back or duplicated. The key is the index of the event
+    /// that starts the handler. The value says how the request was delivered.
     pub(crate) redeliveries: HashMap<usize, TraceEvent>,
 }
 

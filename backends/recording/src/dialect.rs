@@ -1,5 +1,6 @@
-//! Parses the messages of a Raft in Go, using the naming and numbering conventions that were
-//! inferred for it. Such a Raft does not have to use the toolkit's message types.
+//! Parses the messages of a Raft implementation in Go. The implementation may define its own
+//! message types. Its field names, and the way it numbers terms and indices, are inferred and
+//! stored in a `Dialect`.
 //!
 //! A message with terms or indices that no log can have is treated as unreadable, and not as a
 //! violation.
@@ -35,8 +36,8 @@ pub struct Dialect {
     /// The offset that is added to log indices in RPC methods that are not in `methods`.
     pub(crate) index_offset: i128,
     pub(crate) start_signature: StartSignature,
-    /// Whether the log indices that clients see skip entries that the Raft adds itself, such as
-    /// no-op entries.
+    /// Whether the Raft gives clients different indices than it uses in its log. The clients'
+    /// indices then skip the entries that the Raft adds itself, such as no-op entries.
     pub(crate) renumbers_entries: bool,
     /// The position of the term among the return values of `GetState`, or `None` if the return
     /// values are ignored.
@@ -90,8 +91,8 @@ impl Dialect {
         if let Some(format) = self.methods.get(strip_service(method)) {
             return format.as_ref().map(Cow::Borrowed);
         }
-        // A Raft has only one method for each standard RPC, so an unknown method cannot be an RPC
-        // that is already assigned.
+        // A Raft implementation has only one method for each standard RPC. An unknown method
+        // therefore cannot be a standard RPC that a known method already implements.
         let is_new = |kind: &&str| self.methods.values().flatten().all(|other| other.kind != *kind);
         // Do not guess if the Raft uses separate indices for its log and for clients, because a
         // field name does not show which kind of index it contains.
@@ -141,8 +142,8 @@ impl Dialect {
             Request::Append(append) if append.prev.index == 0 => append.prev.term = 0,
             _ => {}
         }
-        // Some leaders back up so far that they send the sentinel (the dummy entry at index 0) as
-        // an entry. Remove the sentinel from the request.
+        // Some leaders decrease `nextIndex` so far that they send the sentinel (the dummy entry at
+        // index 0) as an entry. Remove the sentinel from the request.
         if let Request::Append(append) = &mut request
             && append.prev.index == 0
             && append.entries.first().is_some_and(|first| first.term == 0)
@@ -151,13 +152,15 @@ impl Dialect {
             append.entries.remove(0);
         }
         match &request {
-            // Some Rafts send a first heartbeat whose fields are not filled in. Every server
-            // rejects it, so treat it as an unrelated request.
+            // Some Raft implementations send a first heartbeat whose fields are not filled in.
+            // Every server rejects this heartbeat, so do not treat it as an `AppendEntries`
+            // request.
             Request::Append(append) if append.term == 0 && append.entries.is_empty() => {
                 (Request::Other(format.kind), Unread::Nothing)
             }
-            // Some Rafts send heartbeats with a previous index but no previous term. These carry no
-            // entries and no votes, so treat them as unrelated requests.
+            // Some Raft implementations send heartbeats with a previous index but no previous term.
+            // Such a heartbeat carries no entries and no votes, so do not treat it as an
+            // `AppendEntries` request.
             Request::Append(append)
                 if append.entries.is_empty() && append.prev.index > 0 && append.prev.term == 0 =>
             {

@@ -86,8 +86,8 @@ pub(crate) struct RpcCall {
     pub(crate) method: String,
     pub(crate) arguments: Box<[u8]>,
     pub(crate) hash: u64,
-    /// Once the RPC has returned, the index of the return event and the reply. The reply is `None`
-    /// if the call failed.
+    /// The index of the return event, followed by the reply. The field is `None` until the RPC
+    /// returns. The reply is `None` if the call failed.
     pub(crate) returned: Option<(usize, Option<Box<[u8]>>)>,
 }
 
@@ -96,8 +96,9 @@ pub(crate) struct RpcCall {
 enum PendingCall {
     Call(usize),
     Handler {
-        /// The index of the event at which the handler started. If a wrapper forwarded the request,
-        /// this is the start of the wrapper's handler.
+        /// The index of the event at which the handler started. A wrapper is a node that only
+        /// forwards requests to a Raft. If a wrapper forwarded this request, the index is that of
+        /// the wrapper's start event.
         start_event: usize,
         /// The hash of the handler's arguments.
         args_hash: u64,

@@ -9,7 +9,8 @@ use raft_checkers::{Fields, Part, Reading, Value};
 /// Maximum number of fields that are considered in a message. No real Raft message has more.
 const MAX_FIELDS: usize = 64;
 
-/// Counts the observations in a run that support or contradict one interpretation of a field.
+/// Counts the observations in a run that support or contradict a guess about a message field, such
+/// as "this field is the term".
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Evidence {
     first_agrees: Option<bool>,
@@ -23,16 +24,16 @@ impl Evidence {
         *(if agrees { &mut self.agree } else { &mut self.disagree }) += 1;
     }
 
-    /// Returns whether the observations contradict the interpretation. For that, both the first
-    /// observation and the majority must speak against it. A bug usually appears later or only
-    /// occasionally, and must not change how a field is interpreted.
+    /// Returns whether the observations contradict the guess about the field. This requires that
+    /// the first observation and most observations disagree with the guess. A bug in the submission
+    /// usually appears later or only occasionally, and must not change how a field is interpreted.
     pub(crate) fn contradicts(self) -> bool {
         self.first_agrees == Some(false) && self.disagree > self.agree
     }
 
-    /// Returns whether the observations are strong enough to accept a field whose name gives no
-    /// hint. The first observation must agree, and at most one may disagree for every ten that
-    /// agree.
+    /// Returns whether the observations confirm the guess, even if the field's name gives no hint.
+    /// The first observation must agree with the guess. At most one observation may disagree for
+    /// every ten that agree.
     pub(crate) fn confirms(self) -> bool {
         self.first_agrees == Some(true) && 10 * self.disagree <= self.agree
     }

@@ -4,9 +4,9 @@
 //! after its call has failed. A server may skip no-op entries when it applies its log, may resume
 //! applying where it stopped before a restart, and may install a snapshot after it has replied.
 //!
-//! A Raft in Go does not have to follow the toolkit's contract, so behaviour that breaks the
-//! checkers' assumptions is not a violation. Such behaviour is ignored if possible. Otherwise it
-//! stops the checks for the cluster.
+//! A Raft in Go does not have to implement the toolkit's Raft interface, so behaviour that breaks
+//! the checkers' assumptions is not a violation. Such behaviour is ignored if possible. Otherwise
+//! the checks for the cluster stop.
 
 mod applies;
 mod message;
@@ -93,11 +93,12 @@ pub(crate) struct Group {
     past_senders: Senders,
     /// The senders of requests that were sent by a server after it had crashed.
     crashed_senders: Senders,
-    /// The senders of requests that were sent after a crash and whose content may not be persisted.
+    /// The senders of requests that were sent after the sender had crashed. This table contains
+    /// only the requests with a term or log entries that the sender may not have persisted.
     unsaved_senders: Senders,
     /// Describes the first time that the course's tester delivered an unsafe message from a crashed
-    /// server. Such a message is a reply, or a request whose content may not be persisted. Any
-    /// later violation may be the tester's fault.
+    /// server. Every reply from a crashed server is unsafe. A request is unsafe if the server may
+    /// not have persisted its content. Any later violation may be the tester's fault.
     tainted_at: Option<String>,
     /// Whether a valid `AppendEntries` request has referred to an existing entry, which confirms
     /// how the Raft numbers its log.
@@ -117,8 +118,8 @@ pub(crate) struct Group {
     last_alive_ns: u64,
     shares_apply_channel: bool,
     has_unreadable_applies: bool,
-    /// If a server skipped log entries and the checkers could not decide whether that was allowed,
-    /// the reason.
+    /// The reason why the checkers could not decide whether a server was allowed to skip log
+    /// entries when it applied its log. `None` if there was no such case.
     unchecked_skip_reason: Option<&'static str>,
     rpc_count: u64,
     budget: MemoryBudget,
@@ -208,8 +209,8 @@ impl Group {
         self.checkers.lives(Incarnation { server, number: self.servers[server].incarnations })
     }
 
-    /// Returns whether a new Raft with empty storage can be `server` of this cluster, instead of
-    /// the start of a new cluster.
+    /// Returns whether a new Raft with empty storage can join this cluster as `server`. If not, the
+    /// new Raft may be the first server of a new cluster.
     pub(crate) fn may_start_empty(&self, server: ServerId) -> bool {
         let ServerState { incarnations, save_count, .. } = self.servers[server];
         let is_cluster_running = (0..self.size()).any(|other| self.is_running(other));
@@ -274,9 +275,11 @@ impl Group {
         is_observed.then_some(FinalGroupState { name, checkers, connectivity, method_names })
     }
 
-    /// Handles the case that `server` starts with empty storage and is therefore assigned to a new
-    /// cluster. If the old storage was copied but never written, the start may really be a restart,
-    /// so this cluster is marked as unobservable.
+    /// Records that a new Raft with empty storage has replaced `server`, and was assigned to a new
+    /// cluster.
+    ///
+    /// The tester may have copied the storage of `server` before the server saved anything. The new
+    /// Raft may then be a restart of `server`, so the checks of this cluster stop.
     pub(crate) fn record_replacement(&mut self, server: ServerId) {
         let ServerState { save_count, is_storage_copied, .. } = self.servers[server];
         if is_storage_copied && save_count == 0 {
@@ -361,8 +364,8 @@ impl Group {
         }
     }
 
-    /// Adds this cluster's statistics to `played`. The statistics guide an exploration and appear
-    /// in its report.
+    /// Adds this cluster's statistics to `played`. `grader explore` uses the statistics to guide
+    /// its search, and shows them in its report.
     pub(crate) fn add_statistics(&self, played: &mut Played) {
         let Some(situations) = &self.situations else { return };
         played.situations = situations.seen();
@@ -635,8 +638,9 @@ impl Group {
         let request = PendingRequest::from(&*message.request());
         let (reply, mut unread) =
             self.dialect.parse_reply(&message.original_name, &request, record.field(0));
-        // A heartbeat with missing fields is treated as an unrelated request. Its reply cannot
-        // carry votes or entries either, so the reply must not stop any checks.
+        // The request is not a standard Raft RPC and has no votes or entries. An example is a
+        // heartbeat with missing fields. The reply cannot carry votes or entries either, so the
+        // reply must not stop any checks.
         if message.parsed.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
             unread = Unread::Fields;
         }
@@ -657,7 +661,7 @@ fn check_log_length(request: &Request<'_>) -> CheckResult {
     }
 }
 
-/// Describes a record of `server` for a message, for example "server 2 gets AppendEntries at 3.210
+/// Describes a record of `server` for the user, for example "server 2 gets AppendEntries at 3.210
 /// s". If the record completes a call or a handler, `finished` is the request of that call or
 /// handler.
 fn describe_record(record: &Record<'_>, server: ServerId, finished: Option<&Message>) -> String {

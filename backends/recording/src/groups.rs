@@ -202,7 +202,7 @@ impl Groups {
             }
         }
         // Omit the warnings if there is a violation, because the violation's message already
-        // mentions the earlier deviations.
+        // mentions the problems that preceded it.
         let mut warnings_by_group = self.clusters.iter_mut().map(Group::take_warnings);
         let first = warnings_by_group
             .find(|warnings| !warnings.is_empty())

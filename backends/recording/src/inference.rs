@@ -12,10 +12,11 @@
 //! | the commit index and its base | the first heartbeat, and the entries that leaders applied |
 //! | the reply value that means yes | which server became leader, and a leader's next request |
 //!
-//! A field that is named as in Figure 2 of the Raft paper keeps its meaning if its values are
-//! plausible, so a term that is off by one is treated as a bug. Any other suggestive name is
-//! ignored if the values contradict it from the first message on. A field with an unknown name is
-//! used if its values fit better than those of all other fields.
+//! A field that is named as in Figure 2 of the Raft paper keeps that meaning if its values are
+//! plausible. A term that is off by one is therefore treated as a bug. Other field names may only
+//! hint at a meaning. Such a hint is ignored if the values contradict it from the first message on.
+//! A field with an unknown name is used if its values fit better than the values of all other
+//! fields.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -32,8 +33,8 @@ use crate::reply_outcomes::{self, ParsedRequests};
 use crate::return_values;
 use crate::sample::{MethodResult, Observations, SampledRpc};
 
-/// Number of initial requests of a method that are assumed to include a request that refers to an
-/// empty log.
+/// Number of requests of a method, counted from the start of the run, that are searched for the
+/// index of an empty log. At least one of these requests is assumed to refer to an empty log.
 const INITIAL_CALL_COUNT: usize = 32;
 
 pub(crate) fn infer_dialect(facts: &Observations<'_>) -> Dialect {
@@ -50,8 +51,9 @@ pub(crate) fn infer_dialect(facts: &Observations<'_>) -> Dialect {
                 .insert((*name).to_owned(), Some(inferrer.infer_method(kind, &usage.calls)));
         }
     }
-    // Apply the offset correction to all methods. The vote requests may all be sent before the
-    // first entry exists, so they may not reveal that entries are counted from 1.
+    // This Raft counts entries from 1, so no method may have a positive index offset. The vote
+    // requests alone may not reveal this numbering, because they may all be sent before the first
+    // entry exists.
     if inferrer.skips_index_zero {
         for method in dialect.methods.values_mut().flatten() {
             method.request.offset = method.request.offset.min(0);
@@ -84,9 +86,9 @@ pub(crate) fn infer_from_names(
     MethodFormat { kind, request, reply, snapshot: None, has_empty_log_term: false }
 }
 
-/// Returns the field roles of a request of the given `kind`, as two lists. The first list has the
-/// sender, the term, and the term and index of the referenced log entry, in this order. The second
-/// list has the remaining roles.
+/// Returns the meanings (`Part`s) of the fields in a request of the given `kind`, as two lists. The
+/// first list has the sender, the term, and the term and index of the referenced log entry, in this
+/// order. The second list has the remaining parts.
 fn request_parts(kind: &str) -> (&'static [Part], &'static [Part]) {
     match kind {
         APPEND_ENTRIES => (
@@ -139,8 +141,8 @@ struct DialectInferrer<'a> {
     /// Whether the Raft uses the index -1 for an empty log, although its first entry has index 1.
     skips_index_zero: bool,
     renumbers_entries: bool,
-    /// The previous log index of each `AppendEntries` request, keyed by sender, receiver and the
-    /// index of the record that sent it.
+    /// The previous log index of each `AppendEntries` request. The key is the sender, the receiver
+    /// and the position in the recording at which the request was sent.
     prev_indices: BTreeMap<(u64, ServerId, usize), i128>,
 }
 
@@ -188,8 +190,8 @@ impl<'a> DialectInferrer<'a> {
             &[header_parts, other_parts].concat(),
             self.facts.is_whole_run,
         );
-        // The sender is already known. Choose its field anyway, so that the field is not considered
-        // for another role.
+        // The sender is already known. Choose the sender's field anyway, so that this field is not
+        // mistaken for another field, such as the term.
         chooser.choose(header_parts[0], |_, _, _| None);
         let term = self.infer_term_field(&mut chooser, kind, calls);
         let terms: Vec<_> = calls.iter().map(|call| number_at(&call.request, term)).collect();
@@ -390,8 +392,9 @@ impl<'a> DialectInferrer<'a> {
                 () if self.renumbers_entries && contains_any(field.path, &["command", "cmd"]) => {
                     Some(false)
                 }
-                // The indices from `Start` use a different numbering here. Compare with the
-                // leader's next `AppendEntries` instead, which continues right after the snapshot.
+                // This Raft uses different indices in its log than `Start` returns. Compare with
+                // the leader's next `AppendEntries` instead, which continues right after the
+                // snapshot.
                 () if self.renumbers_entries && kind == INSTALL_SNAPSHOT => {
                     let SampledRpc { raft, to, returned_at, reply: Some(_), .. } =
                         *calls[call_index]
@@ -410,8 +413,9 @@ impl<'a> DialectInferrer<'a> {
                 }
                 () if term <= 0 && kind != INSTALL_SNAPSHOT => Some(index == 0),
                 () if self.start_positions.contains(&(index, term)) => Some(true),
-                // The position did not come from `Start`, but it may be a no-op entry. Count it as
-                // evidence against the field only if the name does not match.
+                // `Start` never returned this index and term, but they may belong to a no-op entry.
+                // Count them as evidence against the field only if its name does not suggest a log
+                // index.
                 () => (!field.has_matching_name).then_some(false),
             }
         });
@@ -450,9 +454,9 @@ impl<'a> DialectInferrer<'a> {
             };
             let offsets = [self.index_offset, (-first).clamp(-1, 1)];
             let offset = offsets.into_iter().max_by_key(match_count).unwrap_or(0);
-            // If a field with the paper's name starts at the index of a new entry, the leader
-            // reports its whole log as committed. That is a bug and not a numbering convention, so
-            // keep the field.
+            // If the first value of a field such as `LeaderCommit` is an index that `Start`
+            // returned, the leader reports its whole log as committed. That is a bug and not a
+            // numbering convention, so keep the field as a candidate.
             let commits_too_early = Part::Commit.rank(path).is_some()
                 && self.start_positions.iter().any(|(index, _)| *index == first);
             (offset, first + offset <= 0 || commits_too_early)
@@ -491,9 +495,9 @@ impl<'a> DialectInferrer<'a> {
             self.facts.is_whole_run,
         );
         chooser.choose(Part::Command, |field, _, value| {
-            // An unknown value may be a no-op entry, so it normally gives no evidence. In a nested
-            // field it counts against the field, because the field may be only a part of the
-            // command.
+            // A value that `Start` did not accept may be a no-op entry, so the value normally gives
+            // no evidence. In a nested field, such a value counts against the field, because the
+            // field may be only a part of the command.
             let is_started = self.command_indices.contains_key(&value.hash()?);
             let is_nested_value = field.path.contains('.') && *value != Value::Nothing;
             (is_started || is_nested_value).then_some(is_started)
@@ -508,10 +512,10 @@ impl<'a> DialectInferrer<'a> {
         chooser.reading
     }
 
-    /// Returns whether the Raft gives clients different indices than it uses in its log. This is
-    /// the case if the log has entries that no client submitted, and commands are applied at other
-    /// indices than they are replicated at. Rafts do this because testers expect the first command
-    /// at index 1.
+    /// Returns whether the indices that the Raft gives to clients differ from its log indices. Two
+    /// conditions must hold. The log has entries that no client submitted, and some command is
+    /// applied with an index that differs from its index in `AppendEntries`. Rafts renumber entries
+    /// because the course's tests expect the first command at index 1.
     fn detect_renumbering(
         &self,
         requests: &ParsedRequests<'_>,
@@ -540,7 +544,7 @@ impl<'a> DialectInferrer<'a> {
         let term = chooser.choose(Part::Term, |field, call_index, value| {
             let (term, request_term) = (value.number()?, requests.terms[call_indices[call_index]]?);
             // Some Rafts reply with the term that they had before the request. A lower term is
-            // therefore not evidence against a field with a matching name.
+            // therefore not evidence against a field whose name suggests a term.
             (term >= request_term || !field.has_matching_name)
                 .then(|| term >= request_term && self.request_terms.contains(&term))
         });

@@ -65,10 +65,11 @@ impl Lanes {
         lanes
     }
 
-    /// Adds lanes for the servers that are not Rafts. Their group numbers start at `group_count`.
+    /// Adds lanes for the servers that are not Raft servers. Their group numbers start at
+    /// `group_count`.
     ///
-    /// An object whose handlers are never called may only look like a server. It gets a lane only
-    /// if its constructor received a server number.
+    /// An object can look like a server without being one. If its handlers are never called, the
+    /// object gets a lane only if its constructor received a server number.
     fn add_servers(
         &mut self,
         event_log: &EventLog,
@@ -83,8 +84,8 @@ impl Lanes {
                 is_active[node] |= requests.contains(hash);
             }
         }
-        // Give no lane to a wrapper that only forwards requests to a Raft. After a restart, the
-        // wrapper may still be attributed to the incarnation that it was created for.
+        // Give no lane to a wrapper object that only forwards requests to a Raft server. After the
+        // server restarts, the wrapper may still be attributed to the server's old incarnation.
         let senders: HashSet<NodeId> =
             event_log.calls.iter().filter_map(|call| call.node).collect();
         for wrapper in event_log.wrappers.difference(&senders) {

@@ -5,17 +5,18 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use protocol::trace::TraceEvent;
 
-/// Tracks the running servers and clients by trace lane, and the state of the network endpoints
-/// between them.
+/// Tracks the running servers and clients, and the state of the network endpoints between them.
+/// Each server or client is identified by its number in the trace, which is called its lane.
 #[derive(Debug, Default)]
 pub(crate) struct Links<'a> {
-    /// For each running lane, its network endpoints as pairs of target lane and endpoint name. A
-    /// lane without endpoints is always considered connected.
+    /// The network endpoints of each running server or client, keyed by lane. Each endpoint is a
+    /// pair of the target's lane and the endpoint's name. A server or client without endpoints is
+    /// always considered connected.
     running: BTreeMap<usize, Vec<(usize, &'a str)>>,
-    /// Whether each network endpoint is enabled. Contains only the endpoints that the tester has
-    /// switched.
+    /// Whether each network endpoint is enabled. Contains only the endpoints that the course's
+    /// tester has enabled or disabled.
     enabled: HashMap<&'a str, bool>,
-    /// The lanes that the trace currently shows as connected.
+    /// The lanes of the servers and clients that the trace currently shows as connected.
     connected: BTreeSet<usize>,
     cut_pairs: BTreeSet<(usize, usize)>,
 }
@@ -39,8 +40,9 @@ impl<'a> Links<'a> {
         self.enabled.insert(end, is_on);
     }
 
-    /// Returns whether calls can pass through the endpoint `end`. An endpoint that was never
-    /// switched is disabled, unless the tester has not switched any endpoint.
+    /// Returns whether calls can pass through the endpoint `end`. All endpoints are enabled until
+    /// the course's tester first enables or disables any endpoint. After that, endpoints are
+    /// disabled by default.
     pub(crate) fn is_enabled(&self, end: &str) -> bool {
         self.enabled.get(end).copied().unwrap_or(self.enabled.is_empty())
     }

@@ -76,9 +76,9 @@ pub(crate) fn classify_methods<'a>(facts: &'a Observations<'a>) -> Methods<'a> {
     methods
 }
 
-/// Returns the methods that the first leader called to get elected, in the order of their first
-/// call. A method whose name does not suggest a vote is included if it has the same fields as the
-/// previous method.
+/// Returns the RPC methods that the first leader called to get elected, in the order of their first
+/// call. A method counts if its name suggests a vote, or if its request has the same fields as the
+/// previous method in the list.
 fn election_rounds<'a>(facts: &'a Observations<'a>, methods: &Methods<'a>) -> Vec<&'a str> {
     let usage_of = |call: &SampledRpc<'_>| methods.get(call.method);
     let first_append = facts

@@ -11,9 +11,9 @@ use serde_json::{Map, Value, json};
 
 use crate::values::{normalize_name, parse_json};
 
-/// Returns the message `json` with nested structs flattened. This applies to the structs inside log
-/// entries, and to the structs that contain a field that `reading` uses. Other structs are left
-/// alone, because they may mark a different kind of message.
+/// Returns the message `json` with nested structs flattened. A struct is flattened if it is inside
+/// a log entry, or if `reading` has a path to one of its fields. Other structs are left alone,
+/// because they may indicate a different kind of message.
 pub(crate) fn flatten_message<'a>(json: &'a [u8], reading: &Reading) -> Cow<'a, [u8]> {
     let is_nested = json.windows(3).any(|bytes| bytes == b"\":{")
         || json.windows(7).any(|bytes| bytes == b"erms\":[");

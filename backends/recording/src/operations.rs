@@ -134,8 +134,9 @@ impl RejectedHistory {
     }
 }
 
-/// Assigns a client ID to each operation whose ID is missing or negative. The operation gets the
-/// first new ID that has no other operation in progress at the time of the call.
+/// Assigns a client ID to each operation whose ID is missing or negative. The new IDs start after
+/// the highest recorded ID. An operation gets the lowest new ID whose previous operation has
+/// already returned.
 fn assign_client_ids(operations: &mut [Operation]) {
     const MAX_CLIENTS: usize = 256;
     let mut free_from = [0; MAX_CLIENTS];
@@ -148,7 +149,8 @@ fn assign_client_ids(operations: &mut [Operation]) {
     }
 }
 
-/// The calls of the model `M` that one recorded operation is translated to, each with its answer.
+/// The calls of the model `M` that represent one recorded operation. Each call is paired with its
+/// answer.
 type ModelCalls<M> = Vec<(<M as Model>::Call, Arc<str>)>;
 
 impl Operation {

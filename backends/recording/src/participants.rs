@@ -16,8 +16,8 @@ pub(crate) type NodeId = usize;
 
 #[derive(Debug, Default)]
 pub(crate) struct Node {
-    /// The name of the node's service. This is the Go package of its outermost constructor, or the
-    /// name of its program.
+    /// The name of the node's service. This is the Go package of the node's outermost constructor,
+    /// or the name of the node's program.
     pub(crate) service: String,
     /// The group ID that was passed to the node's constructor, if any.
     pub(crate) group: Option<String>,

@@ -23,11 +23,11 @@ pub struct Played {
     pub stuck: Option<String>,
     /// The time of the violation in seconds since the start of the run, if there was a violation.
     pub violated_s: Option<f64>,
-    /// IDs of the situations that the cluster reached, which guide an exploration. See
-    /// [`protocol::Record::situations`].
+    /// Coverage IDs of the states that the cluster reached. An exploration uses these IDs to search
+    /// for new states. See [`protocol::Record::situations`].
     pub situations: Vec<u32>,
-    /// The checkers' hints about which state the servers seem to forget. An exploration can follow
-    /// up on these hints. See [`protocol::Record::leads`].
+    /// Signs that a server has forgotten a vote, a term or a log entry. An exploration can generate
+    /// further scenarios from these signs. See [`protocol::Record::leads`].
     pub leads: BTreeSet<Lead>,
     /// Number of servers in the cluster.
     pub servers: u32,

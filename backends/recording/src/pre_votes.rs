@@ -8,12 +8,14 @@ use raft_checkers::Value;
 use crate::field_choice::Evidence;
 use crate::sample::{Observations, SampledRpc};
 
-/// Finds the field that marks a real vote in `vote_calls`, among the `unassigned_paths`. Returns
-/// the field's path and its value in a real vote.
+/// Finds the request field that distinguishes a real vote from a pre-vote in `vote_calls`. The
+/// candidates are the fields in `unassigned_paths`. Returns the field's path and its value in a
+/// real vote.
 ///
-/// The field must have exactly two values, and each Raft must start with the pre-vote value. In the
-/// first won election and in most others, the winner must have sent the other value to every peer
-/// that it contacted.
+/// The field must have exactly two values. The first vote request of each Raft must have the
+/// pre-vote value. The winner of an election must have sent the real-vote value to every peer that
+/// it contacted. This last condition must hold for the first election that was won, and for most of
+/// the others.
 pub(crate) fn find_real_vote_field(
     facts: &Observations<'_>,
     vote_calls: &[&SampledRpc<'_>],
@@ -32,8 +34,8 @@ pub(crate) fn find_real_vote_field(
                 campaign.iter().filter(|call| is_real(call)).map(|call| call.to).collect();
             campaign.iter().all(|call| recipients.contains(&call.to))
         };
-        // Allow some counterexamples, because a late request from a deposed leader also looks like
-        // the end of a successful election.
+        // Tolerate some elections that fail the `asks_all` check. A late request from a deposed
+        // leader can make an election look as if it was won.
         let evidence: Evidence = campaigns.iter().map(asks_all).collect();
         let decides_elections =
             campaigns.first().is_none_or(asks_all) && evidence.disagree <= evidence.agree / 2;

@@ -50,12 +50,12 @@ pub(crate) enum RecordKind {
     Begin(Hook),
     /// A recorded function returns.
     End(Hook),
-    /// A value was received from a channel that belongs to the record's `caller`. The only field is
-    /// the value.
+    /// A value was received from a channel that belongs to the record's `caller`. The record's only
+    /// field is the value.
     Receive,
-    /// The record's `caller` prints text. The only field is the text.
+    /// The record's `caller` prints text. The record's only field is the text.
     Print,
-    /// A process starts. The only field is the path of its program.
+    /// A process starts. The record's only field is the path of the process's program.
     Program,
     /// A process has exited. The address in the record's `object` is the process ID.
     Exit,
@@ -63,8 +63,8 @@ pub(crate) enum RecordKind {
     Attempt,
     /// A message from the grader's own code in the test process. See [`Record::note`].
     Note,
-    /// A goroutine takes a lock or waits. The fields are the function and the file, and `call_id`
-    /// contains the line number.
+    /// A goroutine takes a lock or waits. The record's two fields are the function name and the
+    /// file path of that place in the code. The record's `call_id` contains the line number.
     Step,
 }
 

@@ -8,8 +8,8 @@ use raft_checkers::{Fields, Part, Value};
 use crate::field_choice::{Evidence, FieldChooser, contains_any, name_rank};
 use crate::sample::{Observations, SampledRpc};
 
-/// A reply, and whether later behaviour shows that it meant yes. The second value is `None` if that
-/// is unknown.
+/// A reply, and whether the requester's later behaviour shows that the reply meant yes. The second
+/// value is `None` if the meaning is unknown.
 pub(crate) type LabelledReply<'a> = (&'a Fields<'a>, Option<bool>);
 
 /// A hypothesis that a reply means yes if the field at `path` has the value `yes`, with the
@@ -52,8 +52,9 @@ pub(crate) fn choose_outcome_field(
         rivals.all(|other| (is_whole_run || has_refusals) && is_equal(other))
     });
     let chosen = match (&by_name, unique_best) {
-        // Prefer another flag that fits the evidence perfectly. In some Rafts `Success` only means
-        // that the term was valid, and a flag such as `Conflict` gives the real result.
+        // If the field that was chosen by its name contradicts the evidence, prefer another boolean
+        // field that fits the evidence perfectly. In some Rafts `Success` only means that the term
+        // was valid, and a field such as `Conflict` gives the real result.
         (Some(by_name), Some(other))
             if has_refusals
                 && other.path != by_name.path
@@ -116,10 +117,11 @@ impl<'a> Hypothesis<'a> {
 pub(crate) struct ParsedRequests<'a> {
     pub(crate) calls: &'a [&'a SampledRpc<'a>],
     pub(crate) terms: Vec<Option<i128>>,
-    /// For each request, the index of the log entry that it refers to, in the checkers' numbering.
+    /// For each request, the log index that the request specifies, such as `prevLogIndex` or
+    /// `lastLogIndex`. The index is converted to the numbering that the checkers use.
     pub(crate) indices: Vec<Option<i128>>,
-    /// For each request, the previous log index as derived from the index that `Start` returned for
-    /// the request's last entry.
+    /// For each request, the expected `prevLogIndex`. The value is the index that `Start` returned
+    /// for the request's last entry, minus the number of entries in the request.
     pub(crate) indices_from_start: Vec<Option<i128>>,
     /// For each request, the number of log entries that it carries.
     pub(crate) entry_counts: Vec<i128>,
@@ -134,8 +136,9 @@ impl ParsedRequests<'_> {
         for call in &facts.calls {
             let call_index =
                 self.calls.binary_search_by_key(&call.sent_at, |other| other.sent_at).ok();
-            // A call of any other method resets the comparison, because after a snapshot the leader
-            // advances regardless of the previous reply.
+            // A call of any other method means that the previous `AppendEntries` is not compared
+            // with the next one. That call may send a snapshot, and the leader then advances
+            // regardless of the previous reply.
             let previous = latest.insert((call.raft, call.to), call_index).flatten();
             let Some((previous, current)) = previous.zip(call_index) else { continue };
             let is_next = self.terms[previous] == self.terms[current]
@@ -175,8 +178,8 @@ impl ParsedRequests<'_> {
             .collect();
         replies.sort_by_key(|call_index| self.calls[*call_index].returned_at);
         let mut replies = replies.into_iter().peekable();
-        // For each Raft, track the last reply since its latest request, and whether that request
-        // asked for a vote.
+        // For each Raft, track the last reply that it has received since it sent its latest
+        // request. Also track whether that request asked for a vote.
         let (mut last_reply, mut was_vote_request) = (HashMap::new(), HashMap::new());
         for call in &facts.calls {
             while let Some(call_index) =

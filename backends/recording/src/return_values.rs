@@ -1,5 +1,5 @@
-//! Infers which method of a Raft is its `Start`, and which return values of `Start` and `GetState`
-//! are terms.
+//! Infers which method of a submission's Raft is `Start`. Also infers which return value of `Start`
+//! and of `GetState` is the term.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -7,8 +7,8 @@ use crate::dialect::StartSignature;
 use crate::field_choice::Evidence;
 use crate::sample::{MethodResult, Observations};
 
-/// Infers the name and result order of the Raft's `Start` method. This is the method whose argument
-/// is later applied at the index that the method returned.
+/// Infers the name of the Raft's `Start` method, and the order of its return values. `Start` is
+/// recognized by its effect: its argument is later applied at the index that it returned.
 pub(crate) fn infer_start_signature(facts: &Observations<'_>) -> StartSignature {
     let candidates = || {
         facts.method_results.iter().filter(|answer| {
@@ -39,9 +39,9 @@ pub(crate) fn infer_start_signature(facts: &Observations<'_>) -> StartSignature 
     best.map(|(start, _)| start).or_else(by_signature).unwrap_or_default()
 }
 
-/// Infers the position of the term among the return values of `GetState`. The evidence is that a
-/// leader returns a term in which it was a candidate. `candidacies` contains the known (Raft ID,
-/// term) pairs.
+/// Infers the position of the term among the return values of `GetState`. A leader must return a
+/// term in which it was a candidate, and this fact identifies the position. `candidacies` contains
+/// the known (Raft ID, term) pairs of candidates.
 pub(crate) fn infer_state_term_position(
     facts: &Observations<'_>,
     candidacies: &HashSet<(u64, i128)>,

@@ -15,8 +15,9 @@ use crate::participants::Participants;
 use crate::record::{Hook, OwnedRecord, Record, RecordKind};
 use crate::values::{ApplyMessage, Command, parse_json, strip_service};
 
-/// The sample is full when its Raft records exceed this many bytes. Other records are not counted,
-/// because a traced run records more of them and must still get the same sample.
+/// The sample is full when the records about Raft instances exceed this many bytes. Other records
+/// are not counted, because a run has more such records if it is traced. A run must get the same
+/// sample with and without tracing.
 const MAX_RAFT_RECORD_BYTES: usize = 4 << 20;
 /// The sample is also full when all of its records together exceed this many bytes.
 const MAX_TOTAL_BYTES: usize = 32 << 20;
@@ -30,7 +31,8 @@ pub(crate) struct Sample {
     /// The flattened JSON of the requests that contain nested structs, keyed by index in `records`.
     flattened_requests: HashMap<usize, Vec<u8>>,
     participants: Participants,
-    /// Identifies the Raft instances in the sample. It receives only constructor records and notes.
+    /// Identifies the Raft instances in the sample. It receives only constructor records and
+    /// `RecordKind::Note` records.
     groups: Groups,
     raft_bytes: usize,
     total_bytes: usize,

@@ -32,11 +32,11 @@ pub(crate) struct FinalGroupState {
 }
 
 impl Stalls {
-    /// Returns a message that states since when and why a cluster made no progress. `end` is the
+    /// Returns a message that says when and why a cluster stopped making progress. `end` is the
     /// time at which the run ended.
     ///
-    /// Returns `None` if no cluster was stuck near the end of the run while a majority of its
-    /// servers was connected, or if the checkers found no cause.
+    /// Returns `None` if the checkers found no cause, or if no cluster was stuck near the end of
+    /// the run. A cluster counts as stuck only if a majority of its servers was connected.
     pub fn diagnose(self, end: Duration) -> Option<String> {
         self.groups.into_iter().find_map(
             |FinalGroupState { name, mut checkers, connectivity, method_names }| {

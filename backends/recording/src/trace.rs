@@ -17,8 +17,8 @@ use crate::links::Links;
 use crate::participants::{NodeId, Participants};
 use crate::values::format_value;
 
-/// Endpoint switches within this many nanoseconds of each other are treated as one change of the
-/// network.
+/// A test changes the network by enabling or disabling RPC endpoints one by one. Such steps within
+/// this many nanoseconds of each other are treated as one change.
 const SAME_CHANGE_WINDOW_NS: u64 = 1_000_000;
 
 /// Writes the trace of `event_log` to `output`. Client operations that start at one of the
@@ -82,11 +82,11 @@ struct TraceWriter<'a> {
     deliveries: Deliveries,
     rafts: HashMap<NodeId, &'a RaftInstance>,
     links: Links<'a>,
-    /// The node that is the current incarnation of the server in each trace lane.
+    /// Maps each trace lane (a server or a client) to the node that is its current incarnation.
     current_nodes: HashMap<usize, Option<NodeId>>,
     started_nodes: HashSet<Option<NodeId>>,
-    /// The RPC calls that are in the trace and have not returned. Each has the event to write if
-    /// the call gets no reply.
+    /// Maps each unfinished RPC call in the trace to the event that is written if the call gets no
+    /// reply.
     failure_events: HashMap<usize, TraceEvent>,
     /// The number of each client operation in the trace, keyed by the index of its start event.
     operation_numbers: HashMap<usize, usize>,
@@ -120,9 +120,11 @@ impl<'a> TraceWriter<'a> {
         line.write(&mut self.buffer);
     }
 
-    /// Returns the trace lane of `node`, or `None` if the node has no lane or is a server that is
-    /// no longer running. On the node's first event, also writes its start line, so a node needs no
-    /// recorded constructor.
+    /// Returns the trace lane of `node`. Returns `None` if the node has no lane, or is a server
+    /// that is no longer running.
+    ///
+    /// On the node's first event, this method also writes a `Start` line. The node therefore
+    /// appears in the trace even if its constructor call was not recorded.
     fn active_lane(&mut self, node: Option<NodeId>) -> Option<usize> {
         let lane = self.lanes.node_lane(node)?;
         let is_client = lane >= self.lanes.server_count;
@@ -285,8 +287,8 @@ impl<'a> TraceWriter<'a> {
         }
     }
 
-    /// Writes pending connectivity changes to the trace. Postpones them if the tester is about to
-    /// switch more endpoints.
+    /// Writes pending connectivity changes to the trace. Postpones them if the test is about to
+    /// enable or disable more RPC endpoints.
     fn write_link_changes(&mut self, event_index: usize) {
         let upcoming = self.event_log.events[event_index + 1..]
             .iter()

@@ -112,7 +112,8 @@ impl ApplyMessage {
         let is_valid = field(&["commandvalid"]) != Some(&Value::Bool(false));
         let index = field(&["commandindex", "index"]).and_then(Value::as_u64);
         match index.zip(field(&["command"])) {
-            // Ignore index 0, because older testers allow a Raft to apply its sentinel entry.
+            // Ignore index 0, because older course test suites allow a Raft to apply the dummy
+            // entry at that index.
             Some((index @ 1.., command)) if is_valid => {
                 Self::Command(index, Command::from_value(command))
             }

@@ -52,9 +52,10 @@ pub fn obey(config_json: &str) {
     }
 }
 
-/// Confines a process that a fork server created, and drops the permissions that only the server
-/// needs. Exits if that fails. The server must have called [`obey`] with the same configuration,
-/// but with [a fork server's rules](crate::Rules::for_fork_server).
+/// Confines a process that a fork server created, and drops the permissions that only the fork
+/// server needs. Exits if that fails. The fork server must have called [`obey`] before. That call
+/// must use the same configuration as `config_json`, except for [the fork server's
+/// rules](crate::Rules::for_fork_server).
 pub fn obey_in_fork(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
     #[cfg(target_os = "linux")]
@@ -63,9 +64,10 @@ pub fn obey_in_fork(config_json: &str) {
     }
 }
 
-/// Confines a fork server like [`obey`], and also forbids child processes. Its forks then only need
-/// to apply resource limits, which is faster. The server can start a process only as its own
-/// sibling (`CLONE_PARENT`), which the standard library does not support.
+/// Confines a fork server like [`obey`], and also forbids child processes. The forked processes
+/// then only need to apply resource limits, which is faster than full confinement. The fork server
+/// can still start a process as its own sibling (`CLONE_PARENT`), which the standard library does
+/// not support.
 #[doc(hidden)]
 pub fn obey_for_forks(config_json: &str) {
     obey(config_json);

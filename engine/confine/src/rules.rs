@@ -104,12 +104,12 @@ const SYSTEM_READ_PATHS: [&str; 7] = [
 ];
 
 impl Rules {
-    /// Returns the rules for a fork server whose forks later [apply](crate::obey_in_fork) the rules
-    /// in `self`.
+    /// Returns the rules for a fork server, which is a process that forks sandboxed child
+    /// processes. Each child later [applies](crate::obey_in_fork) the rules in `self`.
     #[must_use]
     pub fn for_fork_server(mut self) -> Self {
-        // Allow reading all of `/proc`, because each fork has a different folder there and cannot
-        // gain permissions that the server lacks.
+        // Allow reading all of `/proc`. Each child needs its own folder in `/proc`, and a child
+        // cannot gain a permission that the fork server lacks.
         self.read.push("/proc".into());
         self.for_forks_without_entry()
     }

@@ -17,8 +17,8 @@ use crate::protection::{Kind, NotInForce, Protection};
 use crate::user_ids::{JOB_USER_IDS, UserId};
 use crate::{Limits, Mode, Rules, launcher};
 
-/// Path of the current binary, which is also the launcher. This path still works if the binary's
-/// file has been replaced.
+/// Path of the current binary. This binary is also the launcher, which applies the sandbox before
+/// it starts a program. The path still works if the binary's file has been replaced.
 const OWN_BINARY: &str = "/proc/self/exe";
 
 /// The oldest landlock ABI version that allows moving a file to another folder.

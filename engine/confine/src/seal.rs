@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::protection::Kind;
 use crate::{Error, Mode, Rules, Sandbox};
 
-/// The mechanisms with which a process isolates itself from other processes. These are the
-/// mechanisms that the job's sandbox uses.
+/// Specifies which kernel mechanisms a process uses to isolate itself from other processes. The
+/// process uses the same mechanisms as the sandbox in which it runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seal {
     /// Whether to restrict file access with landlock.

@@ -107,8 +107,9 @@ impl Submission {
         self,
         make: impl Fn(C::Init, Env<C::Event>) -> Arc<O> + Send + Sync + 'static,
     ) -> Self {
-        // The objects of the built-in contracts wrap a solution and report on its behaviour, so a
-        // submission must not replace those objects.
+        // Reject the built-in contracts. For those contracts, the toolkit wraps the solution in an
+        // object that reports on the solution's behaviour. A submission must not replace that
+        // object.
         let builtin_kinds = [
             raft::object::Server::KIND,
             raft::object::Internals::KIND,

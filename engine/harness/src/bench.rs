@@ -23,8 +23,8 @@ use node::private::PrivateOutput;
 
 use crate::{Harness, execute};
 
-/// The role of the process from which the benchmark's nodes are forked. These nodes do not depend
-/// on the submission.
+/// The value of `protocol::ROLE_MARKER` that starts this binary as the parent process of the
+/// benchmark's nodes. These nodes do not depend on the submission.
 pub(crate) const ROLE: &str = "bench";
 
 /// The flags of `bench`.

@@ -26,8 +26,9 @@ pub(crate) fn attribute_failure(
     if let Some(mistake) = failure_in_suite(&end, context) {
         return Some(mistake);
     }
-    // If no thread can run, the clock stops. Use the maximum time in that case, because every wait
-    // that is in progress would last forever.
+    // If no thread can run, the simulated clock stops, but every current wait would last forever.
+    // So pass the maximum time as the end of the run when checking whether the suite blocked the
+    // run.
     let time = match &end {
         End::Verdict(verdict)
             if verdict.kind == VerdictKind::Deadlock && verdict.location.is_none() =>

@@ -137,7 +137,8 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
 /// Prints the catalogue of suites and tests.
 ///
 /// The submission's code may run here and print something. The catalogue is therefore written to
-/// the private output, like the record of a run.
+/// [`PrivateOutput`], a private handle to the original standard output. The result of a run is
+/// written in the same way.
 fn print_list(harness: Harness, json: bool, suites_only: bool) -> io::Result<ExitCode> {
     let output = PrivateOutput::take()?;
     let offer = match judge::node_program() {

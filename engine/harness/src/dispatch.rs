@@ -8,7 +8,8 @@ use crate::{Harness, bench, cli, serve, trials};
 /// Runs the process in the role that its environment or its arguments select.
 ///
 /// Environment variables take precedence over arguments. If a submission starts this binary again,
-/// the new process inherits the variables. It is therefore treated as a run that has no request.
+/// the new process inherits the variables. The new process therefore acts as a test run that has
+/// received no request, whatever its arguments are.
 pub(crate) fn main(harness: Harness) -> ExitCode {
     if std::env::var_os(protocol::RUN_MARKER).is_some() {
         serve::serve(harness);

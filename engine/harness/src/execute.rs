@@ -103,8 +103,8 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
             }
             _ => failure,
         });
-    // If the run has nodes, use their busy-waiting threads, because all threads in this process
-    // belong to the toolkit.
+    // If the submission runs in node processes, report the busy-waiting threads of those processes.
+    // All threads in this process then belong to the toolkit.
     let busy = nodes.as_ref().map_or(stats.busy, |nodes| nodes.busy_threads());
     let cause = nodes.as_ref().and_then(|nodes| nodes.loss_cause());
     #[cfg(feature = "json-lines")]

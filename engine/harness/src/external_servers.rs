@@ -26,8 +26,8 @@ pub(crate) fn prepare_submission<F: FnOnce() -> Submission + Send>(
     fallback: F,
 ) -> Result<(Arc<Lives>, impl FnOnce() -> Submission + Send + use<F>), SetupError> {
     let lives = Arc::new(Lives::default());
-    // Start the template process (from which the servers are forked) on this thread, because that
-    // process exits together with the thread that spawned it.
+    // The servers are forked from a template process. Start that process on this thread, because it
+    // exits together with the thread that spawned it.
     if let Some(Err(error)) = request.command.as_ref().map(|command| lives.template(command)) {
         return Err(SetupError(format!("cannot start the submission's servers: {error}")));
     }
@@ -178,8 +178,8 @@ impl SpecialRun<'_> {
         let command =
             self.request.command.as_ref().ok_or_else(|| SetupError("no command".into()))?;
         let lives = Arc::new(Lives::default());
-        // Start the template process (from which the servers are forked) on this thread, because
-        // that process exits together with the thread that spawned it.
+        // The servers are forked from a template process. Start that process on this thread,
+        // because it exits together with the thread that spawned it.
         lives
             .template(command)
             .map_err(|error| SetupError(format!("cannot start servers: {error}")))?;

@@ -14,7 +14,8 @@ use crate::{execute, outcome};
 pub struct Run {
     /// `Ok` if the run passed, or else the failure.
     pub result: Result<(), Failure>,
-    /// Whether the runtime stopped the run (for example at a deadlock), rather than the test.
+    /// Whether the runtime stopped the run, for example at a deadlock. `false` if the test itself
+    /// ended the run.
     pub is_verdict: bool,
     /// The data that the test recorded during the run, such as warnings and counters.
     pub tally: Tally,

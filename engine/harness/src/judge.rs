@@ -1,5 +1,5 @@
-//! Spawns this binary as a run and judges the result as the grader would. Both `run --test` and the
-//! `cargo test` front end use this module.
+//! Spawns this binary to run one test, and judges the result as the grader would. Both `run --test`
+//! and the `cargo test` front end use this module.
 
 use std::io;
 use std::process::{Command, Stdio};

@@ -1,4 +1,5 @@
-//! Lists the labs that are built into every judge. A course's labs are added after them.
+//! Lists the labs that are built into every judge (the program that runs the tests). A course's
+//! labs are added after them.
 
 use labkit::{Explorer, Lab, Scenario};
 
@@ -23,10 +24,11 @@ pub const BUILT_IN: [Lab; 6] = [
     lab!("mapreduce", mapreduce_suite::LAB),
 ];
 
-/// Returns whether `explorer` may play a scenario that specifies no contract.
+/// Returns whether `explorer` may run `scenario`, if the scenario does not specify which lab it is
+/// for.
 ///
-/// Among the built-in labs, the key/value lab plays the scenarios with clients, and the Raft lab
-/// plays the scenarios without clients.
+/// Among the built-in labs, the key/value lab runs the scenarios with clients, and the Raft lab
+/// runs the scenarios without clients.
 pub(crate) fn can_play(explorer: &Explorer, scenario: &Scenario) -> bool {
     let [_, raft, kv, ..] = BUILT_IN;
     let excluded_lab = if scenario.clients > 0 { raft } else { kv };

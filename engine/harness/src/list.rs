@@ -35,8 +35,8 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
     };
     let (mut suites, mut limits) = (Vec::<SuiteInfo>::new(), BTreeMap::<_, Vec<_>>::new());
     for suite in harness.suites() {
-        // Merge suites that have the same ID and the same contract. If only the ID is the same, the
-        // suites stay separate, and the grader rejects the duplicate.
+        // Merge suites that have the same ID and test the same lab interface (`needs`). If only the
+        // ID is the same, the suites stay separate, and the grader rejects the duplicate.
         let is_same = |listed: &&mut SuiteInfo| {
             listed.id == suite.id && listed.needs.as_deref() == suite.needs
         };

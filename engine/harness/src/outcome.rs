@@ -27,12 +27,12 @@ pub(crate) fn is_lack_of_progress(kind: FailureKind) -> bool {
     matches!(kind, FailureKind::TimeLimit | FailureKind::Deadlock)
 }
 
-/// A payload that ends a run whose failure is certain but not yet described. The closure waits for
-/// the description.
+/// A payload for `world::end`. It is used if a run has certainly failed, but the details of the
+/// failure have not arrived yet. The closure waits for the details and returns the failure.
 pub(crate) struct PendingFailure(pub(crate) Box<dyn FnOnce() -> Failure + Send>);
 
-/// Extracts the failure from the payload of `world::end`. A check of the test or a problem with a
-/// node ends a run in this way.
+/// Extracts the failure from the payload of `world::end`. That function ends a run if one of the
+/// test's checks fails, or if a node (a server's process) has a problem.
 fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
     payload
         .downcast::<Failure>()
@@ -49,8 +49,9 @@ fn failure_from_verdict(verdict: RuntimeFailure) -> Failure {
     runtime_failure(Some(kind), message, location, details)
 }
 
-/// Builds the failure for a problem that the runtime detected in this process or in a node. A node
-/// is trusted when it reports its own failure.
+/// Builds the failure for a problem that the runtime detected, either in this process or in a node
+/// (a server's process). A failure that a node reports about itself is accepted without
+/// verification.
 pub(crate) fn runtime_failure(
     kind: Option<VerdictKind>,
     message: String,

@@ -14,8 +14,8 @@ pub(crate) static SCENARIOS: LazyLock<BTreeMap<String, String>> = LazyLock::new(
     serde_json::from_str(&json).unwrap_or_default()
 });
 
-/// Returns one test for each of the package's scenarios that can be parsed. A scenario that no lab
-/// can play is included too, so that its run reports the reason.
+/// Returns one test for each of the package's scenarios that can be parsed. A scenario gets a test
+/// even if no lab can run it, so that the test reports the reason.
 pub(crate) fn tests(harness: Harness) -> impl Iterator<Item = (&'static Suite, &'static Test)> {
     SCENARIOS.iter().filter_map(move |(full_id, scenario)| {
         let (suite, test) = full_id.split_once('/')?;

@@ -152,7 +152,7 @@ fn apply_filters(arguments: Arguments, filters: &[String], trials: &[Trial]) -> 
     Arguments { skip, exact: true, ..arguments }
 }
 
-/// Returns the IDs of the suites whose contract the submission does not implement.
+/// Returns the IDs of the suites that test an interface that the submission does not implement.
 ///
 /// A subprocess queries the submission. If the query fails, the list is empty, and each run reports
 /// the problem.

@@ -13,13 +13,14 @@ use crate::{Harness, declared_limits};
 pub enum Work {
     /// A test of a suite.
     Test(&'static Suite, &'static Test),
-    /// A scenario, together with the explorer that plays it.
+    /// A scenario, together with the lab's `Explorer`, which contains the function that runs the
+    /// scenario.
     Scenario(Explorer, Scenario),
 }
 
-/// Extra time that a scenario may take beyond its safety phase and its recovery time, in seconds on
-/// the run's clock. The margin covers calls into the submission that block although they should
-/// return immediately.
+/// Extra time in a scenario's time limit, in seconds on the run's clock. The limit also includes
+/// the safety phase, in which faults are injected, and the time to recover from the faults. The
+/// margin covers calls into the submission that block although they should return immediately.
 const SCENARIO_MARGIN_S: f64 = 30.0;
 
 impl Work {
@@ -74,7 +75,8 @@ impl Work {
         }
     }
 
-    /// Returns the clock that the work requires, or `None` if the work runs on both clocks.
+    /// Returns the clock that this test requires, or `None` if it runs on both clocks. A scenario
+    /// requires no particular clock.
     pub(crate) fn required_clock(&self) -> Option<labrt::Clock> {
         match self {
             Self::Test(suite, _) => suite.clock,
@@ -82,7 +84,7 @@ impl Work {
         }
     }
 
-    /// Returns whether the random scheduling policy may delay threads during this work.
+    /// Returns whether the random scheduling policy may delay threads during this test or scenario.
     pub(crate) fn allows_delays(&self) -> bool {
         match self {
             Self::Test(suite, test) => suite.delays || test.delays,

@@ -8,8 +8,8 @@ use clojure_reader::error::Code;
 use regex_lite::{Captures, Regex};
 use serde_json::Value;
 
-/// Maximum nesting depth that is converted. No model has a key or a value that is nested more
-/// deeply.
+/// Maximum nesting depth of the values that are converted to JSON. The keys and values of the
+/// checked data types are never nested more deeply.
 const MAX_DEPTH: usize = 4;
 
 /// The message for parse errors that [`normalize_tokens`] may be able to fix.

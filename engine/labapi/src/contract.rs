@@ -82,10 +82,9 @@ pub trait Contract: Sized + 'static {
     /// filter receives the full method name and the name of the message's Rust type. The default
     /// filter selects all messages.
     const DESCRIBED: Filter = |_, _| true;
-    /// Whether an object in a separate process is scheduled only when all threads of the test are
-    /// blocked. The calls of all those threads then overlap, without an extra delay on the
-    /// simulated clock to collect them. Set this flag for a lab that tests locking. The default is
-    /// `false`.
+    /// If `true`, an object in a separate process runs only when all threads of the test are
+    /// blocked. The calls from these threads then overlap, and no simulated time is spent waiting
+    /// for more calls. Set this flag for a lab that tests locking. The default is `false`.
     const GATHERS_CALLS: bool = false;
     /// Whether one of the toolkit's own tests checks that the contract's types can be serialized
     /// and deserialized. If `true`, runs skip that check.

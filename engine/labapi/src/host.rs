@@ -1,5 +1,6 @@
-//! Runs an object of any contract. Each object has one `Host`, whether the object runs in a node or
-//! in the test's process.
+//! Runs an object (an instance of a submission's code, such as one server) of any contract. Each
+//! object has one `Host`, whether the object runs in a separate process (a *node*) or in the test's
+//! process.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -103,8 +104,8 @@ pub struct Host {
 }
 
 impl Host {
-    /// Creates an object on a new thread that [works for](Builder::works_for) the thread `caller`,
-    /// and waits until the object exists.
+    /// Creates an object on a new thread, and waits until the object exists. The new thread records
+    /// `caller` as the ID of the thread that requested the work (see [`Builder::works_for`]).
     pub(crate) fn new(factory: Factory, launch: Launch, caller: u32) -> Self {
         let (name, group, slot) = (Arc::clone(&launch.name), Group::new(), Slot::new());
         let slot_writer = slot.clone();
@@ -156,7 +157,8 @@ impl Host {
                 Value::Done
             }
             Call::LoggedLines => Value::Count(logged::line_count()),
-            // There is nothing to do here, because only a node merges consecutive saves.
+            // There is nothing to do here, because consecutive saves are merged only if the object
+            // runs in a separate process.
             Call::SeparateSaves(_) => Value::Done,
         };
         Taken::Done(on_done(value))

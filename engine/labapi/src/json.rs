@@ -15,8 +15,8 @@ use crate::{Contract, Message, Process, decode, encode};
 /// recursive type has unbounded depth.
 const MAX_DEPTH: usize = 6;
 
-/// A function that starts an object written in another language. The last argument is the object's
-/// index in its cluster.
+/// A function that starts an object (such as a server) of a solution that is not written in Rust.
+/// The last argument is the object's index in its cluster.
 pub type Launcher = Arc<dyn Fn(Launch, Codec, usize) -> Arc<dyn Process> + Send + Sync>;
 
 /// A function that parses a value of one type from JSON, and returns the value as [encoded](encode)

@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 static IS_COUNTING: AtomicBool = AtomicBool::new(false);
 static LINE_COUNT: AtomicU64 = AtomicU64::new(0);
 
-/// Records that this process counts every logged line from this point on.
+/// Marks line counting as enabled. From this point on, the process must call [`count`] for every
+/// logged line.
 pub fn begin() {
     IS_COUNTING.store(true, Ordering::Relaxed);
 }

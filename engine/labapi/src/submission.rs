@@ -103,8 +103,8 @@ impl Submission {
     }
 
     /// Stores `value` as the solution of the contract named `kind`. The value is either a
-    /// [`Program`], or anything that a suite calls directly when the suite runs in the submission's
-    /// process.
+    /// [`Program`], or any other value that a suite uses directly. A suite can use such a value
+    /// only if the suite runs in the submission's process.
     ///
     /// ```
     /// let submission = labapi::Submission::new("mine").provide("answer", 42_u8);

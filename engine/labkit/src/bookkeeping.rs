@@ -13,8 +13,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::conduct::Wait;
 
-/// Records where a course's code is waiting for a [`Lock`], or has waited for a long time. A static
-/// is enough, because each process executes only one run.
+/// The source locations in a course's own crates at which a thread is waiting for a [`Lock`], or
+/// has waited for a long time. A static is enough, because each process executes only one run.
 pub(crate) static LOCK_WAITS: Lock<BTreeMap<u64, Wait>> = Lock::new(BTreeMap::new());
 
 /// A mutex for the state of a test. The scheduler does not see this mutex, so locking it does not

@@ -1,8 +1,8 @@
 //! Enforces two rules for the code of a suite: a test must not return before its client threads
 //! finish, and a checker must never block.
 //!
-//! If the suite breaks a rule, the run is undetermined, because the submission is not responsible
-//! for the result. A blocking checker is reported only if the run fails.
+//! If the suite breaks a rule, the failure blames the suite, because the submission is not
+//! responsible for the result. A blocking checker is reported only if the run fails.
 
 use std::collections::BTreeMap;
 use std::panic::Location;
@@ -21,7 +21,7 @@ use crate::{Failure, Result};
 pub(crate) const LONG_WAIT: Duration = Duration::from_secs(1);
 /// Polling interval while waiting for a client thread to finish.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Number of events that can keep even a correct checker busy for seconds.
+/// Number of events at which even a correct checker may be busy for seconds.
 const EVENT_FLOOD_THRESHOLD: u64 = 10_000;
 
 type SourceLocation = &'static Location<'static>;

@@ -44,8 +44,8 @@ pub struct Tally {
     /// The property checks that the monitors reported, followed by the checks that the test
     /// recorded.
     pub watched: Vec<PropertyCheck>,
-    /// The actions performed on the cluster, one line each with a timestamp. Only tests whose
-    /// actions are not known before the run record them.
+    /// The actions performed on the cluster, one line each with a timestamp. A test records its
+    /// actions only if they are not known before the run.
     pub history: Vec<String>,
     /// Coverage IDs of the states that the cluster reached. `grader explore` uses them to search
     /// for new states.
@@ -328,8 +328,8 @@ impl Context {
     }
 
     /// Adds the line `event` to the run's history, which `grader explore` prints with a failure.
-    /// Use it for actions that are chosen during the run, such as which server the action
-    /// `crash leader` crashed.
+    /// Use it for actions that are chosen during the run. For example, record which server was
+    /// crashed by the action `crash leader`.
     pub fn record_event(&self, event: impl Into<String>) {
         let event = event.into();
         self.with_state(|state| state.tally.history.push(event));
@@ -492,9 +492,9 @@ impl Context {
         Self { network, is_from_original_seed: !has_branched(), ..self.clone() }
     }
 
-    /// Returns whether the remaining faults of the current scenario must be skipped. The faults
-    /// were generated in advance, so they would otherwise repeat after `grader replay --why`
-    /// switches the run to another seed.
+    /// Returns whether the remaining faults of the current scenario must be skipped. This is the
+    /// case after `grader replay --why` has switched the run to another seed. The faults were
+    /// generated in advance from the original seed, so the new seed would not change them.
     pub(crate) fn should_skip_faults(&self) -> bool {
         self.is_from_original_seed && has_branched()
     }

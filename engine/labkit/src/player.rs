@@ -137,8 +137,8 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         self.cluster.ctx().record_event(format!("{elapsed_s:8.3} s  {event}"));
     }
 
-    /// Executes `action`. Returns a suffix for the history line, such as `: server 2`, with details
-    /// that the action itself does not specify.
+    /// Executes `action`. Returns a suffix for the action's line in the run's history, such as
+    /// `: server 2`. The suffix contains details that `action` does not specify.
     fn execute(&mut self, action: &Action) -> Result<String> {
         Ok(match action {
             Action::Submit { to, count } => {
@@ -270,11 +270,12 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    /// Waits for the next running server that fires `trigger`. Returns `None` on timeout.
+    /// Waits until a running server performs the action `trigger`, and returns that server. Returns
+    /// `None` on timeout.
     ///
-    /// A crashed server can still fire a trigger by rejecting a call that was in flight. Such a
-    /// server is skipped, because it must not be disconnected and reconnected as if it were
-    /// running.
+    /// A crashed server can still match a trigger, by rejecting a call that was in flight. This
+    /// method skips such a server, so that the scenario does not disconnect and reconnect it as if
+    /// it were running.
     fn wait_for_trigger(&mut self, trigger: Trigger) -> Option<ServerId> {
         let cluster = self.cluster;
         self.wait_for_server(|workload, timeout| {
@@ -285,8 +286,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         })
     }
 
-    /// Calls `next` to wait for a server, with a timeout that is limited by the scenario's
-    /// remaining wait budget. Later events are postponed by the time spent waiting.
+    /// Calls `next` to wait for a server. The timeout is `TRIGGER_TIMEOUT`, or less if the
+    /// scenario's total wait would exceed `TRIGGER_TIMEOUT_IN_ALL`. Later events are postponed by
+    /// the time spent waiting.
     fn wait_for_server(
         &mut self,
         next: impl FnOnce(&W, Duration) -> Option<ServerId>,
@@ -446,9 +448,9 @@ fn select_for_recovery(unavailable: &VecDeque<ServerId>, selector: Back) -> Vec<
     }
 }
 
-/// Returns a suffix for a history line that lists the affected `servers`, such as `: server 2`, or
-/// explains why no server was affected. The suffix is empty if `victim` is a server ID and that
-/// server was found.
+/// Returns a suffix for a line of the run's history, such as `: server 2`. The suffix lists the
+/// affected `servers`, or explains why no server was affected. It is empty if `victim` is a server
+/// ID and that server was found.
 fn victim_suffix(victim: Victim, servers: &[ServerId]) -> String {
     match (victim, servers) {
         (Victim::Leader, []) => ": there is no leader".to_owned(),
@@ -461,8 +463,9 @@ fn victim_suffix(victim: Victim, servers: &[ServerId]) -> String {
     }
 }
 
-/// Returns a suffix for a history line that lists the `servers` which were started, reconnected or
-/// resumed. The suffix is empty if `selector` is a server ID and that server was found.
+/// Returns a suffix for a line of the run's history. The suffix lists `servers`, which were
+/// started, reconnected or resumed. It is empty if `selector` is a server ID and that server was
+/// found.
 fn recovery_suffix(selector: Back, servers: &[ServerId]) -> String {
     match (selector, servers) {
         (_, []) => ": no server was away".to_owned(),

@@ -48,8 +48,9 @@ pub(crate) fn runtime() -> Runtime {
         RunMembership::Outside if SIM_OWNS_PROCESS.load(Ordering::Relaxed) => {
             foreign_thread::record_and_park()
         }
-        // `Sim` reaches this arm while no lab thread is running, for example between two steps or
-        // inside `host::stand_still`. The code that runs then does not use labrt's primitives.
+        // `RunMembership::Sim` reaches this arm while no lab thread is running, for example between
+        // two steps or inside `host::stand_still`. The code that runs at those times does not use
+        // labrt's primitives.
         RunMembership::Outside | RunMembership::Real(_) | RunMembership::Sim(_) => Runtime::Real,
     }
 }

@@ -16,8 +16,8 @@ pub fn set_probe(probe: Probe) {
     context::current_sim().inspect(|sim| sim.set_probe(probe));
 }
 
-/// Returns the probe of the current simulation, with its times converted to the clock of the
-/// running thread's server.
+/// Returns the [`Probe`] that [`set_probe`] set for the current simulation. The probe's times are
+/// converted to the clock of the server that runs the current thread.
 pub fn local_probe() -> Option<Probe> {
     context::current_sim()?.local_probe()
 }
@@ -40,8 +40,9 @@ pub fn is_submissions(location: &Location<'_>) -> bool {
     source_paths::is_submission_code(location.file())
 }
 
-/// Takes the diagnostics that a guest simulation has not yet sent to its host. These are the thread
-/// steps that the probe recorded, and the clue if there is a new one.
+/// Takes the diagnostics that a guest simulation has not yet sent to its host, which is a
+/// simulation in another process. Returns the thread steps that the [`Probe`] recorded, and the
+/// [`Clue`] if there is a new one.
 pub fn take_news() -> (Vec<ThreadStep>, Option<Clue>) {
     context::current_sim().map(Sim::take_diagnostics).unwrap_or_default()
 }

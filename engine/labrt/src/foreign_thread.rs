@@ -25,7 +25,7 @@ pub(crate) fn first_call() -> Option<&'static Frames> {
 }
 
 /// Reports that an object of a simulation, such as a channel, was used outside that simulation.
-/// This can happen if the simulation does not own the whole process.
+/// This can happen if the process also runs code that is not part of the simulation.
 ///
 /// # Panics
 /// Always.

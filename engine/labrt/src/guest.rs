@@ -136,9 +136,9 @@ pub fn check_stack() {
     }
 }
 
-/// Notes that the running thread has produced output to which other processes may respond. For the
-/// rest of its time slice, the guest does not skip more idle time than the fastest response would
-/// take.
+/// Records that the running thread has produced output to which other processes may respond. For
+/// the rest of its time slice, the guest skips only a short idle time without asking the host. This
+/// keeps the guest's clock from running far past the arrival of a response.
 pub fn speak() {
     if let Some(sim) = context::sim_in_task() {
         sim.expect_response();

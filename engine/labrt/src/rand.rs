@@ -31,8 +31,8 @@ pub fn rng() -> WorldRng {
 }
 
 thread_local! {
-    /// This OS thread's generator on the real clock, together with the run whose seed it was
-    /// derived from.
+    /// The random number generator that this OS thread uses on the real clock. The pointer
+    /// identifies the run that seeded the generator.
     static THREAD_RNG: RefCell<Option<(*const RealWorld, ChaCha8Rng)>> =
         const { RefCell::new(None) };
 }

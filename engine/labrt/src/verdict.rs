@@ -69,15 +69,17 @@ impl RuntimeFailure {
         self
     }
 
-    /// Attaches a backtrace that is used only to determine whose code was running. The backtrace is
-    /// not shown, because the message already contains all relevant locations.
+    /// Attaches a backtrace that is used only to determine whether the submission or the test suite
+    /// was running. The backtrace is not shown, because the message already contains all relevant
+    /// locations.
     #[must_use]
     pub(crate) fn with_hidden_backtrace(self, frames: &Frames) -> Self {
         Self { shows_backtrace: false, ..self.with_backtrace(frames) }
     }
 
-    /// Returns the source location in a course's suite at which the failing thread was running, or
-    /// from which it called the toolkit.
+    /// Returns the source location in a course's test suite where the failing thread was running.
+    /// If the thread was running toolkit code, returns the location of the suite's call to the
+    /// toolkit.
     ///
     /// Returns `None` if the submission's code was running, or if [`looked_up`](Self::looked_up)
     /// was already called.

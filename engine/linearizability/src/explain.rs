@@ -2,8 +2,8 @@
 //!
 //! Deleting operations could create false violations, because a read might lose the write that
 //! explains its answer. The reduction therefore keeps all operations, but treats most outcomes as
-//! unknown. It finds a few answers that are impossible whether or not the other operations took
-//! effect while they ran.
+//! unknown. An operation with an unknown outcome may or may not have taken effect between its call
+//! and its return. The reduction finds a few answers that are impossible in either case.
 //!
 //! A second pass also ignores the return times of the other operations. This pass adds the writes
 //! whose timing makes those answers impossible.
@@ -20,8 +20,8 @@ use crate::search::{Outcome, Search, Span};
 const MAX_MENTIONED_OPERATIONS: usize = 2;
 /// Maximum number of operations in `Violation::lines`.
 const MAX_LISTED_OPERATIONS: usize = 20;
-/// Maximum number of extra times that an operation may take effect when duplicate execution is
-/// tested as the cause of a violation.
+/// Maximum number of extra times that an operation may take effect. The limit applies when the
+/// search tests whether a duplicate execution explains a violation.
 const MAX_REPETITIONS: usize = 8;
 /// Base budget of search steps for finding the operations whose timing matters. Each operation adds
 /// `TIMING_STEPS_PER_OPERATION` to the budget.
@@ -109,8 +109,8 @@ struct RelaxedChecks<'a, M: Model> {
     /// The indices of the operations that were called before the operation `last` returned.
     earlier: &'a [usize],
     last: usize,
-    /// An event position. An operation that returned before this position keeps its return time
-    /// even if its outcome is treated as unknown.
+    /// A position in the history's sequence of calls and returns. An operation that returned before
+    /// this position keeps its return time, even if its outcome is treated as unknown.
     end: Option<usize>,
     steps_left: u64,
 }
@@ -145,8 +145,8 @@ impl<M: Model> RelaxedChecks<'_, M> {
     }
 
     /// Returns the `candidates` that are needed to make the answer of `self.last` impossible. The
-    /// other operations lose their return time if they returned at or after the event position
-    /// `end`. If `end` is `None`, they all lose it.
+    /// search ignores the return time of every other operation, unless that operation returned
+    /// before the position `end`. If `end` is `None`, all these return times are ignored.
     ///
     /// Returns `None` if the search takes too many steps.
     fn reduce_with_timing(
@@ -166,8 +166,8 @@ impl<M: Model> RelaxedChecks<'_, M> {
         (!gave_up).then_some(needed)
     }
 
-    /// Finds an operation that may have taken effect more than once. Repeating it must explain the
-    /// answers of `retained` and of `self.last`.
+    /// Finds an operation that may have taken effect more than once. The repeated effect must
+    /// explain the answers of the operations in `retained` and of `self.last`.
     fn find_repeated(&mut self, retained: &[usize]) -> Option<usize> {
         let last = self.last;
         let others: Vec<usize> =

@@ -48,9 +48,9 @@ pub struct Checked {
     /// Number of skipped lines. These lines come from Jepsen's nemesis (its fault injector) or from
     /// other loggers, not from a client.
     pub skipped: usize,
-    /// The operations to draw in a timeline. For a violation, these are its operations and the
-    /// latest operations before it on the same key. Otherwise, they are the last operations of the
-    /// history.
+    /// The operations to draw in a timeline. If there is a violation, these are the operations that
+    /// prove the violation, and the most recent earlier operations on the same key. Otherwise,
+    /// these are the last operations of the history.
     pub shown: Vec<Shown>,
 }
 

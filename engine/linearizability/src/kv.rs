@@ -53,8 +53,8 @@ pub struct Kv {
     read_values: Vec<Arc<str>>,
 }
 
-/// A stored value, represented as the common prefix of the values that were read. It consists of
-/// the first `length` bytes of each entry in `Kv::read_values[from..to]`.
+/// A value in the modelled store. The value is a prefix of some of the values that gets have
+/// returned. It equals the first `length` bytes of each entry in `Kv::read_values[from..to]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[doc(hidden)]
 pub struct Prefix {

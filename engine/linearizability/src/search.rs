@@ -1,8 +1,9 @@
 //! Searches depth-first for a valid sequential order of the operations on one key.
 //!
-//! The algorithm is Lowe's just-in-time linearization ("Testing for linearizability", 2017).
-//! Operations take effect only when the next return requires it. Three rules prune the search
-//! without losing a valid order:
+//! The algorithm is Lowe's just-in-time linearization ("Testing for linearizability", 2017). The
+//! search applies operations as late as possible, when the next return event requires them. A
+//! *configuration* consists of the next return event, the model's state and the applied operations.
+//! Three rules prune the search without losing a valid order:
 //!
 //! - A read takes effect as soon as its answer matches the state.
 //! - If two configurations differ only in which operations with an unknown outcome they have
@@ -35,7 +36,8 @@ pub(crate) struct Span<'a, M: Model> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Linearizable,
-    /// No order of the operations is valid up to the return of the span with this index.
+    /// No order of the operations is valid up to the return of one operation. The field is the
+    /// index of that operation's [`Span`].
     Stuck(usize),
 }
 
@@ -67,11 +69,13 @@ struct ReturnEvent {
 /// An operation whose outcome is unknown.
 struct UnknownOperation {
     span: usize,
-    /// The index of the most recent earlier unknown operation with an identical call.
+    /// The index of the latest earlier operation that has an identical call and also has an unknown
+    /// outcome.
     previous_identical: Option<u32>,
 }
 
-/// A configuration of the search, except for the set of unknown operations that have been applied.
+/// A configuration of the search. It omits the applied operations with an unknown outcome, which
+/// [`AppliedUnknowns`] stores.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct SearchState<S> {
     /// The index of the next return event to process.
@@ -91,7 +95,7 @@ pub(crate) struct Search<'a, M: Model> {
     unknown: Vec<UnknownOperation>,
     stack: Vec<(SearchState<M::State>, AppliedUnknowns)>,
     seen: HashMap<SearchState<M::State>, Vec<AppliedUnknowns>>,
-    /// The index of the first return event that no configuration has passed yet.
+    /// The index of the first return event that the search has not yet got past on any path.
     furthest_return: usize,
     steps: u64,
 }

@@ -8,9 +8,9 @@ use protocol::debugging;
 
 static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
 
-/// Returns whether gdb is attached to this process. In that case, a node whose incarnation has
-/// ended stays alive but is not scheduled again. A process exit would interrupt gdb, even during a
-/// `next` command.
+/// Returns whether gdb is attached to this process. If so, the process of a server that has been
+/// stopped stays alive, but is not scheduled again. A process exit would interrupt gdb, even during
+/// a `next` command.
 pub(crate) fn is_attached() -> bool {
     IS_ATTACHED.load(Ordering::Relaxed)
 }

@@ -75,7 +75,8 @@ impl JudgeLink {
         let Pause { now, wakes, waited } = pause;
         let (steps, clue) = diagnosis::take_news();
         let mut events = self.mailbox.take_outputs();
-        // Put the diagnostic steps and the clue first, because any other output may end the run.
+        // Put the diagnostics first, because any other output may end the run. `steps` are the
+        // recorded thread steps, and `clue` is a mistake that may explain a later failure.
         events.splice(..0, steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue)));
         self.lock_connection().send_report(Report { now, wakes, waited, ticket: 0, events })
     }

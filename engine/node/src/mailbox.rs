@@ -18,9 +18,9 @@ use crate::answer;
 use crate::template::exit_node;
 use crate::verdict;
 
-/// After each message to another server, a node ends its time slice early with a probability of one
-/// in this number. The other servers can then reply, or the test can crash this server, before this
-/// server continues.
+/// A node ends its time slice early after one in this many messages to other servers, chosen at
+/// random. The other servers can then reply, or the test can crash this server, before this server
+/// continues.
 const EARLY_YIELD_ONE_IN: u64 = 8;
 
 /// The incoming events, the outgoing messages and the pending RPCs of one server incarnation.
@@ -71,9 +71,9 @@ struct OutputBuffer {
 }
 
 impl OutputBuffer {
-    /// Appends an output. A `Save` replaces the previous `Save`, unless the server has sent a
-    /// visible output in between. The server may crash right after that output, and the earlier
-    /// state must then be on disk.
+    /// Appends an output. A `Save` replaces the previous `Save`, unless an output that others can
+    /// observe, such as an RPC, lies between them. The server may crash right after that output,
+    /// and the earlier state must then be on disk.
     fn push(&mut self, output: Output) {
         match output {
             Output::Save(_) => self.push_save(output),

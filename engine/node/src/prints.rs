@@ -44,7 +44,8 @@ struct LineAssembler {
 
 static LINE_ASSEMBLER: Mutex<Option<LineAssembler>> = Mutex::new(None);
 
-/// If `is_enabled` is true, passes each line that a lab thread of this process prints to `sink`.
+/// Passes each line that a lab thread of this process prints to `sink`. No lines are passed if
+/// `is_enabled` is false.
 pub fn listen(is_enabled: bool, sink: Sink) {
     let (line, label) = (Vec::with_capacity(MOST_TEXT), String::with_capacity(MOST_TEXT));
     *LINE_ASSEMBLER.lock().unwrap_or_else(PoisonError::into_inner) =
@@ -98,8 +99,9 @@ impl LineAssembler {
     }
 }
 
-/// Calls `emit` with the trace text for `line`. Skips blank lines, and lines that exceed the total
-/// size limit. The first line that exceeds the limit is replaced by a truncation notice.
+/// Calls `emit` with the trace text for `line`, unless the line is blank. The total size of all
+/// lines is limited to [`MAX_TOTAL_BYTES`]. The line that crosses the limit is replaced by a
+/// truncation notice, and later lines are dropped.
 fn emit_within_limit(line: &[u8], emit: impl FnOnce(fmt::Arguments<'_>)) {
     let line = line.trim_ascii_end();
     if line.is_empty() {

@@ -100,8 +100,9 @@ pub(crate) fn exit_with_parent() {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn exit_with_parent() {}
 
-/// Keeps `/proc/self` open, so that it stays readable inside the sandbox. A template process must
-/// not call this function, because all its forks would share the open file.
+/// Keeps `/proc/self` open, so that it stays readable inside the sandbox. A template process (from
+/// which nodes are forked) must not call this function, because all its forks would share the open
+/// file.
 pub fn hold_entry() {
     let _ = confine::entry::hold("/proc/self");
 }

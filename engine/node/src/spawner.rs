@@ -1,4 +1,5 @@
-//! Provides the judge's handle to the template process, which forks the nodes.
+//! Provides the handle with which the judge (the process that runs the test) controls the template
+//! process. The template process forks the node processes, each of which hosts one server.
 
 #![expect(clippy::missing_errors_doc, reason = "each fails when the template is gone")]
 
@@ -168,13 +169,13 @@ pub struct StartedLife {
     pub pipes: Pipes,
     /// The pipe with the node's standard output and standard error.
     pub printed: Printed,
-    /// Whether the node was found to be stuck and has been asked to report where. After that, the
-    /// node can send only that report.
+    /// Whether the node was found to be stuck. A stuck node is asked to report where it is stuck,
+    /// and can send no other message afterwards.
     pub is_stuck: Arc<AtomicBool>,
 }
 
-/// Checks, through the template process, whether a node that is silent during its time slice is
-/// stuck.
+/// Asks the template process whether a node is stuck. The check is used if the node sends nothing
+/// during its turn to run.
 #[derive(Debug)]
 pub(crate) struct StuckNodeWatcher {
     control: Arc<Mutex<ControlSocket>>,

@@ -44,9 +44,10 @@ pub mod order {
     pub const BEGIN: u8 = b'b';
     /// The command that kills a node if the node is still running.
     pub const END: u8 = b'e';
-    /// The command that checks whether a node is making progress after a long silence in its time
-    /// slice. The reply is one byte, which is 1 if the node is stuck and 0 otherwise. A stuck node
-    /// is asked to report where it is.
+    /// The command that checks whether a node is stuck. The judge sends it if a node has not
+    /// responded for a long time during its time slice. The reply is one byte, which is 1 if the
+    /// node is stuck and 0 otherwise. A stuck node gets a signal that asks it to report where it
+    /// is.
     pub const WATCH: u8 = b'w';
     /// The command that sends `SIGINT` to a node, which makes Python print its stack.
     #[doc(hidden)]

@@ -189,8 +189,8 @@ pub struct Catalogue {
     /// Full IDs of the tests that do not set a `run` function.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_run: Vec<String>,
-    /// The kinds of the contracts that support scenarios, or `None` if the harness does not report
-    /// them.
+    /// The names (`Contract::KIND`) of the contracts that can be tested with random scenarios.
+    /// `None` if the harness does not report this list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explorers: Option<Vec<String>>,
 }

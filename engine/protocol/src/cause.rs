@@ -6,11 +6,11 @@ use std::process::ExitStatus;
 
 use serde::{Deserialize, Serialize};
 
-/// A way for a run to end that the machine may have caused. The cause is derived from a wait
-/// status, an error number or one of the grader's limits, never from printed text.
+/// The cause of a failed run for which the machine may be responsible. The cause is derived from a
+/// wait status, an error number or one of the grader's limits, never from printed text.
 ///
-/// A submission can trigger every variant except [`Machine`](Self::Machine), so those variants
-/// justify at most a retry.
+/// A submission can itself trigger every variant except [`Machine`](Self::Machine). These other
+/// variants therefore justify at most a retry of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -24,7 +24,7 @@ pub enum Cause {
     /// A process of the submission crashed or exited. This can also happen if the system denies the
     /// process a resource.
     Died,
-    /// The kernel refused to create a process or a thread for the judge.
+    /// The kernel refused to create a process or a thread that the run needed.
     Refused,
     /// The grader has found that the machine may be at fault.
     Machine,

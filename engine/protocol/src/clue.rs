@@ -29,8 +29,8 @@ impl Clue {
     /// to inspect.
     ///
     /// This only applies to a failed check, a lack of progress, or an exceeded limit on time, RPCs
-    /// or bytes. Other failures already state their cause, and are returned unchanged. So is a
-    /// failure whose message already contains `WAITS_WITH_LOCK`.
+    /// or bytes. Other failures already state their cause, and are returned unchanged. A failure
+    /// whose message contains `WAITS_WITH_LOCK` is also returned unchanged.
     pub fn explain(&self, mut failure: Failure) -> Failure {
         use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
         let Self { fact, code } = self;

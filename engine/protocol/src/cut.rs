@@ -27,8 +27,8 @@ struct ListLimits {
 /// The size limits for the details of a failure, and for the list of warnings.
 const DETAILS_LIMITS: ListLimits = ListLimits { max_lines: 200, max_chars: 24_000 };
 
-/// The size limits for the history of an exploration. The toolkit writes this history, not the
-/// submission.
+/// The size limits for the event history of an exploration run. The toolkit writes this history,
+/// not the submission.
 const HISTORY_LIMITS: ListLimits = ListLimits { max_lines: 10_000, max_chars: 80_000 };
 
 /// Maximum number of coverage IDs in the record of an exploration run. A typical run has a few

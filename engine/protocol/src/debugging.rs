@@ -18,8 +18,8 @@ pub fn folder() -> Option<PathBuf> {
     std::env::var_os(MARKER).map(PathBuf::from)
 }
 
-/// Returns whether this process is part of a run under `grader replay --debug`. If so, waits have
-/// no timeout.
+/// Returns whether this process is part of a run under `grader replay --debug`. If so, the checks
+/// for stuck servers are disabled, because the debugger may stop a process.
 pub fn is_on() -> bool {
     folder().is_some()
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Clock;
 
-/// Whether the runs of a session host each server in a separate process.
+/// Whether each server of a run gets a separate process. The setting applies to a whole session.
 ///
 /// Separate processes prevent a submission from faking a pass, but make a run several times slower.
 /// A failure is equally valid with or without isolation.
@@ -19,7 +19,7 @@ pub enum Isolation {
     /// use one process.
     #[default]
     Auto,
-    /// The judge and each server run in separate processes.
+    /// The judge (the code that runs the test) and each server run in separate processes.
     Full,
     /// The judge and the servers share one process.
     None,

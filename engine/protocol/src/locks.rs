@@ -1,11 +1,11 @@
-//! Describes the locks in a submission's code that the runtime cannot see.
+//! Describes the locks in a submission's code that the `labrt` runtime cannot observe.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The functions in a submission's compiled code that can reach a lock which the runtime cannot
-/// see.
+/// The functions in a submission's compiled code that may use, directly or indirectly, a lock that
+/// the `labrt` runtime cannot observe.
 ///
 /// Each map is keyed by function symbol. A value gives the location and the name of the nearest
 /// lock, such as `src/lib.rs:3: std::sync::Mutex`.

@@ -18,7 +18,8 @@ const MIN_SUGGESTED_RUNS: u64 = 20;
 /// Number of failures that the suggested runs should produce on average if the bug still exists.
 /// With this value, the runs miss the bug about once in 150 times.
 const EXPECTED_FAILURES: u64 = 5;
-/// Minimum number of runs that must all have failed before a test is assumed to fail every time.
+/// A test is assumed to fail every time if all of its runs failed and there were at least this many
+/// runs.
 const MIN_RUNS_FOR_ALWAYS_FAILS: u64 = 5;
 
 /// A short fingerprint of one run, made from its trace hash and its failure. The default value is
@@ -60,7 +61,7 @@ impl Mark {
         Some(self.trace? == other.trace?)
     }
 
-    /// Compares this mark of the original run with the mark of its `replay`, and returns an
+    /// Compares the mark of the original run (`self`) with the mark of its `replay`, and returns an
     /// explanation for the user. Returns `None` if there is nothing to report.
     pub fn compare(self, replay: Self, clock: Clock) -> Option<Comparison> {
         let is_same_run = self.is_same_run(replay);

@@ -33,13 +33,14 @@ pub struct Watched {
     /// `not_observed` ends with a description of that change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub avoidable: bool,
-    /// Whether the property was violated and the run continued anyway, as a course's own tests do.
+    /// Whether the property was violated and the run continued anyway. A course's own tests do not
+    /// stop at a violation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub violated: bool,
 }
 
 /// The value of [`Watched::not_observed`] if the property depends on events that a correct solution
-/// need not report. This reason does not make an exploration undetermined.
+/// need not report. An exploration can still pass if a property is unobserved only for this reason.
 pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
 
 /// The value of [`Watched::not_observed`] if the test could not create the situation that it needs.
@@ -103,11 +104,12 @@ pub struct Record {
     /// The reason why the run did not pass. This is `Some` if and only if the verdict is `Fail`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
-    /// How a failed run ended, if the judge saw an abnormal end that the machine may have caused.
+    /// How a failed run ended, if the judge saw it end abnormally, for example because a process
+    /// was killed. A problem with the machine may have caused such a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<Cause>,
-    /// Whether this run is a retry whose result replaces an earlier simulated run that did not
-    /// pass.
+    /// Whether this run is a retry on the real clock, whose result replaces a simulated run that
+    /// did not pass.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_replacement: bool,
     /// Warnings for the user. A warning does not fail the run.
@@ -125,7 +127,8 @@ pub struct Record {
     /// exploration, which searches for new states.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<u32>,
-    /// The signs of possible bugs that the run's warnings describe.
+    /// The signs of possible bugs in this run, such as a lost vote. The run's warnings describe
+    /// them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub leads: BTreeSet<Lead>,
     /// Duration of the run, in seconds on the run's clock (simulated or real).

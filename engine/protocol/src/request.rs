@@ -100,7 +100,8 @@ pub struct Request {
     /// Values for the [named limits](crate::NamedLimit) of the test.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub named_limits: BTreeMap<String, f64>,
-    /// The probe that `grader replay --why` applies to this run, or `None` for a normal run.
+    /// An instruction from `grader replay --why` to change this run or to trace it in more detail.
+    /// `None` for a normal run.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probe: Option<Probe>,
@@ -142,8 +143,8 @@ pub struct NodeProgram {
     /// The serialized sandbox settings (`confine::Seal`) that isolate the program's processes from
     /// each other. The program itself parses this string.
     pub seal: String,
-    /// The locks in the submission's code that the runtime cannot see, or `None` if the code was
-    /// not scanned in advance.
+    /// The locks in the submission's code that the runtime cannot observe, such as
+    /// `std::sync::Mutex`. `None` if the code was not scanned in advance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<Locks>,
     /// Whether each server process is started afresh from a parent that contains none of the

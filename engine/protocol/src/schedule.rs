@@ -55,8 +55,8 @@ impl Schedule {
             worked += current.worked_ns.saturating_sub(old_worked_ns) as f64 / interval_ns;
             waited += current.waited_ns.saturating_sub(old_waited_ns) as f64 / interval_ns;
         }
-        // Time spent waiting for a core does not count as sleep, because the other selected threads
-        // may be blocked on the waiting thread.
+        // Time spent waiting for a core does not count as sleep. While one thread waits for a core,
+        // the other selected threads may be sleeping only because they wait for that thread.
         let slept = (1.0 - worked - waited).max(0.0);
         let wanted = if worked > 0.0 { worked / (worked + slept) } else { 0.0 };
         Used { worked, wanted }

@@ -15,8 +15,8 @@ use rustix::process::Signal;
 /// A token that immediately cancels all runs that use it or one of its clones. Cancellation is
 /// permanent.
 ///
-/// The token also accumulates the time that these runs [were delayed](Self::lost), so that the
-/// caller can extend its deadline.
+/// The token also accumulates the time that these runs [were suspended or waiting for a
+/// CPU](Self::lost), so that the caller can extend its deadline.
 #[derive(Clone, Debug)]
 pub struct CancelToken(Arc<Inner>);
 

@@ -114,7 +114,7 @@ impl Log {
             .collect()
     }
 
-    /// Returns the runtime's last message about a stack overflow, if the output contains one.
+    /// Returns the last message about a stack overflow, if the output contains one.
     pub(crate) fn stack_overflow(&self) -> Option<String> {
         let text = self.to_bytes();
         let text = String::from_utf8_lossy(&text);

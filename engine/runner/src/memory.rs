@@ -34,8 +34,8 @@ pub fn room_for_cores() -> usize {
 }
 
 /// Returns the lowest memory limit, in bytes, of the listed control groups and their ancestors.
-/// `groups` is the content of `/proc/self/cgroup`. In a container, only the top-level group may
-/// exist under `mount`.
+/// `groups` is the content of `/proc/self/cgroup`. In a container, `mount` sometimes contains only
+/// the top-level group.
 fn cgroup_limit(groups: &str, mount: &Path) -> Option<u64> {
     let limit = |line: &str| {
         let (controllers, group) = line.split_once(':')?.1.split_once(':')?;

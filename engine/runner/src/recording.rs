@@ -47,7 +47,7 @@ pub trait Observer: Debug + Send + Sync {
     /// Fails if the trace cannot be written.
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment>;
 
-    /// Returns an optional update for the result of a run that was not recorded.
+    /// Called for a run that was not recorded. May return a callback that updates the run's result.
     fn unrecorded(&self, _request: &Request) -> Option<Amendment> {
         None
     }

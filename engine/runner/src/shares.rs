@@ -258,8 +258,8 @@ impl PoolState {
 }
 
 impl Taken<'_> {
-    /// Subtracts part of `time` from the holder's [used](Holder::used) time. The part is this
-    /// guard's fraction of all the shares that the holder has.
+    /// Subtracts a fraction of `time` from the holder's [used](Holder::used) time. For example, if
+    /// this guard has 2 of the holder's 8 shares, a quarter of `time` is subtracted.
     pub fn refund(&self, time: Duration) {
         let mut state = self.pool.lock_state();
         let usage = state.holders.entry(self.holder_id).or_default();

@@ -13,8 +13,9 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 /// or had no CPU.
 const MAX_HEARTBEAT_GAP: Duration = Duration::from_millis(250);
 
-/// Maximum extension of a time limit for time spent suspended or waiting for a CPU, as a multiple
-/// of that limit. The extension is capped because a submission can suspend or starve itself.
+/// A time limit is extended by the time that a process was suspended or waited for a CPU. This
+/// constant is the maximum extension, as a multiple of the limit. The maximum is needed because a
+/// submission can suspend or starve itself.
 pub const MOST_LOST: u32 = 4;
 
 struct Heartbeat {

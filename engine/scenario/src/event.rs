@@ -41,8 +41,8 @@ pub enum Action {
     Crash(Victim),
     /// Crashes the servers and restarts them immediately.
     Restart(Victim),
-    /// Crashes the first server that persists its state `nth` more times, immediately after that
-    /// save. The scenario waits for the save in the same way as for a [`Victim::Next`].
+    /// Waits until any server has saved its state `nth` more times, and crashes that server
+    /// immediately after the save. The wait works in the same way as for [`Victim::Next`].
     CrashAfterSave {
         /// The number of the save after which the server crashes, from 1 to [`MAX_SAVES`].
         nth: u32,
@@ -124,7 +124,8 @@ pub struct Messages {
     pub during: Option<Millis>,
 }
 
-/// Selects which of the active `Action::Hold` actions a release or a discard ends.
+/// Selects the active holds that `Action::Release` or `Action::Discard` ends. Each `Action::Hold`
+/// starts one hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holds {
     /// The active hold that started first.

@@ -36,8 +36,8 @@ const WEIGHTED_MUTATIONS: [Mutation; 7] = [
 
 /// Maximum number of mutations that are applied to a scenario at once.
 const MAX_MUTATIONS: u32 = 4;
-/// Range of the time in milliseconds by which an event is moved. It spans from a message's latency
-/// to the duration of an election.
+/// Range of the time in milliseconds by which an event is moved. The minimum is about the latency
+/// of a message, and the maximum is about the duration of an election.
 const SHIFT_RANGE_MS: (u32, u32) = (1, 300);
 /// Range of the delay in milliseconds between events and their repetition.
 const REPEAT_DELAY_RANGE_MS: (u32, u32) = (5, 1_000);

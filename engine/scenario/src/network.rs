@@ -1,4 +1,5 @@
-//! Defines the network conditions that apply during a scenario's safety phase.
+//! Defines the network conditions that apply during a scenario's safety phase, which lasts until
+//! all faults are repaired.
 
 /// The network conditions of a scenario. A value of zero disables the condition.
 ///

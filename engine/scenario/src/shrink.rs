@@ -15,10 +15,16 @@ use crate::{Network, Scenario};
 
 /// Returns a measure of the scenario's size, which every shrinking candidate reduces.
 ///
-/// The tuple is compared lexicographically. Its first four elements count the events, the servers
-/// and clients, the commands, and the conditions such as message loss. The fifth element counts the
-/// members of partition groups, and targets such as `all` that can be simplified. The last two
-/// elements are the end time and the sum of the event times, in milliseconds.
+/// The tuple is compared lexicographically. Its elements are:
+///
+/// 1. the number of events;
+/// 2. the number of servers and clients;
+/// 3. the number of commands;
+/// 4. the number of conditions, such as message loss;
+/// 5. the number of partition group members, plus the number of targets such as `all` that can be
+///    simplified;
+/// 6. the end time in milliseconds;
+/// 7. the sum of the event times in milliseconds.
 pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),

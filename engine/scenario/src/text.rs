@@ -74,7 +74,8 @@ pub enum ParseError {
         /// Minimum number of clients that the event requires.
         needed: usize,
     },
-    /// An event is scheduled after the end of the safety phase.
+    /// An event is scheduled after the time `until`. That time ends the safety phase, in which the
+    /// scenario's events and faults happen.
     #[error("`{part}` comes after the end of the safety phase, `until {until}s`")]
     TooLate {
         /// The text of the invalid event.

@@ -60,8 +60,8 @@ impl Diagnostic {
     }
 }
 
-/// Returns whether the first path in `message` belongs to the toolkit or to a lab's API. An update
-/// of the toolkit may deprecate such an item after the submission was written.
+/// Returns whether the first Rust path in `message` names an item of the toolkit or of a lab's API.
+/// An update of the toolkit may deprecate such an item after the submission was written.
 fn mentions_toolkit_item(message: &str) -> bool {
     let path = message.split('`').nth(1).unwrap_or_default();
     path.split_once("::").is_some_and(|(library, _)| {

@@ -231,9 +231,9 @@ impl Reply {
         let (vote_granted, success) = match request {
             Request::Vote(_) | Request::PreVote(_) => (Some(accepted.is_some()), None),
             Request::Append { term: request_term, prev_log_index, entries, .. } => {
-                // The library does not store a request that starts below the commit index, but
-                // responds with that index. In the paper, `success` means that the follower has all
-                // the entries, so check the index in the response.
+                // If a request starts below the commit index, raft-rs does not store its entries,
+                // and responds with the commit index. In the paper, `success` means that the
+                // follower has all the entries, so check the index in the response.
                 let last_index = prev_log_index + entries.len() as u64;
                 let has_entries = |message: &Message| {
                     message.msg_type == MessageType::MsgHeartbeatResponse

@@ -34,8 +34,8 @@ fn has_upload(member: &Member, ledger: &Ledger) -> bool {
     })
 }
 
-/// Fails if the download contains no submission, or if the student list matches too few of the
-/// uploads.
+/// Fails if the folder that was downloaded from the course platform contains no submission, or if
+/// the student list matches too few of the uploads in that folder.
 pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
     let members = &roster.members;
     let found_count = members.iter().filter(|member| has_upload(member, ledger)).count();
@@ -82,8 +82,9 @@ pub(crate) fn check_graded_are_present(
 ) -> Result<()> {
     let with_upload = members.iter().filter(|member| has_upload(member, ledger));
     let ids: names::Ids<'_> = with_upload.clone().map(|member| &*member.id).collect();
-    // Also match by account names and list columns, because an answer of the instructor or another
-    // list column may have changed an upload's ID since it was graded.
+    // Also match by account names and by the cells of the student list. An upload's ID may have
+    // changed since it was graded, because the instructor answered a question about the upload or
+    // the ID now comes from another column.
     let other_ids: BTreeSet<&String> =
         with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
     let graded = grades.rows().filter(|entry| entry.has_work());
@@ -106,9 +107,9 @@ fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &st
     )))
 }
 
-/// Fails if late penalties are configured but no submission time is known, or if an earlier penalty
-/// would disappear without the instructor's request. Also warns about exceptions that look like
-/// mistakes.
+/// Fails if late penalties are configured but no submission time is known. Also fails if a penalty
+/// from an earlier grading would disappear without the instructor's request. Warns about exceptions
+/// for individual students that look like mistakes.
 pub(crate) fn check_late_rules(
     decision: &Decision,
     policy: &Policy,

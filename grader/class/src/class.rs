@@ -1,4 +1,5 @@
-//! Loads a class from its download, and computes the grades from the ledger.
+//! Reads the downloaded submissions of a class, and computes the grades from the ledger (the stored
+//! record of the class's uploads and results).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -103,8 +104,8 @@ impl LoadedClass {
         self.recorder.has_servers.load(Ordering::Relaxed)
     }
 
-    /// Computes the grades and saves the state of the class. Before that, adds the recorded results
-    /// in `grades`, the instructor's tables, the repairs and the new answers to the ledger.
+    /// Adds the recorded results in `grades`, the instructor's tables, the repairs and the new
+    /// answers to the ledger. Then computes the grades and saves the state of the class.
     pub(crate) fn decide(
         self,
         grades: &mut RecordedGrades,
@@ -184,8 +185,8 @@ impl DecidedClass {
         Ok(())
     }
 
-    /// Registers the folders that the instructor has created or edited by hand as repairs.
-    /// Recomputes the grades if there is a new repair.
+    /// Registers each folder that the instructor has created or edited by hand as a repair (a
+    /// corrected version of an upload). Recomputes the grades if there is a new repair.
     fn begin_repairs(&mut self, grades: &RecordedGrades) -> Result<()> {
         let Self { plan, state, recorder, roster, decision, repairs, .. } = self;
         let repair_context = crate::repairs::RepairContext {
@@ -243,16 +244,17 @@ impl DecidedClass {
     }
 }
 
-/// Adds the test result in `entry` to `ledger`, unless the result is a zero that the machine may
-/// have caused.
+/// Adds the test result in `entry` to `ledger`. Skips an unverified result of 0 points, such as a
+/// failed build, because the grading machine may have caused that result.
 pub(crate) fn record_result(ledger: &mut Ledger, entry: &JournalEntry) {
     if let Some(account) = entry.account.as_ref().filter(|_| !entry.is_unverified_zero()) {
         ledger.account_mut(account).results.insert(entry.digest.clone(), entry.to_test_result());
     }
 }
 
-/// Computes the grades repeatedly, until all required commits and versions have been read and all
-/// of the instructor's answers have been applied.
+/// Computes the grades in a loop. Each round reads the commits and upload versions that the grades
+/// still need, or applies the instructor's answers. The loop ends when nothing is left to read or
+/// to apply.
 fn decide_until_stable(
     policy: &Policy,
     state: &mut ClassState,

@@ -40,8 +40,8 @@ pub trait Examiner: Sync {
         turn: TaskContext<'_>,
     ) -> Result<Report>;
 
-    /// Returns a question for the instructor if the grading machine may be the reason why the
-    /// submission `source` does not build or start.
+    /// Returns a question for the instructor about the submission `source`, which does not build or
+    /// start. Returns `None` if nothing suggests that the grading machine is the cause.
     fn failure_question(&self, _source: &Source) -> Option<String> {
         None
     }

@@ -35,8 +35,9 @@ pub(crate) fn repeat_export_questions(plan: &ClassPlan, facts: &Facts, answers: 
 pub struct Exports(Vec<(&'static Importer, grader_intake::Result<(Export, Feedback)>)>);
 
 impl Exports {
-    /// Generates the exports for `class`. Also stores the chosen assignment column in `class`,
-    /// because that column will already contain grades in the next gradebook download.
+    /// Generates the exports for `class`. Also stores in `class` which gradebook column was chosen
+    /// for the assignment. The choice must be remembered, because that column will already contain
+    /// grades in the next gradebook download.
     pub fn generate(
         requested: &[&Importer],
         class: &mut Class,
@@ -48,8 +49,8 @@ impl Exports {
         for importer in platforms::importers() {
             let is_wanted = requested.iter().any(|other| other.name == importer.name);
             if !is_wanted && !folders.folder().join(importer.file()).is_file() {
-                // Rename any old feedback files as outdated. They are no longer updated after the
-                // export file has been deleted.
+                // This export was not requested, and its file does not exist. Its old feedback
+                // files will no longer be updated, so rename them to mark them as outdated.
                 feedback::write_files(importer, &Feedback::default(), folders)?;
                 continue;
             }

@@ -13,8 +13,8 @@ use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::ReportFolders;
 use crate::terminal::{self, Screen};
 
-/// Returns the name of the separate worksheet with our comments. That worksheet is needed if some
-/// students already have a comment on the platform that must not be overwritten.
+/// Returns the name of the separate CSV file with the grader's comments. That file is needed if
+/// some students already have a comment on the platform that must not be overwritten.
 fn comments_file_name(importer: &Importer) -> String {
     format!("{}-comments.csv", importer.name)
 }
@@ -23,8 +23,8 @@ fn zip_file_name(importer: &Importer) -> String {
     format!("{}-feedback.zip", importer.name)
 }
 
-/// Writes the files of `feedback`. If `feedback` lacks a file that an earlier invocation wrote,
-/// renames that file as outdated.
+/// Writes the files of `feedback`. An earlier invocation may have written a file that `feedback` no
+/// longer contains. This function appends `.old` to the name of such a file.
 pub(super) fn write_files(
     importer: &Importer,
     feedback: &Feedback,

@@ -5,7 +5,7 @@
 //! OUT/ledger/                   copies of their files, and reports that belong to no row
 //! OUT/journal.jsonl             the test results and the summary rows
 //! OUT/answers.json              the instructor's answers to questions
-//! OUT/facts.json                the content that times, exceptions and exports refer to
+//! OUT/facts.json                digests of the students' work, and the past exports
 //! OUT/summary.csv               the class summary, with one line per submission
 //! OUT/summary.json              the class summary in JSON
 //! OUT/index.html                the class overview for instructors, with --html
@@ -45,8 +45,8 @@ pub struct ReportFolders {
     folder: PathBuf,
 }
 
-/// Name of the subfolder of the grades folder that contains the stored submission files and the
-/// reports that belong to no row.
+/// Name of a subfolder of the grades folder. The subfolder contains copies of the submitted files,
+/// and the reports that belong to no row of the class summary.
 pub(crate) const LEDGER_FOLDER: &str = "ledger";
 
 impl ReportFolders {

@@ -21,9 +21,9 @@ use crate::terminal;
 /// `@`), and the student's name.
 type StudentKeys = [BTreeSet<String>; 3];
 
-/// Returns the grace days that each of `members` has used in the labs whose grades folders are
-/// `folders`. If `folders` contains this lab's folder `out`, only the folders before `out` are
-/// used.
+/// Returns the number of grace days that each of `members` has used in other labs. `folders` lists
+/// the grades folders of those labs, and `out` is the grades folder of this lab. If `folders`
+/// contains `out`, only the folders before `out` are used.
 pub(crate) fn used_grace_days(
     members: &[Member],
     folders: &[PathBuf],

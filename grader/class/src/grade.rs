@@ -51,11 +51,11 @@ pub(crate) struct SubmissionGrader<'a> {
 }
 
 impl SubmissionGrader<'_> {
-    /// Builds and tests `job` within the time limit of `turn`. Writes the reports to the result's
+    /// Builds and tests `job` within the time limit in `turn`. Writes the reports to the job's
     /// [storage folder](results).
     ///
     /// # Errors
-    /// Fails if the problem is not caused by the submission. For example, the reports cannot be
+    /// Fails on a problem that the submission did not cause. For example, the reports cannot be
     /// written, the machine or the toolkit is broken, or the command was interrupted.
     pub(crate) fn grade(&self, job: &Job, turn: TaskContext<'_>) -> Result<JournalEntry> {
         let start = Instant::now();

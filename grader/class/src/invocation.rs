@@ -169,8 +169,8 @@ impl Invocation<'_> {
             };
             error_code = error_code.or(runs.run_all(&mut class, &mut journal)?);
         }
-        // Write the rows again, because the new results may raise or remove a question that affects
-        // the whole class.
+        // Write the rows again, because the new results may raise or remove a question for the
+        // instructor that affects the whole class.
         if error_code.is_none() {
             error_code = self.write_rows(&class, redactor, selection, &mut journal);
         }
@@ -183,8 +183,9 @@ impl Invocation<'_> {
         let has_ungraded_rows = selected_grades().any(|grade| {
             !journal.grades.get(&grade.row).is_some_and(|entry| is_entry_for_grade(entry, grade))
         });
-        // A shard ignores open questions in its exit code, so that a job scheduler does not retry
-        // the shard. The invocation that merges the shards reports the questions.
+        // The exit code of a shard ignores unanswered questions for the instructor, so that a job
+        // scheduler does not retry the shard. The invocation that merges the shards reports the
+        // questions.
         let has_open_questions = class.plan.shard == Shard::ALL
             && (export_has_questions || selected_grades().any(|grade| !grade.questions.is_empty()));
         let code = if has_ungraded_rows || has_open_questions { CLASS_UNFINISHED } else { PASSED };
@@ -279,9 +280,14 @@ impl Invocation<'_> {
         Ok(rescored)
     }
 
-    /// Writes each row that has a grade, if the row is selected, was written before, or is the only
-    /// row of a student who has a submission. The last case covers the teammates of selected
-    /// students. Returns `WRITE_FAILED` if a row could not be written.
+    /// Writes each row that has a grade and meets one of these conditions:
+    ///
+    /// - The row is selected.
+    /// - The row was written before.
+    /// - The row is the only row of a student who has a submission. This covers the teammates of
+    ///   selected students.
+    ///
+    /// Returns `WRITE_FAILED` if a row could not be written.
     fn write_rows(
         &self,
         class: &DecidedClass,
@@ -365,8 +371,9 @@ fn warn_of_other_grader<'a>(
     }
 }
 
-/// Returns the message that the rows `ids` need test runs that are not possible in this grades
-/// folder, with advice on what to do.
+/// Returns a message which says that the rows `ids` need new test runs. The runs are not possible,
+/// because the grades folder belongs to another version of the grader. The message includes advice
+/// on what to do.
 fn needs_runs_message<'a>(ids: impl Iterator<Item = &'a str>, folders: &ReportFolders) -> String {
     format!(
         "new runs are needed for {}, but {} has the grades of another version of the grader; use \

@@ -50,8 +50,8 @@ pub struct GradingParams {
     /// All settings other than the seed that affect a test result, keyed by the name of the flag or
     /// setting.
     pub settings: BTreeMap<String, String>,
-    /// Whether these parameters have already been compared with an existing journal. If so, every
-    /// further journal must come from the same grader version.
+    /// Whether these parameters have already been compared with an existing journal. If so, any
+    /// journal that is compared later must come from the same grader version as that first journal.
     #[serde(skip)]
     is_binding: bool,
     /// Describes how the grader that created the journal differs from the running grader. `None` if
@@ -87,8 +87,8 @@ pub struct JournalEntry {
     /// Whether the instructor's exceptions table has an exception for this student.
     #[serde(default)]
     pub(crate) is_exception: bool,
-    /// Whether the machine has been ruled out as the cause of a zero score. Earlier versions of the
-    /// grader did not check the machine.
+    /// Whether the grader has checked that a zero score was not caused by a fault of the grading
+    /// machine. This is `false` in lines from grader versions that lack this check.
     #[serde(default)]
     pub(crate) is_verified: bool,
     /// The time zone of the class. `None` if the class has no due date.
@@ -126,9 +126,9 @@ impl JournalEntry {
         self.row.status != Status::NoSubmission
     }
 
-    /// Returns whether the score is a zero that the machine may have caused. Such a submission
-    /// failed to build or start, or ran out of time, before any test ran. The machine has not been
-    /// ruled out as the cause.
+    /// Returns whether the score is a zero that a fault of the grading machine may have caused.
+    /// This means that `is_verified` is `false`, and that the submission failed to build, failed to
+    /// start or ran out of time before any test ran.
     pub(crate) fn is_unverified_zero(&self) -> bool {
         let row = &self.row;
         let did_not_finish =
@@ -228,8 +228,8 @@ impl GradingParams {
         advice: &str,
     ) -> Result<()> {
         let folder = folder.display();
-        // Ignore the compiler if only one side lists it, because installing or removing Rust does
-        // not affect a class that does not use Rust.
+        // Ignore the compiler setting if only one of `self` and `params` has it. Installing or
+        // removing Rust does not affect a class that does not use Rust.
         let mut earlier = self.clone();
         if let Some(compiler) =
             self.settings.get(COMPILER).or(params.settings.get(COMPILER)).cloned()

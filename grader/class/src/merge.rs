@@ -11,9 +11,11 @@ use crate::journal::{Journal, JournalEntry, RecordedGrades};
 use crate::results::{self, JSON_REPORT};
 use crate::{publish, terminal};
 
-/// Adds the results of `shard_grades` that are missing from `journal`, and copies their reports
-/// from the shard's grades folder `folder`. Skips a result whose report cannot be read. Summary
-/// rows are copied unchanged, and are later updated like all other rows.
+/// Imports the results of a shard (the part of a class that another machine has graded). Adds each
+/// result of `shard_grades` that is missing from `journal`, and copies its reports from the shard's
+/// grades folder `folder`. Skips a result whose report cannot be read.
+///
+/// Summary rows are copied unchanged, and are later updated like all other rows.
 pub(crate) fn import_results(
     folder: &Path,
     shard_grades: &RecordedGrades,

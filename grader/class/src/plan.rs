@@ -102,8 +102,9 @@ pub struct ClassPlan {
     _lock: FolderLock,
     /// The tests to run, the number of runs, and the options for running them.
     pub tests: TestPlan,
-    /// Whether the base seed is fixed, by the user or by a merged shard. Otherwise the seed comes
-    /// from the existing journal, or is random for a new class.
+    /// Whether the base seed is fixed. It is fixed if the user specified a seed, or if a shard has
+    /// been merged with `--merge`. Otherwise the seed comes from the existing journal, or is random
+    /// for a new class.
     pub(crate) seed_given: bool,
     /// The scoring rules, and the tests that are hidden from students.
     pub scoring: ScoringRules,
@@ -253,9 +254,9 @@ impl ClassPlan {
         })
     }
 
-    /// Returns all settings that affect the test runs, other than the submission and the seed, as
-    /// names and values. The points of the tests are not included, because they may change without
-    /// new runs.
+    /// Returns the name and the value of each setting that affects the test runs, except for the
+    /// submission and the seed. The points of the tests are not included, because a change of
+    /// points needs no new runs.
     pub(crate) fn run_settings(
         &self,
         build_settings: Vec<(&'static str, String)>,

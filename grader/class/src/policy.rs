@@ -23,8 +23,8 @@ use crate::plan::ClassPlan;
 use crate::state::ClassState;
 
 /// Records the current owners of each account in `ledger`. An account is the name under which
-/// uploads arrive. Accounts that are not `in_download` are assigned to their earlier owners in
-/// `roster`.
+/// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
+/// other accounts are assigned to their earlier owners in `roster`.
 ///
 /// If there is no student list, a student who was graded before stays in the roster, unless
 /// `--accept-missing` was passed.
@@ -84,8 +84,8 @@ pub(crate) fn assign_accounts(
     }
 }
 
-/// Changes the ID of the roster member at `index` to `id`, under which the student was graded
-/// before. The earlier ID is kept because a gradebook may already contain it.
+/// Changes the ID of the roster member at `index` back to `id`, under which the student was graded
+/// before. A gradebook may already contain `id`, so the student must keep that ID.
 pub(crate) fn rename_member(roster: &mut Roster, index: usize, id: &str) {
     let former_id = std::mem::replace(&mut roster.members[index].id, id.to_owned());
     roster.members[index].aliases.insert(key(&former_id));
@@ -96,7 +96,8 @@ pub(crate) fn rename_member(roster: &mut Roster, index: usize, id: &str) {
     }
 }
 
-/// Withdraws the earlier submissions of each member who has no package in the current download.
+/// Handles each member who has no gradable submission in the current download. Marks that member's
+/// submissions as withdrawn if they have disappeared from the download.
 pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
     for member in members {
         if ledger.present(&member.accounts).any(|hand_in| hand_in.work().is_package()) {
@@ -158,8 +159,9 @@ pub(crate) fn build(
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
-        // Move the records of the specified submission times and manual grades to the student's
-        // current ID. Before the first upload, they were stored under the ID from the student list.
+        // Move the student's records of specified submission times and manual grades to the
+        // student's current ID. Until the student's first upload, these records were stored under
+        // the ID from the student list.
         let statements = &mut state.ledger.statements;
         if let Some(moved_statements) = member
             .listed_as
@@ -187,9 +189,9 @@ pub(crate) fn build(
     })
 }
 
-/// Returns a `Doubt` (a possible question for the instructor) for each unimplemented skeleton file
-/// among the tests of a Go course. Such a file replaces every student's code or conflicts with it,
-/// so all grades are uncertain.
+/// Returns a `Doubt` (a possible question for the instructor) for each skeleton file in the test
+/// folder of a Go course. A skeleton file contains unimplemented code that students should write.
+/// Such a file replaces every student's code or conflicts with it, so all grades are uncertain.
 fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
     let labs = plan.lab.go_course().map(Course::each).unwrap_or_default();
     let doubt = |(file, content): (std::path::PathBuf, String)| {
@@ -204,8 +206,9 @@ fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
     labs.iter().flat_map(Course::skeletons).map(doubt).collect()
 }
 
-/// Returns the instructor's exceptions, keyed by row ID. Fails if an exception matches no student,
-/// or if an exception that was applied earlier is missing.
+/// Returns the exceptions that the instructor has granted to students (such as a later due date),
+/// keyed by row ID. Fails if an exception matches no student, or if an exception that was applied
+/// earlier is missing.
 fn checked_exceptions(
     plan: &ClassPlan,
     members: &[Member],
@@ -222,8 +225,8 @@ fn checked_exceptions(
         let folders = works.filter_map(|work| work.folder.as_ref());
         ids.extend(folders.map(|folder| format!("{}/{folder}", member.id)));
     }
-    // Allow an exception for a row that has disappeared, unless the ID of that row is an alias of a
-    // current student.
+    // Accept the instructor's exception for a row that no longer exists, unless the ID of that row
+    // is an alias of a current student.
     let gone_ids: Vec<&String> =
         grades.rows().map(|entry| &entry.row.id).filter(|id| !current_ids.cover(id)).collect();
     let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
@@ -249,8 +252,8 @@ fn checked_exceptions(
         .summary
         .as_ref()
         .map(|class| class.submissions.iter().map(|row| &*row.id).collect::<names::Ids<'_>>());
-    // Require an earlier exception only if the student had a row in the previous summary. A student
-    // who left the class and returned had no row in between.
+    // An exception that was applied earlier must still be listed, but only if the student had a row
+    // in the previous summary. A student who left the class and returned had no row in between.
     let had_row =
         |id: &str| previous_ids.as_ref().is_none_or(|previous_ids| previous_ids.cover(id));
     let is_needed = |id: &&String| {

@@ -1,5 +1,5 @@
-//! Writes each summary row that has a grade. The reports of a row are written first, and then its
-//! journal entry.
+//! Writes the output for each graded row of the class summary. A row's reports are written first,
+//! and then the row's entry in the grading journal.
 
 use std::fs;
 
@@ -29,8 +29,7 @@ pub(crate) struct Publisher<'a> {
     pub(crate) redactor: &'a PathRedactor,
 }
 
-/// Returns whether `grade` has points and `entry` refers to the submission that `grade` is based
-/// on.
+/// Returns `true` if `grade` has points, and both `entry` and `grade` refer to the same submission.
 pub(crate) fn is_entry_for_grade(entry: &JournalEntry, grade: &Grade) -> bool {
     let is_same = match grade.package() {
         Some(counted) => entry.digest == counted.work.digest,
@@ -196,9 +195,12 @@ impl<'a> Publisher<'a> {
         journal.add(entry).map(|()| true)
     }
 
-    /// Returns the path of the instructor's report `name` for the row of `grade`, relative to the
-    /// grades folder. A report for a version that is not used for the grade is written on demand.
-    /// Returns `None` if there is no result for such a report.
+    /// Returns the path of the instructor's report `name` for the row of `grade`. The path is
+    /// relative to the grades folder.
+    ///
+    /// `name` may refer to a submitted version that does not count for the grade. If that version's
+    /// report is missing, this method writes it. Returns `None` if there is no test result to write
+    /// the report from.
     pub(crate) fn report_path(
         &self,
         grade: &'a Grade,
@@ -232,8 +234,8 @@ impl<'a> Publisher<'a> {
     }
 }
 
-/// Removes the report folder of the row `id`. If the row's test result is still valid, first copies
-/// the reports to that result's storage folder.
+/// Removes the report folder of the row `id`. If the row's test result is still valid, first
+/// archives the reports in the storage folder of that result.
 pub(crate) fn archive_and_clear(
     id: &str,
     grades: &RecordedGrades,

@@ -17,12 +17,12 @@ const ONE_OFF_FLAGS: [&str; 3] = ["--answer", "--again", "--explain"];
 /// the full message.
 const MAX_CAUSE_CHARS: usize = 200;
 
-/// The answer that selects the simulated-clock results for tests on which the simulated and the
-/// real clock disagree.
+/// The instructor's answer that selects the simulated-clock results. It applies to tests whose
+/// results differ between the simulated clock and the real clock.
 const SIMULATED_ANSWER: &str = "simulated";
 
-/// Attaches `questions` to `row`, and adds a command line to each possible answer. The row is put
-/// under review unless `questions` is empty.
+/// Attaches `questions` to `row`. Each possible answer gets the command line with which the
+/// instructor can give that answer. If `questions` is not empty, the row is marked for review.
 pub(crate) fn attach_to_row(row: Row, mut questions: Vec<Question>) -> Row {
     for Question { id, answers, .. } in &mut questions {
         for answer in answers {
@@ -47,8 +47,8 @@ fn repeatable_args() -> Vec<OsString> {
     kept_args
 }
 
-/// Returns the questions for the instructor that the test `report` raises. `student` and `digest`
-/// identify the tested submission.
+/// Returns the questions that the instructor must answer about the test results in `report`.
+/// `student` and `digest` identify the tested submission.
 pub(crate) fn from_report(student: &str, digest: &str, report: &Report) -> Vec<Question> {
     undetermined_question(student, digest, report)
         .into_iter()

@@ -96,8 +96,9 @@ impl Recorder {
         Ok(())
     }
 
-    /// Reads the commits and the alternative interpretations of uploads that `needs` requests, and
-    /// records them in `ledger`. Requests for test runs are ignored.
+    /// Reads the commits and uploads that `needs` requests, and records the results in `ledger`. A
+    /// request for an upload contains assumed answers to questions about which files to use.
+    /// Requests for test runs are ignored.
     pub(crate) fn record_needed(&self, needs: &BTreeSet<&Need>, ledger: &mut Ledger) -> Result<()> {
         let mut requests: Vec<(HandInId, Option<HandIn>, &Assumptions)> = Vec::new();
         let no_assumptions = Assumptions::new();
@@ -203,8 +204,9 @@ impl Recorder {
                 row_per_package,
                 ledger,
             )?;
-            // Record the content hash of a platform upload that has no timestamp. Its time comes
-            // from the student list, which may be newer than the download.
+            // Record the content hash of a platform upload that has no timestamp. The submission
+            // time of such an upload comes from the student list, and that list may be newer than
+            // the download.
             let is_untimed = handed_in.platform.is_some() && handed_in.time.is_none();
             let states =
                 (self.has_deadline && is_untimed).then(|| upload.content()).into_iter().collect();
@@ -266,8 +268,9 @@ impl Recorder {
         })
     }
 
-    /// Unpacks or checks out `hand_in` under `assumptions`, and returns its contents. The inner
-    /// error is the reason why git cannot provide the files of a commit.
+    /// Unpacks or checks out `hand_in`, and returns its contents. `assumptions` contains the
+    /// assumed answers to questions about which files to use. The inner error is the reason why git
+    /// cannot provide the files of a commit.
     fn open_hand_in(
         &self,
         account: &str,

@@ -10,11 +10,11 @@ use grader_ledger::policy::Policy;
 
 use crate::upgrade;
 
-/// Records the instructor's `answers` to the doubts of `decision` in `ledger`. Returns whether any
-/// answer was new.
+/// Records in `ledger` how the instructor answered the uncertain facts (`Doubt`) in `decision`.
+/// Returns whether any answer was new.
 ///
-/// At most one new answer is recorded per row, because it may remove the row's later doubts. The
-/// remaining doubts are handled after the grades are recomputed.
+/// At most one new answer is recorded per grade, because that answer may resolve the grade's other
+/// doubts. The remaining doubts are handled after the grades are recomputed.
 pub(crate) fn record_answers(
     decision: &Decision,
     policy: &Policy,
@@ -45,8 +45,8 @@ pub(crate) fn record_answers(
     has_changed
 }
 
-/// Returns the ID of the open question of `grade` that covers `doubt`, or `None` if there is no
-/// such question.
+/// Returns the ID of the question that asks the instructor about `doubt`, or `None` if `grade` has
+/// no such question.
 fn question_id_for<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> Option<&'a str> {
     let covers_doubt = |id: &&String| {
         **id == doubt.id || decision.shared.get(*id).is_some_and(|parts| parts.contains(&doubt.id))
@@ -69,8 +69,8 @@ fn chosen_line(
     legacy_answer: impl FnOnce() -> Option<ChosenLine>,
 ) -> Option<ChosenLine> {
     let line = |answer: &str| offer.lines.get(doubt.position(answer)?).cloned();
-    // The instructor may change the answer to the question that produced the stored ruling. When
-    // that question was asked, `accept` meant the checked-out branch.
+    // The instructor may change an earlier answer from which the stored branch choice was made. In
+    // such a changed answer, `accept` selects the checked-out branch.
     if let Some((id, stored_answer, _)) = answers.decision(&offer.ruling.repository)
         && let Some(new_answer) =
             answers.typed(id).filter(|new_answer| *new_answer != stored_answer)

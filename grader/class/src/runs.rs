@@ -21,7 +21,7 @@ use crate::selection::RowSelection;
 use crate::terminal::{self, Progress, ProgressMode};
 use crate::workers::{Message, WorkerPool};
 
-/// Tests submissions in parallel and writes their summary rows.
+/// Tests submissions in parallel, and writes their rows in the table of grades.
 pub(crate) struct JobRunner<'a> {
     pub(crate) examiner: &'a dyn Examiner,
     pub(crate) workers: WorkerPool<'a>,
@@ -57,8 +57,8 @@ pub(crate) fn needed_runs(class: &DecidedClass, grade: &Grade, is_explained: boo
 }
 
 impl JobRunner<'_> {
-    /// Runs all tests that the selected rows need. Returns the exit code of the first error, or
-    /// `None` if no job failed.
+    /// Runs all tests that the selected rows of the table of grades need. Returns the exit code of
+    /// the first error, or `None` if no job failed.
     pub(crate) fn run_all(
         &self,
         class: &mut DecidedClass,

@@ -9,7 +9,8 @@ use crate::class::DecidedClass;
 use crate::exit::Result;
 use crate::row_lookup::{find_row_ids, named_rows};
 
-/// The rows that were selected with `--only`, `--again`, `--explain` and `--shard`.
+/// The rows of the class summary that were selected with `--only`, `--again`, `--explain` and
+/// `--shard`.
 #[derive(Clone, Debug)]
 pub(crate) struct RowSelection {
     /// IDs of the rows that may be graded. `None` means all rows.

@@ -114,9 +114,9 @@ fn read_ledger_file(out: &Path) -> Result<LedgerFile> {
     )))
 }
 
-/// Adds the answers and facts of the grades folder `from` to the grades folder `out`. Values that
-/// `out` already contains take precedence. Also copies the summary of `from`, so that later
-/// invocations do not need `--take-over`.
+/// Adds the instructor's answers and the contents of `facts.json` from the grades folder `from` to
+/// the grades folder `out`. Values that `out` already contains take precedence. Also copies the
+/// summary of `from`, so that later invocations do not need `--take-over`.
 fn take_over_class(from: &Path, out: &Path) -> Result<()> {
     let refuse = |reason: String| Err(Stop::usage(format!("--take-over: {reason}")));
     let from_path = from.display();

@@ -57,8 +57,8 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
         };
         rows.push(with_explanation(row, grade, publisher, grades)?);
     }
-    // A student's row IDs change when the number of packages changes from one to several, or back.
-    // If there is no student list, keep the earlier rows until the student has a new row.
+    // A student's row IDs change when the student goes from one submitted package to several, or
+    // back. If there is no student list, keep the earlier rows until the student has a new row.
     let shown_ids: names::Ids<'_> =
         rows.iter().map(|row| row.id.split('/').next().unwrap_or_default()).collect();
     let without_row: names::Ids<'_> =
@@ -74,8 +74,9 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
     Ok(Class { waiting, ..with_rows(&class.plan, &class.roster, rows) })
 }
 
-/// Returns `row` with the open questions and the submitted versions of `grade`. Adds the path of a
-/// report to each version and answer that has a test result.
+/// Adds two things from `grade` to `row`: the unanswered questions for the instructor, and the
+/// submitted versions. A version or a possible answer that has a test result also gets the path of
+/// its report.
 fn with_explanation<'a>(
     mut row: Row,
     grade: &'a Grade,
@@ -104,8 +105,8 @@ fn with_explanation<'a>(
     Ok(questions::attach_to_row(row, open_questions))
 }
 
-/// Prints all submitted versions, and why each is or is not graded, for the rows of `class` that
-/// match `names`.
+/// Prints the submitted versions for each row of `class` that matches `names`. Also prints why each
+/// version is or is not graded.
 pub fn print_explanations(class: &Class, names: &[String]) -> Result<()> {
     let rows = class.submissions.iter();
     let rows: Vec<_> = rows

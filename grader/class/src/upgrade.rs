@@ -1,10 +1,12 @@
-//! Converts a class that was graded by version 1.2 or earlier. Such a class has summary rows but no
-//! ledger.
+//! Converts a class that was graded by version 1.2 or earlier. Such a class has one summary row for
+//! each graded submission, but no ledger (the record of all submissions and their results).
 //!
 //! Each row becomes a test result. If the current download lacks the row's submission, the
-//! submission is also added to the ledger. No tests are run in a class from another version,
-//! because students would then be graded by different tests. For this reason, each row is pinned to
-//! the submission that was graded, until its team submits something new.
+//! submission is also added to the ledger.
+//!
+//! This version runs no tests in a class that another version has graded, because students would
+//! then be graded by different tests. Each row therefore stays pinned to the submission that was
+//! graded, until the student's team submits something new.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -37,9 +39,9 @@ use crate::results::JSON_REPORT;
 use crate::state::{self, ClassState};
 use crate::{policy, terminal};
 
-/// Converts the rows of a journal with the first schema to the current format. Their reports are
-/// next to the journal file. The reports are symlinked and not moved, so paths in reports and
-/// scripts stay valid.
+/// Converts the rows of a journal file from schema version 1 to the current format. In version 1,
+/// the reports are next to the journal file. This function creates symlinks to the reports instead
+/// of moving them, so that paths in reports and scripts stay valid.
 pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) -> Result<()> {
     let old_entries: Vec<JournalEntry> =
         grades.rows().filter(|_| grades.is_version_1).cloned().collect();
@@ -47,8 +49,9 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
         let link = out.join(reports_of(&entry.row.id));
         if entry.marked.is_empty() {
             entry.cause.clone_from(&entry.row.reason);
-            // A real folder at this path is outdated. This version wrote it while the student had
-            // no submission, and the old grader has graded the student since then.
+            // If this path is a folder and not a symlink, the folder is outdated. The current
+            // grader wrote the folder while the student had no submission. The old grader has
+            // graded the student since then.
             if !link.is_symlink() {
                 for file in ["report.txt", "student.txt"] {
                     let _ = fs::remove_file(link.join(file));
@@ -81,9 +84,9 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
     Ok(())
 }
 
-/// Gives each member the ID under which an earlier version of the grader graded the submission.
-/// That ID is the path of the package or of its folder. It can also be the name of an uploaded
-/// file, if no file name pattern was configured at that time.
+/// Gives each student the ID that an earlier version of the grader used for the student's
+/// submission. The old ID is the path of the package or of the package's folder. If no file name
+/// pattern was configured at that time, the old ID can also be the name of an uploaded file.
 pub(crate) fn restore_former_ids(
     roster: &mut Roster,
     recorder: &Recorder,
@@ -174,8 +177,8 @@ impl Conversion<'_> {
     }
 
     /// Looks up the graded submission of `entry` in the ledger, and adds the submission if it is
-    /// missing. Returns a `Pin` that ties the row to this submission, if the submission is still
-    /// the one to grade.
+    /// missing. If the student's grade must still come from this submission, returns a `Pin` that
+    /// ties the student's result row to the submission.
     fn find_or_add_hand_in(
         &mut self,
         entry: &mut JournalEntry,
@@ -210,8 +213,9 @@ impl Conversion<'_> {
         let has_new_commit =
             history.is_some_and(|history| has_newer_commit(history, &self.plan.out));
         if is_in_clone && !is_repaired && current_work.is_none() && !entry.row.id.contains('/') {
-            // Replace the stored digest with the digest of this commit. If there were several
-            // candidate commits, the earlier version stored a hash of all of them.
+            // Replace the stored digest with the digest of this commit. The stored digest may
+            // differ, because the earlier grader hashed all candidate commits together if there
+            // were several.
             let hand_in = ledger.unread_commit(account, &commit, "", handed_in.branch.clone());
             let reading =
                 self.recorder.read_hand_in(account, &hand_in, &Assumptions::new(), ledger)?;
@@ -223,8 +227,9 @@ impl Conversion<'_> {
                 entry.digest.clone_from(digest);
             }
         }
-        // If the current clone contains the commit, use a folder name that no row has. This keeps
-        // the graded commit separate from the clone's commit in the ledger.
+        // If the current clone contains the commit, use the dummy folder name "as graded". The
+        // ledger then has two separate records: the commit as it was graded, and the same commit in
+        // the clone.
         let folder = if is_in_clone { "as graded" } else { "" }.to_owned();
         let graded_hand_in = former_hand_in(
             entry,
@@ -287,9 +292,10 @@ fn has_newer_commit(history: &History, out: &Path) -> bool {
     history.commits.iter().any(|commit| (graded_at..Timestamp::now()).contains(&commit.time))
 }
 
-/// Records a placeholder for a late commit that was graded and then removed from the git history,
-/// if `handed_in.not_before` is set. The time of the removed commit also applies to the commits
-/// that replaced it.
+/// Records a placeholder for a late commit that was graded and then removed from the git history.
+/// The commits that replaced it then count as equally late.
+///
+/// `handed_in.not_before` is the time of the removed commit. Does nothing if that field is `None`.
 fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedIn) {
     let Some(time) = handed_in.not_before else { return };
     let work = Work { kind: WorkKind::Missing("it was removed".to_owned()), ..Work::default() };
@@ -323,9 +329,11 @@ pub(crate) fn take_over_removed_commits(plan: &ClassPlan, members: &[Member], le
     }
 }
 
-/// Answers `accept` to the questions about lateness or about the whole class that several rows
-/// share. This applies to each row that version 1.1 of the grader left without open questions. That
-/// version stored a single answer for all rows together.
+/// Carries over the instructor's answers from version 1.1 of the grader. That version stored a
+/// single answer for a question that several result rows share.
+///
+/// If a row had no unanswered questions in that version, this function answers `accept` to the
+/// row's shared questions about lateness or about the whole class.
 pub(crate) fn migrate_shared_answers(
     plan: &ClassPlan,
     decision: &Decision,
@@ -355,8 +363,8 @@ pub(crate) fn migrate_shared_answers(
     }
 }
 
-/// Looks up the answer to a question that version 1.1 asked about the branches in `offer`. Returns
-/// the answer and the branch that it selects.
+/// Looks up the instructor's answer to a question that version 1.1 of the grader asked about the
+/// git branches in `offer`. Returns the answer and the selected branch.
 ///
 /// That version asked about the working tree and about sets of branches. It derived the question's
 /// ID from the last commits of the branches.

@@ -14,8 +14,8 @@ use crate::terminal;
 
 /// Withdraws three kinds of results:
 /// - results that were selected with `--again`,
-/// - results with an open question about a failure that may not be the submission's fault, such as
-///   a test that gave no verdict,
+/// - results with an unanswered question for the instructor about a failure that may not be the
+///   submission's fault, such as a test that gave no verdict,
 /// - zeros that an earlier version of the grader gave to a submission that now builds and starts.
 pub(crate) fn withdraw_results(
     class: &mut DecidedClass,
@@ -46,8 +46,9 @@ pub(crate) fn withdraw_results(
             continue;
         }
 
-        // Also recheck build failures from another grader version. Up to version 1.1, a submitted
-        // server could fail because of a symlink or the name of an interpreter.
+        // Also recheck build failures that another grader version recorded. Graders up to version
+        // 1.1 could fail to build a student's server because of a symlink or the name of an
+        // interpreter.
         let may_be_wrong = entry.is_unverified_zero()
             || (is_other_version && entry.row.status == Status::DoesNotBuild);
         let read =

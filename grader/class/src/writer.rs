@@ -34,9 +34,11 @@ pub(crate) struct ReportWriter<'a> {
     pub full_score: f64,
     /// The late penalty and the instructor's exception that apply to the row's points.
     pub adjustment: &'a Adjustment,
-    /// Whether the points are provisional, because the row has an open question for the instructor.
+    /// Whether the points are provisional, because the row has an unanswered question for the
+    /// instructor.
     pub is_provisional: bool,
-    /// Whether the simulated runs determine the result of tests that pass only on the real clock.
+    /// Whether to ignore passes on the real clock and in second attempts, so that the original
+    /// simulated runs decide each test.
     pub overrules_real_clock: bool,
     /// The name of the time zone of the class. `None` if the class has no due date.
     pub(crate) time_zone: Option<String>,
@@ -44,8 +46,8 @@ pub(crate) struct ReportWriter<'a> {
     pub redactor: &'a PathRedactor,
 }
 
-/// Notice in the reports of a row that is under review. The open questions are not quoted, because
-/// they may mention other students or hidden tests.
+/// Notice in the reports of a row that is under review. The reports do not quote the questions for
+/// the instructor, because a question may mention other students or hidden tests.
 const PROVISIONAL_NOTICE: &str = "these points are provisional: the submission is under review";
 
 /// Line width of the text reports, in columns.
@@ -133,8 +135,8 @@ impl ReportWriter<'_> {
     }
 
     /// Recomputes the points of `entry` and regenerates its reports from the existing report files.
-    /// `former_path` is the submission's folder when those files were written, and is replaced with
-    /// the current folder.
+    /// `former_path` is the path that the submission had when those files were written. The new
+    /// reports show the submission's current path instead.
     pub(crate) fn rescore_and_write(
         &self,
         entry: &mut JournalEntry,
@@ -297,8 +299,9 @@ impl ReportWriter<'_> {
         };
         let mut heading = self.heading(entry);
         if let Some(points) = points {
-            // Omit the remark for a graded row, because a remark about abandoned tests may name
-            // hidden tests. The report body already lists the abandoned tests that are not hidden.
+            // Omit `entry.cause` for a graded row. The cause may list tests that the grader
+            // abandoned, including hidden tests. The report body already lists the abandoned tests
+            // that are not hidden.
             let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
             let adjustment_reason = self.adjustment.why.clone();
             let reasons = cause

@@ -36,8 +36,9 @@ const WORKSPACE_PATHS: [&str; 13] = [
     "sdk/python/lab_server.py",
 ];
 
-/// Files that are not packed although their folder is. They are a page that explains a reference
-/// solution, the layout files of the manual, and pages for people who have cloned the repository.
+/// Files in packed folders that are excluded from the pack. The list contains a page that explains
+/// a reference solution, the manual's layout files, and pages for people who have cloned the
+/// repository.
 const EXCLUDED_FILES: [&str; 6] = [
     "docs/mapreduce.md",
     "docs/SUMMARY.md",

@@ -169,8 +169,8 @@ impl<'a> Grading<'a> {
             (false, Clock::Sim) => plan_tests(&plan.environment.with_clock(Clock::Real)),
             _ => Vec::new(),
         };
-        // Raise the time limits for Go tests. A simulated Go test may need as much CPU time as on
-        // the real clock, and its judge may start it twice.
+        // Raise the time limits for Go tests on the simulated clock. Such a test may need as much
+        // CPU time as on the real clock, and the judge may start the test twice.
         for (test, real_clock_test) in tests.iter_mut().zip(&on_real_clock) {
             test.allowance.wall =
                 test.allowance.wall.max(real_clock_test.allowance.wall.saturating_mul(2));
@@ -257,8 +257,8 @@ impl<'a> Grading<'a> {
         (clock != requested_clock && suite.implemented).then(|| Note::new(&text, subject))
     }
 
-    /// Executes the runs and returns the report. The number of parallel runs is limited by the
-    /// shares of the machine that `holder` can acquire.
+    /// Executes the runs and returns the report. The machine's capacity is divided into shares. The
+    /// number of shares that `holder` can acquire limits the number of parallel runs.
     pub fn run_and_report(
         self,
         session: &Session,

@@ -115,8 +115,8 @@ impl Outputs {
 
     /// Computes the points, subtracts the late penalty and stores the score in `report`.
     pub fn apply_score(&self, report: &mut Report, scoring: &ScoringRules) {
-        // Resolve disputed runs here, because merged shards and stored reports have not been
-        // through the second-opinion step on the real clock.
+        // Apply the `disputes` setting here to runs that passed only in a second attempt. Merged
+        // shards and stored reports skip the step that reruns failed tests on the real clock.
         match self.disputes {
             Disputes::Simulated => report.fail_replaced_runs(|test| !test.is_disputed()),
             Disputes::Real if self.gives_points() => report.dispute_replaced_runs(),
@@ -159,7 +159,7 @@ impl Outputs {
         self.files.is_empty() && !self.github
     }
 
-    /// Returns whether any requested format reports points to a grading platform.
+    /// Returns whether any requested format sends a score to a grading platform.
     pub fn gives_points(&self) -> bool {
         self.files.iter().any(|(format, _)| format.gives_points())
     }
@@ -214,8 +214,8 @@ impl Outputs {
     /// Writes a placeholder result before the submission is built. The placeholder remains if the
     /// grader is killed from outside.
     ///
-    /// It is only written for formats that a grading platform waits for, and only to destinations
-    /// that a later report overwrites.
+    /// The placeholder is written only in formats that a grading platform requires, and only to
+    /// destinations that a later report can overwrite.
     pub fn write_placeholder(&self) {
         let reason = "No test was run: the grader was stopped from outside, by a limit on time or \
                       memory, before the submission was built";
@@ -226,8 +226,9 @@ impl Outputs {
         }
     }
 
-    /// Writes an interim report to each destination that a later report overwrites. Write errors
-    /// are ignored here and reported with the final report.
+    /// Writes an interim report to each destination that a later report can overwrite. If the
+    /// grader itself failed in a test, the files with points are removed instead. Write errors are
+    /// ignored here, because writing the final report detects them.
     pub fn write_interim(&self, report: &Report, scoring: &ScoringRules) {
         let is_judged = report.not_judged().next().is_none();
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
@@ -239,8 +240,8 @@ impl Outputs {
         }
     }
 
-    /// Writes a result that explains why no test was run, for each format that a grading platform
-    /// waits for. If the submission is not at fault, the file with points is removed instead, so
+    /// Writes a result that explains why no test was run, in each format that a grading platform
+    /// requires. If the submission is not at fault, the file with points is removed instead, so
     /// that the platform assigns no grade.
     ///
     /// # Errors
@@ -286,8 +287,8 @@ impl Outputs {
         (format.render)(report, &Options { points, flaky: self.flaky, assignment })
     }
 
-    /// Renders the result for a submission whose tests were not run. Returns `None` if no grading
-    /// platform waits for a result in `format`.
+    /// Renders the result for a submission whose tests were not run. Returns `None` if `format` has
+    /// no such result, because no grading platform requires one.
     fn render_ungraded(&self, format: &Format, reason: &str, details: &str) -> Option<String> {
         let ungraded = Ungraded { reason, details, assignment: self.assignment.as_ref() };
         format.render_ungraded.map(|render| render(&ungraded))

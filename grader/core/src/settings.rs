@@ -149,8 +149,8 @@ pub struct Settings {
     pub file: Option<File>,
 }
 
-/// Specifies which settings files may be used if they were found by searching the parent folders,
-/// and not given on the command line.
+/// Specifies which discovered settings files may be used. A file is *discovered* if it was found by
+/// searching the parent folders, instead of being given on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiscoveredFiles {
     /// Any discovered file is used. A file inside a submission may only set a few keys.
@@ -195,8 +195,8 @@ impl Settings {
         if let Some(file) = explicit_file {
             return Self::read(file, true, None, profile);
         }
-        // A command that gives points warns about every file that it ignores. It must therefore
-        // also see the files that contain only a student's own tests.
+        // With `OutsideSubmissions`, the result is for the course staff, so every ignored file must
+        // cause a warning. This includes a file that contains only a student's own tests.
         let is_relevant = |file: &PathBuf| {
             matches!(discovered, DiscoveredFiles::OutsideSubmissions)
                 || !in_submission::has_only_author_tests(file)
@@ -249,8 +249,8 @@ impl Settings {
             (settings, text) = profile::apply_profile(name, &text, path)?;
         }
         if package.is_some() {
-            // Remove the tests that the submission's author defined, because only some commands add
-            // them.
+            // Remove the tests that the submission's author defined. The commands that need these
+            // tests read them separately.
             settings.tests.clear();
         }
         // Use `.` for an empty folder, so that the file name `-` becomes `./-` and does not mean

@@ -36,8 +36,8 @@ pub fn answer(choice: &str, meaning: &str) -> Answer {
     Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
 }
 
-/// Creates a question whose only answer is `accept`. An instructor who does not accept must fix the
-/// cause of the question.
+/// Creates a question whose only possible answer is `accept`. An instructor who disagrees must
+/// instead fix the problem that the question reports.
 pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Question {
     Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
 }
@@ -45,13 +45,15 @@ pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Que
 /// Maps the ID of a combined question to the IDs of the per-student questions that it covers.
 type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 
-/// The state of a combined question, which covers a separate question for each of many students.
+/// The state of a combined question. If the same question applies to many students, the instructor
+/// sees one combined question instead of one question for each student.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Shared {
     /// The chosen answer to each per-student question, or `None` if that question is still open.
     pub choices: Vec<Option<String>>,
-    /// The ID of the combined question that covers all open per-student questions.
+    /// The ID of the combined question. It covers all per-student questions that are still
+    /// unanswered.
     pub id: String,
 }
 
@@ -82,8 +84,8 @@ struct AnswerRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     asked_as: Option<String>,
     choice: String,
-    /// If the answer is that an upload belongs to no listed student, this field contains a hash of
-    /// each student who was on the class list at that time. Spaces separate the hashes.
+    /// Hashes of the students who were on the class list when the instructor answered, separated by
+    /// spaces. Set only if the answer says that an upload belongs to none of these students.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
     /// The chosen branch, if the question is about the branches of a repository.
@@ -95,7 +97,7 @@ struct AnswerRecord {
 #[derive(Debug, Default)]
 pub struct Answers {
     stored_records: BTreeMap<String, AnswerRecord>,
-    /// The combined questions that the previous invocation left open.
+    /// The combined questions that were still unanswered after the previous invocation.
     open_parts: PartIdsByQuestion,
     /// Whether `stored_records` includes answers from the folders of merged shards. If so, the
     /// answers file of the class must be rewritten.
@@ -110,13 +112,13 @@ pub struct Answers {
 struct QuestionLog {
     /// Maps the current ID of a question to its other IDs, such as the IDs from earlier versions.
     former_ids: BTreeMap<String, BTreeSet<String>>,
-    /// The IDs from `--answer` that belong to a question that was asked. The value is the question
-    /// if the given choice is invalid, and `None` otherwise.
+    /// The question IDs from `--answer` arguments that matched a question of this invocation. Each
+    /// ID maps to `None` if its choice was valid, and to the question if its choice was invalid.
     used_ids: BTreeMap<String, Option<Question>>,
     /// The answers that will be stored, keyed by the current question ID.
     records: BTreeMap<String, AnswerRecord>,
     open_parts: PartIdsByQuestion,
-    /// The IDs of the only questions that `all=accept` currently answers. `None` means that
+    /// If set, `all=accept` answers only the questions with these IDs. `None` means that
     /// `all=accept` is not restricted.
     shown_ids: Option<BTreeSet<String>>,
 }
@@ -292,8 +294,8 @@ impl Answers {
     /// Removes and returns the `--answer` arguments for questions that were `shown` earlier but
     /// were not asked in this invocation.
     ///
-    /// One answer can make another question unnecessary. Therefore nothing is removed unless at
-    /// least one other `--answer` argument was used.
+    /// Such an argument is tolerated because another answer may have made its question unnecessary.
+    /// If no `--answer` argument matched a question, nothing is removed.
     pub fn drop_lapsed<'a>(&mut self, shown: impl Iterator<Item = &'a Question>) -> Vec<String> {
         let used_ids: BTreeSet<String> = self.lock_log().used_ids.keys().cloned().collect();
         let lapsed =

@@ -40,8 +40,8 @@ struct ExceptionLine {
     ids: Vec<String>,
     /// Whether the first entry of `ids` comes from the column `id`.
     has_id_cell: bool,
-    /// The student's name. If the line also has an ID, the name is only checked for conflicts, so
-    /// it must not be the name of a different student.
+    /// The student's name. If the line also has an ID, the ID selects the student. The line is then
+    /// rejected if the name belongs to a different student.
     person_name: Option<String>,
     exception: Exception,
 }
@@ -243,9 +243,10 @@ impl<'a> StudentIndex<'a> {
             row_students.insert(name);
         }
         let mut matched = self.find_by_cell(name);
-        // Use only the summary row with this ID if the ID is in the column `id`, or if the lookup
-        // did not find that row's student. Otherwise keep all matches, because in another column
-        // the same text may also be the number of a different student.
+        // `name` may be the ID of a row in the grade summary. Select only that row if `name` is in
+        // the column `id`, or if `find_by_cell` did not find the row's student. Otherwise keep all
+        // matches, because in another column the same text may be the number of a different
+        // student.
         if is_row && (line.has_id_cell || matched.is_disjoint(&row_students)) {
             matched.clone_from(&row_students);
         }

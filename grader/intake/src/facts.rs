@@ -1,5 +1,5 @@
-//! Reads and writes `facts.json`. The file records which version of an upload each submission time,
-//! manual score and export of a class refers to.
+//! Reads and writes `facts.json`. A student can upload several versions of their work. The file
+//! records which version each submission time, manual score and exported grade belongs to.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -22,12 +22,13 @@ pub struct Facts {
     pub noted: Noted,
     /// The data that is in the file on disk, used to detect changes.
     on_disk: Noted,
-    /// The output folders, of the class or of its shards, that have no [`FormerDigests`] yet.
+    /// The output folders that have no [`FormerDigests`] yet. Each folder belongs to the class or
+    /// to one of its shards.
     unmigrated_folders: Vec<PathBuf>,
 }
 
-/// The digests that an earlier version computed for submissions. The outer key is the current
-/// digest, and the inner key is the folder of the submission.
+/// The digests that an earlier version of the grader computed for submissions. The outer key is the
+/// current digest, and the inner key is the folder of the submission.
 pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 
 /// The content of the file `facts.json`.
@@ -37,16 +38,17 @@ pub struct Noted {
     /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
     /// without a submission are omitted.
     pub uploads: BTreeMap<String, String>,
-    /// For each student ID, maps each submission time from a table and each manual score to the
-    /// digest that the student's work had when that value was first seen.
+    /// Records which work each manual score, and each submission time from a table, belongs to. The
+    /// outer key is the student ID, and the inner key identifies the score or the time. The value
+    /// is the digest that the student's work had when the grader first saw that score or time.
     pub given: BTreeMap<String, BTreeMap<String, String>>,
     /// The past exports, keyed by file name and then by the heading of the grade column.
     pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
     /// The students who were removed from the class list, keyed by student ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left: BTreeMap<String, Leaver>,
-    /// The digests that earlier versions computed. `None` if only version 1.1 or earlier has graded
-    /// the class.
+    /// The digests that earlier versions of the grader computed. `None` if only version 1.1 or
+    /// earlier has graded the class.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_digests: Option<FormerDigests>,
 }
@@ -60,15 +62,17 @@ pub struct ExportHistory {
     /// The most recently exported grade of each student.
     pub(crate) last: GradesById,
     /// The grades that were exported for each student before the latest grade, oldest first. The
-    /// platform may still have or import any of these grades. When a class list shows one of these
-    /// grades, the older grades are dropped.
+    /// platform may still hold any of these grades, or may import it later. When a class list shows
+    /// one of these grades, the grades before it are removed from this list.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, Vec<String>>,
-    /// The single earlier grade of each student that version 1.1 stored. This field is only read.
+    /// The previous exported grade of each student, as version 1.1 of the grader stored it. This
+    /// field is read from the file, but never written.
     #[serde(default, skip_serializing)]
     pub(crate) before: GradesById,
     /// Each student's grade cell in the latest class list, and how often that cell has changed. The
-    /// count invalidates an answer about a grade when the same grade is entered again.
+    /// count reveals a change even if an earlier grade is entered again. Such a change invalidates
+    /// the instructor's answer to a question about the grade.
     pub(crate) cells: BTreeMap<String, (String, u64)>,
     /// The digest of each row's submission at the time of the export, keyed by row ID.
     pub(crate) uploads: BTreeMap<String, String>,
@@ -125,18 +129,19 @@ impl Facts {
         }
     }
 
-    /// Returns `true` if the stored file records no upload, as in a class graded by version 1.0.
+    /// Returns `true` if `facts.json` records no upload, for example because version 1.0 of the
+    /// grader graded the class.
     pub fn is_new(&self) -> bool {
         self.on_disk.uploads.is_empty()
     }
 
-    /// Returns the recorded digests from earlier versions, and the output folders that have no such
-    /// record yet.
+    /// Returns the recorded digests that earlier versions of the grader computed, and the output
+    /// folders that have no such record yet.
     pub fn former_digests(&self) -> (FormerDigests, &[PathBuf]) {
         (self.noted.former_digests.clone().unwrap_or_default(), &self.unmigrated_folders)
     }
 
-    /// Records the complete set of digests that earlier versions computed.
+    /// Records the complete set of digests that earlier versions of the grader computed.
     pub fn note_former_digests(&mut self, digests: FormerDigests) {
         self.noted.former_digests = Some(digests);
     }

@@ -30,7 +30,8 @@ pub(crate) struct ParsedName {
 }
 
 /// Matches a file name with a copy number. Canvas, browsers and file managers insert such a number
-/// before the extension if the name is already in use. After `-7`, Canvas inserts a UUID instead.
+/// before the extension if the name is already in use. Canvas numbers the copies up to `-7`, and
+/// inserts a UUID in later copies.
 static COPY_NUMBER_REGEX: LazyLock<Regex> = LazyLock::new(|| {
     let uuid = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     compile_regex(&format!(r"^(.+?)(?: ?\((\d{{1,3}})\)|-(\d{{1,3}}|{uuid}))((?:\.[A-Za-z]\w*)*)$"))

@@ -115,8 +115,9 @@ impl List {
 
     /// Returns `true` if the class list specifies the path of each submission.
     ///
-    /// A column with a synonymous heading, such as `repository`, may contain URLs. Such a column is
-    /// used only if it has no URLs and there is no column `path`.
+    /// A column with the heading `path` is always used. A column with a synonym as its heading,
+    /// such as `repository`, may contain URLs. Such a column is used only if it has no URLs and
+    /// there is no column `path`.
     pub fn has_paths(&self) -> bool {
         let is_url =
             |row: &Row| self.table.cell(row, Column::Path).is_some_and(|cell| cell.contains(':'));

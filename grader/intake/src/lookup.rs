@@ -76,8 +76,8 @@ impl Name {
         Self::new(text, vec![letters_key(text)])
     }
 
-    /// Creates a name for a person. A loose match ignores case, punctuation and accents, and allows
-    /// the words to be rotated.
+    /// Creates a name for a person. A loose match ignores case, punctuation and accents. The words
+    /// may also be rotated, so `Ann Lee` matches `Lee Ann`.
     pub(crate) fn from_person(text: &str) -> Self {
         Self::new(text, name_keys(text))
     }
@@ -93,7 +93,7 @@ pub(crate) struct MatchDistance {
 }
 
 impl MatchDistance {
-    /// Returns `true` if the full names matched with identical spelling.
+    /// Returns `true` if the names matched exactly, and the match did not need a fallback name.
     pub(crate) fn is_exact(self) -> bool {
         self == Self::default()
     }

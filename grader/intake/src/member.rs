@@ -13,7 +13,8 @@ pub struct Member {
     /// The unique ID of the student. The ID comes from the platform, from the class list, or from
     /// the name of a folder or archive.
     pub id: String,
-    /// The ID that the class list alone gives the student. `None` if the student is not listed.
+    /// The student's ID according to the class list, without regard to any upload. `None` if the
+    /// student is not on the list.
     pub listed_as: Option<String>,
     /// The student's other IDs and names, normalized for matching.
     pub aliases: BTreeSet<String>,
@@ -32,12 +33,13 @@ pub struct Member {
     /// The paths of the files in the student's upload, and of the folder into which they are
     /// unpacked.
     pub upload_paths: Vec<PathBuf>,
-    /// The open questions about which student an upload belongs to.
+    /// The unanswered questions for the instructor about which student an upload belongs to.
     pub questions: Vec<Question>,
 }
 
-/// A type that can be viewed as a student (`Member`). `S` is the package type, which callers of the
-/// released API may specify.
+/// A type that can be viewed as a student (`Member`). This trait does not use `S`. The parameter
+/// exists so that the deprecated `Entry<S>` of the `classroom` crate can implement the trait for
+/// its package type `S`.
 pub trait AsMember<S = ()> {
     fn as_member(&self) -> Cow<'_, Member>;
 }

@@ -68,8 +68,8 @@ impl Ids<'_> {
 
 /// Returns `true` if `name` refers to the submission `id` or to a folder that contains it.
 ///
-/// `name` may start with an apostrophe. The summary adds an apostrophe to names that a spreadsheet
-/// would treat as a formula, such as `=ann`.
+/// `name` may start with an apostrophe. The class summary adds an apostrophe to names that a
+/// spreadsheet would treat as a formula, such as `=ann`.
 pub fn means(name: &str, id: &str) -> bool {
     let is_formula = |bare: &&str| !bare.trim_start().starts_with(char::is_alphanumeric);
     let unescaped = name.strip_prefix('\'').filter(is_formula);

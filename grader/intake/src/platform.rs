@@ -85,8 +85,8 @@ pub(crate) struct IndexFile {
     /// Extracts the submission number from the name of a folder that the index file describes.
     /// Returns `None` for other names.
     pub(crate) folder_number: fn(&str) -> Option<&str>,
-    /// Reads the given index files and adds their information to the uploads. Returns the names of
-    /// the uploads that are not used.
+    /// Reads the given index files and adds their information to the uploads. Removes the uploads
+    /// that a later attempt has replaced, and returns their names.
     pub(crate) apply: fn(&[PathBuf], &mut Vec<Upload>) -> Result<Vec<String>>,
 }
 
@@ -98,7 +98,7 @@ pub(crate) enum Identity {
     Number(Column),
     /// The platform uses an email address, and a student ID that was entered manually.
     Email,
-    /// The platform uses the fields that occur in the pattern of its file names.
+    /// The grader identifies the student by the parts of the upload's file name.
     FileName,
 }
 
@@ -117,15 +117,16 @@ pub(crate) enum GroupIds {
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "the habits of a platform are independent")]
 pub struct Importer {
-    /// The name of the platform as a value of `--export` and in the names of exported files.
+    /// The platform's name, as used in the `--export` flag and in the names of exported files.
     pub name: &'static str,
     pub platform: class::Platform,
     /// The label of the button on the platform's website that uploads the zip file with feedback.
     pub feedback_button: &'static str,
     /// Whether the platform's class list contains all assignments. If so, the grader must store
-    /// which assignment the class is for.
+    /// which of these assignments is being graded.
     pub lists_all_assignments: bool,
-    /// The heading of the comment column, if an import replaces the comments on the platform.
+    /// The heading of the column for feedback comments. It is set if importing a grade file also
+    /// replaces the comments on the platform.
     pub comment_column: Option<&'static str>,
     /// Whether the platform accepts more points than the maximum of the assignment.
     pub(crate) accepts_bonus: bool,
@@ -148,8 +149,8 @@ pub struct Importer {
 pub(crate) struct FeedbackRecipients<'a> {
     /// The platform's numeric IDs of the students who should receive the feedback.
     pub(crate) student_ids: Vec<u64>,
-    /// The origin and the platform's number of the students' upload, if the upload came from this
-    /// platform.
+    /// The `Origin` of the students' upload, and the number by which the platform identifies that
+    /// upload. `None` if no upload came from this platform.
     pub(crate) upload: Option<(&'a Origin, u64)>,
     pub(crate) is_from_platform: bool,
     /// Whether the assignment may be a group assignment.

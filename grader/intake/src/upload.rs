@@ -153,9 +153,9 @@ impl Upload {
         for part in &self.parts {
             attempts.entry(part.attempt).or_default().push(part);
         }
-        // A receipt quotes the text that the student typed. That text may be code, or a URL that
-        // was submitted instead of files. If the attempt has other files too, drop a receipt whose
-        // content is not recognized.
+        // A receipt is a file that the platform generates, and it quotes the text that the student
+        // typed. That text may be code, or a URL that was submitted instead of files. If the
+        // attempt has other files too, drop a receipt whose content is not recognized.
         for parts in attempts.values_mut().filter(|parts| parts.len() > 1) {
             parts.retain(|part| {
                 !part.is_receipt || FileKind::detect(&part.path) != FileKind::Unknown

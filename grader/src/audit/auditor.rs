@@ -1,4 +1,5 @@
-//! Builds and tests one entry of an audit, and evaluates the result.
+//! Builds and tests one entry of an audit, and evaluates the result. An entry is a solution that is
+//! known to be faulty or known to be correct.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -23,10 +24,12 @@ use crate::terminal::Progress;
 use crate::workers::TaskContext;
 use crate::workers::environment::{Environment, GradeOptions};
 
-/// The reason that is reported if an entry's time limit expired before all runs were made.
+/// The reason that is reported if the time limit for one audited solution expired before all its
+/// runs had finished.
 const TIMEOUT_REASON: &str = "its tests did not finish in time";
 
-/// Builds and tests the entries of an audit, which are known faulty and known correct solutions.
+/// Builds and tests the entries of an audit. An entry is a solution that is known to be faulty or
+/// known to be correct.
 pub(crate) struct EntryAuditor<'a> {
     /// The options of the audit, resolved from the flags and the settings.
     pub(crate) plan: &'a AuditPlan,
@@ -48,10 +51,10 @@ pub(crate) enum Finding {
 }
 
 impl EntryAuditor<'_> {
-    /// Builds one entry and runs the suites of its lab.
+    /// Builds one audited solution, and runs the suites of its lab.
     ///
     /// # Errors
-    /// Returns an error only for a failure that is not the entry's fault.
+    /// Returns an error only for a failure that the solution did not cause.
     pub(crate) fn audit_entry(
         &self,
         packaged: &AnyEntry,
@@ -140,8 +143,9 @@ impl EntryAuditor<'_> {
         self.environment.grade(&source, &tests, options, logs, task)
     }
 
-    /// Explores a bug for at most `time`, with as many parallel runs as the plan allows. Stops when
-    /// a run fails or produces a warning. Returns `None` if the exploration was interrupted.
+    /// Runs random scenarios against the faulty solution `packaged` for at most `time`, with as
+    /// many parallel runs as the plan allows. Stops when a run fails or produces a warning. Returns
+    /// `None` if the exploration was interrupted.
     pub(crate) fn explore(
         &self,
         packaged: &PackagedEntry<AboutBug>,

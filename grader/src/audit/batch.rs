@@ -18,14 +18,13 @@ use crate::proof::Proof;
 use crate::terminal::{Progress, counter};
 use crate::workers::{self, Message, TaskContext, WorkerPool};
 
-/// Wall-clock time that one audit entry gets for every `ITERATIONS_PER_BLOCK` iterations of its
-/// suites, including the build.
+/// Wall-clock time limit for auditing one solution, per `ITERATIONS_PER_BLOCK` iterations of its
+/// suites. The limit includes the build.
 const TIME_PER_BLOCK: Duration = Duration::from_mins(20);
 const ITERATIONS_PER_BLOCK: u64 = 50;
 
-/// Multiplies the number of solutions that are tested at once, compared with the grading of a
-/// class. An audit can test more solutions at once, because solutions whose runs sleep leave much
-/// of the machine idle.
+/// An audit tests this many times as many solutions at once as the grading of a class does. This is
+/// possible because runs that sleep leave much of the machine idle.
 const CONCURRENCY_FACTOR: usize = 2;
 
 /// The results of all audited solutions, in the order of the corpus entries.
@@ -35,8 +34,8 @@ pub(crate) struct Findings {
     pub(crate) bugs: Vec<Bug>,
     /// The results of the correct solutions.
     pub(crate) variants: Vec<Variant>,
-    /// The exit code of the first error that prevented an entry from being audited, if any. Such an
-    /// error is not the entry's fault.
+    /// The exit code of the first error that prevented a solution from being audited, if any. The
+    /// solution is not to blame for such an error.
     pub(crate) first_error_code: Option<u8>,
 }
 
@@ -70,7 +69,7 @@ impl EntryAuditor<'_> {
         Proof { environment, catalogue, tests: &tests, scheme, time_limit: time }.check()
     }
 
-    /// Returns the wall-clock time limit for one audit entry.
+    /// Returns the wall-clock time limit for auditing one solution.
     fn entry_time_limit(&self) -> Duration {
         let blocks = self.plan.count.max(self.plan.variants_count).div_ceil(ITERATIONS_PER_BLOCK);
         TIME_PER_BLOCK * u32::try_from(blocks).unwrap_or(u32::MAX)

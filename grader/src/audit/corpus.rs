@@ -17,9 +17,9 @@ use crate::build::manifest::Manifest;
 use crate::lab::{Lab, Labs};
 use crate::plan::toolkit::Toolkit;
 
-/// Name of the file that lists the changes that turn the reference solution into an entry.
+/// Name of the file that lists how a corpus entry differs from the reference solution.
 const CHANGES_FILE: &str = "changes.toml";
-/// Name of an entry's folder whose files replace the files of the reference solution.
+/// Name of a subfolder of a corpus entry. Its files replace the files of the reference solution.
 const SOURCES_FOLDER: &str = "src";
 
 /// One faulty or correct solution in the audit corpus. `A` is the type of its description.
@@ -121,7 +121,8 @@ impl<A: EntryDescription> Entry<A> {
     }
 
     /// Returns whether the entry has no sources and no changes. Such an entry refers to a bug that
-    /// is built into the lab's breakable solution, which can violate a rule on demand.
+    /// is built into the lab's breakable solution. That solution has bugs that can be switched on
+    /// by name.
     pub(crate) fn is_built_in_bug(&self) -> bool {
         [Manifest::FILE, CHANGES_FILE, SOURCES_FOLDER]
             .iter()

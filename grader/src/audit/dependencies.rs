@@ -1,4 +1,5 @@
 //! Reads the dependencies of reference solutions and audit entries from their `Cargo.toml` files.
+//! An audit entry is a correct or deliberately buggy solution that the audit tests.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Generates a Cargo package for each selected entry of the audit corpus.
+//! Generates a Cargo package for each selected entry of the audit corpus. An entry is a solution
+//! with a known bug, or a correct variant.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,7 +25,8 @@ use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::suggest::hint;
 
-/// The packages of all entries that are selected for an audit.
+/// The Cargo packages of the entries (known bugs and correct variants) that are selected for an
+/// audit.
 pub(crate) struct Packages {
     /// The selected entries. The bugs come before the variants.
     pub(crate) entries: Vec<AnyEntry>,
@@ -96,8 +98,8 @@ impl<A: EntryDescription> PackagedEntry<A> {
     }
 }
 
-/// Returns the files of a package called `name`, which wraps the package `breakable` and enables
-/// its built-in bug `name`.
+/// Returns the files of a generated package called `name`. The package wraps `breakable`, a
+/// solution with built-in bugs, and enables the bug called `name`.
 fn built_in_bug_files(name: &str, breakable: &str) -> SourceFiles {
     let manifest = format!(
         "[package]\nname = {name:?}\nedition = \"2024\"\n\n[dependencies]\ncontracts = \"*\"\n\
@@ -244,8 +246,8 @@ impl Packages {
     /// entries.
     ///
     /// # Errors
-    /// Returns an error if an entry needs a different version of a dependency than another entry or
-    /// a reference.
+    /// Returns an error if two entries, or an entry and a reference solution, need different
+    /// versions of the same dependency.
     pub(crate) fn build_settings(
         &self,
         settings: &BuildSettings,
@@ -275,9 +277,9 @@ impl Packages {
         self.references.keys().filter_map(breakable).collect()
     }
 
-    /// Extends the build error `stop` with the names of the entries that have extra dependencies.
-    /// One of those dependencies may have caused the error, instead of the library that the message
-    /// mentions.
+    /// Adds the names of the audit entries that have extra dependencies to the build error `stop`.
+    /// The error may come from one of those dependencies, even if its message blames another
+    /// library.
     pub(crate) fn annotate_build_error(&self, stop: Stop) -> Stop {
         let with_extras =
             self.entries.iter().filter(|entry| !entry.extra_dependencies().is_empty());

@@ -25,7 +25,8 @@ const DEFAULT_VARIANTS_COUNT: u64 = 20;
 /// iterations takes many seconds.
 const DEFAULT_REAL_COUNT: u64 = 3;
 
-/// The resolved options of an audit, which select the entries and determine how they are tested.
+/// The resolved options of an audit. They select the entries (faulty solutions and correct
+/// variants), and determine how the entries are tested.
 #[derive(Debug)]
 pub(crate) struct AuditPlan {
     /// The labs whose entries are audited.
@@ -77,8 +78,8 @@ impl AuditPlan {
             |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
         let world_args = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
         let mut run_environment = RunEnvironment::new(&world_args, &Settings::default());
-        // Treat the code as trusted, because the corpus contains no student code. This applies only
-        // if the audit is neither sharded nor merged.
+        // Treat the code as trusted, because the audited solutions contain no student code. This
+        // applies only if the audit is neither sharded nor merged.
         if shard.is_none() && args.merge.is_empty() {
             run_environment.mark_trusted();
         }

@@ -1,4 +1,4 @@
-//! Formats the progress line that is printed when an entry of an audit is finished.
+//! Formats the progress line that is printed when an audit has finished testing one solution.
 
 use reports::audit::{Bug, Variant, VariantStatus};
 use reports::units::{duration, percent, plural};

@@ -1,4 +1,5 @@
-//! Loads the reference solutions that the entries of the audit corpus modify.
+//! Loads the reference solutions. `grader audit` modifies them to create the solutions that it
+//! tests.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

@@ -40,7 +40,8 @@ use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Progress, ProgressMode, Screen};
 
-/// The suite that is used to measure the simulation's speed-up and the number of runs per second.
+/// The suite that is used to measure the number of runs per second and the speed-up (simulated
+/// seconds per wall-clock second).
 const MAIN_SUITE: &str = "part2";
 /// A second suite whose speed-up is measured. It comes from another course, and has longer tests
 /// with more faults.

@@ -27,8 +27,8 @@ const OUTPUT_WIDTH: usize = 100;
 const LABEL_WIDTH: usize = 9;
 /// Maximum number of lines that are shown from the end of a server's output after a failure.
 const MAX_OUTPUT_LINES: usize = 20;
-/// An additional test for Raft servers that covers commands and restarts. Raft's first test only
-/// covers an election.
+/// ID of an additional test that `grader check` runs for Raft servers. This test covers commands
+/// and restarts, whereas the first Raft test covers only an election.
 const RAFT_RESTART_TEST: &str = "part3/basic-persistence";
 
 /// Runs the first simulated test of each contract that the submission's servers implement. For

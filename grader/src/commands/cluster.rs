@@ -86,7 +86,7 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     Ok(PASSED)
 }
 
-/// The options of the sharded command that are needed to generate the job files.
+/// The options from the user's command that are needed to generate the job files for its shards.
 struct ShardedOptions {
     /// The base seed, if the command line specifies it.
     seed: Option<Seed>,

@@ -37,7 +37,8 @@ enum CheckOutcome {
     Degraded(String),
     /// The requirement is not met, and grading does not work without it.
     Missing(String),
-    /// The check was skipped, because it needs a long build that may be unnecessary.
+    /// The check was skipped, because compiling the toolkit would take minutes, and the user may
+    /// not need this kind of submission.
     Skipped(String),
 }
 
@@ -48,7 +49,7 @@ use CheckOutcome::{Degraded, Missing, Satisfied, Skipped};
 pub(crate) fn diagnose_machine(args: &DoctorArgs, base: &BaseConfig) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let mut code = PASSED;
-    // Print each result immediately, because the trial builds take some time.
+    // Print each result immediately, because building the sample submissions takes some time.
     let mut show = |label: &str, outcome: CheckOutcome| {
         if interrupt.signal().is_some() {
             return Err(interrupt.stop());
@@ -118,7 +119,8 @@ pub(crate) fn diagnose_machine(args: &DoctorArgs, base: &BaseConfig) -> Result<u
 }
 
 /// Builds and runs a known-good submission of the given `kind` (a Rust package or JSON-lines
-/// servers). An optional trial is skipped if it would need the slow first build of the toolkit.
+/// servers). If `need` is not `Required` and the slow first build of the toolkit would be
+/// necessary, the check is skipped.
 ///
 /// Returns `None` if this kind of submission is irrelevant on this machine.
 fn run_trial(
@@ -233,8 +235,8 @@ fn check_style_tools(base: &BaseConfig) -> CheckOutcome {
     }
 }
 
-/// Converts the result of a trial with a known-good submission to a `CheckOutcome`. A failure
-/// becomes `Missing` if `is_needed` is true, and `Degraded` otherwise.
+/// Converts `trial`, the result of building and running a known-good submission, to a
+/// `CheckOutcome`. A failure becomes `Missing` if `is_needed` is true, and `Degraded` otherwise.
 fn trial_outcome(trial: Result<()>, is_needed: bool) -> CheckOutcome {
     match trial {
         Ok(()) => Satisfied("a known-good submission builds and runs".to_owned()),

@@ -126,8 +126,8 @@ pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8
 
 /// Reruns `test` with the seed of `search`, and returns the scenario in which the test fails.
 ///
-/// The scenario gets a different schedule when it runs outside of the test, so the caller must
-/// search for a run that fails again.
+/// Outside of the test, the same scenario runs with a different thread schedule and may pass. The
+/// caller must therefore search for a run that fails again.
 fn failing_scenario(
     test: &str,
     search: &SearchConfig,

@@ -122,8 +122,9 @@ fn toolchain_file() -> Result<File> {
     Ok(File::new(TOOLCHAIN_FILE, text))
 }
 
-/// Returns example JSON protocol lines for a lab that a course has defined. The list is empty for
-/// built-in labs, because their starters have methods for the protocol lines.
+/// Returns example lines of the JSON protocol for a lab that a course has defined. The list is
+/// empty for built-in labs, because their starter code already has methods that handle the
+/// protocol.
 fn example_lines(labs: Labs, base: &BaseConfig) -> Result<Vec<String>> {
     let Some(lab) = labs.iter().find(|lab| lab.folder.is_some()) else { return Ok(Vec::new()) };
     let interrupt = &Interrupt::listen()?;

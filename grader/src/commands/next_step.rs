@@ -32,8 +32,8 @@ pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> Stri
     next.map_or_else(String::new, |advice| format!("next: {advice}\n"))
 }
 
-/// Suggests `grader explore` for a Raft in Go that has passed its course's tests and was not
-/// explored. `folder` is the submission's path for the `-S` flag.
+/// Suggests `grader explore` for a Go implementation of Raft, if all tests have passed and the
+/// session included no exploration. `folder` is the submission's path for the `-S` flag.
 ///
 /// The course's tests miss many bugs, so this suggestion is printed even if the output is not a
 /// terminal.
@@ -71,7 +71,7 @@ fn choose_advice(
     suites: &[SuiteInfo],
     suites_run: &BTreeMap<&str, bool>,
 ) -> Option<String> {
-    // Require a contract (`needs`) to exclude Go labs, which get their suggestion from
+    // Exclude Go labs, whose suites do not set `needs`. Go labs get their suggestion from
     // `suggest_go_exploration`.
     let is_exploration =
         |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.needs.is_some();

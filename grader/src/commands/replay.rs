@@ -153,8 +153,8 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     Ok(code)
 }
 
-/// Returns the program that runs the `planned` test. A scenario for a lab in Go needs the scenario
-/// player, and `planned` then gets the player's resource limits.
+/// Returns the program that runs the `planned` test. For a lab in Go, a separate program plays a
+/// scenario. In that case, `planned` gets the resource limits of that program.
 fn select_program(
     harness: &Harness,
     args: &ReplayArgs,
@@ -241,8 +241,8 @@ fn short_command(args: &ReplayArgs) -> Option<String> {
         .then(|| format!("grader replay{}", failure.unwrap_or_default()))
 }
 
-/// Returns the arguments for the replay. If `args` has a seed, they are `args` itself. Otherwise,
-/// they come from a failure that is recorded in a report, and that failure is returned too.
+/// Returns `args` unchanged if it has a seed. Otherwise, looks up a failure in a report, and
+/// returns the arguments that replay this failure together with the failure.
 fn resolve_args(
     args: ReplayArgs,
     base: &BaseConfig,

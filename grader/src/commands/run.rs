@@ -161,8 +161,8 @@ impl RunCommand<'_> {
         let may_be_machine_fault =
             (is_out_of_time && !has_points) || build::trial::has_crash_or_exit(&report);
         if is_graded && may_be_machine_fault && interrupt.signal().is_none() {
-            // Create a new `Interrupt` for the trial, because the deadline may have cancelled the
-            // token of `interrupt`.
+            // Check the machine with a trial build. That build needs a new `Interrupt`, because the
+            // deadline may have cancelled the token of `interrupt`.
             BuildContext::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
         }
         self.publish_report(&report, part, &harness, &interrupt)?;
@@ -369,9 +369,9 @@ impl RunCommand<'_> {
     fn print_report(&self, report: &Report, is_saved: bool, advice: &str) -> Result<()> {
         let Self { plan, base, outputs } = *self;
         let screen = outputs.screen();
-        // Printed commands are shortened by relying on the current folder and the session history.
-        // Do this only on a terminal, because a log file may be read on another machine, which has
-        // neither.
+        // The commands in the report can be shorter if they rely on the current folder and the
+        // session history. Shorten them only on a terminal, because a log file may be read on
+        // another machine, without that folder and history.
         let folder = current_folder().ok().filter(|_| screen.is_terminal());
         let is_latest_in = |folder: &Path| {
             let latest = base

@@ -53,8 +53,8 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     let services: Vec<CiService> = CiService::all().filter(is_wanted).collect();
 
     let mut installer = Installer::new(&project, &base.settings)?;
-    // The user may have renamed a workflow that still uses the folder `ci`, so that folder must be
-    // updated too.
+    // If the user has renamed a CI workflow file, this command does not find the file. The workflow
+    // still uses the folder `ci`, so update that folder anyway.
     let has_renamed_workflow = path.join(ci::ARCHIVE_PATH).exists()
         && services.iter().all(|service| service.is_autograder());
     let checked_services: Vec<CiService> =

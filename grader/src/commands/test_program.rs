@@ -53,8 +53,9 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
             let is_joined = wants_single_process || !builder.artifacts.lacks_suites()?;
             let isolation = if is_joined { Isolation::None } else { Isolation::Full };
             let programs = builder.build_programs(&package, isolation)?;
-            // If the submission uses locks that cost points, prefer the separate judge and node
-            // programs. Only a separate judge is told about those locks.
+            // If the submission uses locks that the lab penalizes, prefer to run the judge and the
+            // submission as separate programs. Only a separate judge receives the list of those
+            // locks.
             let may_join = wants_single_process
                 || !lock_rules::any_costs_points(&read_found_locks(&programs.node)?);
             create_launcher(&programs.node, programs.single_process.filter(|_| may_join), builder)
@@ -64,8 +65,9 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
     Ok(PASSED)
 }
 
-/// Returns the path of the program that runs the tests of `node`. This is the single-process
-/// program `joined` if it is given, and otherwise the judge.
+/// Returns the path of the program that runs the tests. `node` is the program that hosts the
+/// submission. `joined`, if given, runs the tests and the submission in one process. Without
+/// `joined`, the judge runs the tests.
 ///
 /// Every released version of `labtest` expects just one path. If the program needs environment
 /// variables, this function therefore returns a wrapper script that sets them.

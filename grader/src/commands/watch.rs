@@ -49,8 +49,8 @@ pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> 
             let mut rerun_words = words.clone();
             rerun_words.push("--rerun-failed".into());
             let status = spawn_grader(&rerun_words)?;
-            // Treat a failed build as a failure, so that the full run below does not try the same
-            // build again.
+            // Count a build error as a test failure, so that the full run below does not repeat the
+            // failed build.
             is_failing = has_failures(status) || status.code() == Some(i32::from(BUILD_FAILED));
         }
         if !is_failing && interrupt.signal().is_none() {

@@ -41,22 +41,22 @@ pub struct AboutBug {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum BugStatus {
-    /// The bug's suites catch the bug with a probability of at least 99 % within the audit's number
-    /// of iterations. If specific tests are intended for the bug, those tests also reach this
-    /// probability.
+    /// The suites that should catch the bug do so with a probability of at least 99 % within the
+    /// audit's number of iterations. If specific tests are intended to catch the bug, those tests
+    /// also reach this probability.
     Caught,
-    /// The bug's suites catch the bug with a probability of at least 99 %, but the tests that are
-    /// intended for the bug do not reach this probability.
+    /// The suites that should catch the bug do so with a probability of at least 99 %. The specific
+    /// tests that are intended to catch the bug do not reach this probability.
     Elsewhere,
-    /// The bug's suites sometimes catch it, but with a probability below 99 %.
+    /// The suites that should catch the bug sometimes do so, but with a probability below 99 %.
     Seldom,
     /// The suites that should catch the bug never caught it.
     Missed,
-    /// The bug's suites catch it with a probability below 99 %, but an exploration found the bug as
-    /// expected.
+    /// The suites that should catch the bug do not reach a probability of 99 %, but an exploration
+    /// found the bug as expected.
     Explored,
-    /// The bug's suites catch it with a probability below 99 %. An exploration is expected to find
-    /// the bug, but no exploration was run.
+    /// The suites that should catch the bug do not reach a probability of 99 %. An exploration is
+    /// expected to find the bug, but no exploration was run.
     NotExplored,
     /// There is no result, because the faulty solution does not build or its runs produced no
     /// verdict.

@@ -57,7 +57,7 @@ pub enum Topic {
     /// It is unclear how late the work is. This question applies only if the submission's tests
     /// awarded points.
     Late,
-    /// The points were set manually for files that differ from the current upload.
+    /// The instructor set the points manually, but the submission's files have changed since then.
     Exception,
 }
 
@@ -73,18 +73,19 @@ pub struct Answer {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[cfg_attr(test, schemars(!default, !skip_serializing_if))]
     pub line: String,
-    /// The folder of the work that this answer selects for the grade, if that work was graded.
+    /// The folder of the student's work that counts for the grade if this answer is chosen. `None`
+    /// if that work was not graded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// Path of the report for the work that this answer selects, relative to the class's reports
-    /// folder.
+    /// Path of the report on the student's work that counts if this answer is chosen. The path is
+    /// relative to the class's reports folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
 }
 
 impl Question {
-    /// Returns whether this is a tentative question about untested files. After grading, such a
-    /// question remains for only a few submissions.
+    /// Returns whether this is a tentative question about untested files. Grading usually makes
+    /// such a question unnecessary.
     pub fn is_remote(&self) -> bool {
         self.is_tentative && self.topic == Topic::Untested
     }
@@ -108,8 +109,8 @@ impl Row {
 }
 
 impl Class {
-    /// Returns each distinct open question, with the students' result rows that the question keeps
-    /// under review.
+    /// Returns each distinct unanswered question for the instructor, together with the students'
+    /// result rows that are under review because of that question.
     pub fn questions(&self) -> Vec<(&Question, Vec<&Row>)> {
         let mut questions: Vec<(&Question, Vec<&Row>)> = Vec::new();
         let mut indices = std::collections::BTreeMap::new();

@@ -46,9 +46,9 @@ pub struct Affected {
     pub failed: u64,
 }
 
-/// The key that groups the failures of different submissions, which consists of the kind, the
-/// property and the normalized message. Source locations are omitted, because they are not
-/// comparable. The message is empty if a property is set.
+/// The key that groups the failures of different submissions. It consists of the failure's kind,
+/// the violated property and the normalized message. The message is empty if a property is set.
+/// Source locations are omitted, because they cannot be compared between submissions.
 type FailureKey = (FailureKind, Option<Box<str>>, String);
 
 impl Survey {

@@ -61,8 +61,8 @@ pub fn render(class: &Class, options: Options) -> String {
     text
 }
 
-/// Renders the open review questions for the instructor, before the class is graded. Grading may
-/// make some questions unnecessary, so those questions are listed separately.
+/// Renders the unanswered questions for the instructor, before the class is graded. The questions
+/// that grading may make unnecessary are listed separately.
 pub fn questions(class: &Class, options: Options) -> String {
     let questions = class.questions().into_iter();
     let (remote, rest): (Vec<_>, Vec<_>) = questions.partition(|entry| entry.0.is_remote());
@@ -179,8 +179,8 @@ fn totals_text(class: &Class) -> String {
     text
 }
 
-/// Returns one line for each incomplete sandbox configuration, with the number of submissions that
-/// ran under it.
+/// Returns warnings about submissions that ran without some sandbox protections. Submissions with
+/// the same warning share one line, which gives their number.
 pub(crate) fn sandbox_warnings(rows: &[Row]) -> Vec<String> {
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
     for text in rows.iter().filter_map(|row| row.confinement.as_deref()) {

@@ -23,8 +23,8 @@ use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
 use crate::verdict::TestVerdict;
 
-/// Maximum number of lines of a failure's details that are shown. A report from another source may
-/// contain any number of lines.
+/// Maximum number of lines of a failure's details that are shown. The limit is needed because a
+/// report that another program wrote may contain any number of lines.
 pub(super) const MAX_DETAIL_LINES: usize = 400;
 
 /// Maximum number of tests that are expanded when the page loads. With more, individual tests would

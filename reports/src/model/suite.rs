@@ -20,7 +20,8 @@ pub struct SuiteReport {
     #[cfg_attr(test, schemars(!default, with = "Option<crate::schema::Names<Clock>>"))]
     pub clock: Option<Clock>,
     /// Whether the suite's tests check the submission's source code instead of running it. Each
-    /// such check is performed once and is counted as one run. It has no seeds, rates or costs.
+    /// such check is performed once and is counted as one run. A source check has no seeds, failure
+    /// rates or resource costs.
     #[serde(default, rename = "reads")]
     #[cfg_attr(test, schemars(!default))]
     pub evidence: Evidence,
@@ -38,8 +39,8 @@ pub struct SuiteReport {
 }
 
 impl SuiteReport {
-    /// Returns `true` if the suite's tests run the submission, and therefore have seeds, rates and
-    /// costs.
+    /// Returns `true` if the suite's tests run the submission. Only such tests have seeds, failure
+    /// rates and resource costs.
     pub fn has_runs(&self) -> bool {
         self.evidence == Evidence::Runs
     }
@@ -60,7 +61,8 @@ pub enum Evidence {
     /// The verdicts are based on running the submission.
     #[default]
     Runs,
-    /// Each verdict is based on one check of the source code, which has no seeds, rates or costs.
+    /// Each verdict is based on one check of the source code. Such a check has no seeds, failure
+    /// rates or resource costs.
     Sources,
 }
 
@@ -92,8 +94,8 @@ pub struct IterationReport {
     /// Number of finished iterations whose duration is unknown, because a run wrote no result
     /// record.
     pub unmeasured: u64,
-    /// Number of iterations that exceeded the time limit, including iterations with missing runs.
-    /// Each such iteration is a failure of the whole group of suites.
+    /// Number of iterations that exceeded the time limit, even if some of their runs did not
+    /// finish. Each such iteration is a failure of the whole group of suites.
     pub over: u64,
     /// The minimum, median and maximum duration of an iteration, in seconds on the clock in use
     /// (simulated or real). `None` until an iteration has been measured.

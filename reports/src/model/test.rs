@@ -31,9 +31,10 @@ pub struct TestReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
     /// The result of rerunning the test on the real clock. A test that affects the points is rerun,
-    /// for example, if its simulated runs failed often or were replaced by second attempts. If a
-    /// rerun passes and none fails, the test is marked as disputed. It then gets its points, unless
-    /// the instructor overrules the reruns.
+    /// for example, if its simulated runs failed often or if it has `replaced_runs`.
+    ///
+    /// If a rerun passes and no rerun fails, the test is marked as disputed. A disputed test gets
+    /// its points, unless the instructor overrules the reruns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
     /// Number of runs that were requested.
@@ -48,8 +49,9 @@ pub struct TestReport {
     /// Number of runs that neither passed nor failed, for example because of an error in the
     /// toolkit.
     pub errors: u64,
-    /// Number of runs whose failure did not recur with the same seed, so that the result of the
-    /// repeated run is used instead. Seeds are repeated only if the session awards points.
+    /// Number of runs that failed, but whose failure did not occur again in a retry with the same
+    /// seed. The result of the retry counts instead. Runs are retried only if the session awards
+    /// points.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub disturbed_runs: u64,
@@ -62,8 +64,9 @@ pub struct TestReport {
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_clock_failures: u64,
-    /// Number of runs that passed only in a second attempt, on the real clock or without pacing.
-    /// These runs are included in `failed` only if the instructor overrules `second_opinion`.
+    /// Number of runs that passed only in a second attempt. The second attempt uses the real clock,
+    /// or turns off pacing (which slows down the busy clients of a Go test). These runs are
+    /// included in `failed` only if the instructor overrules `second_opinion`.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub replaced_runs: u64,
@@ -205,8 +208,9 @@ impl TestReport {
         }
     }
 
-    /// Returns `true` if all planned runs of the test finished and passed. Also returns `true` if a
-    /// pass on the real clock replaces the verdict of the simulated runs.
+    /// Returns `true` if all planned runs of the test finished and passed. Also returns `true` if
+    /// the test passed when it was rerun on the real clock, and that result counts instead of the
+    /// simulated runs.
     pub fn is_passed(&self) -> bool {
         (self.verdict == TestVerdict::Pass && self.not_made() == 0) || self.passes_on_real_clock()
     }
@@ -272,8 +276,8 @@ pub struct PropertyReport {
     /// The distinct reasons why runs could not observe the property, most frequent first.
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP + 1)))]
     pub reasons: Vec<Reason>,
-    /// One of the `reasons` that a change to the submission could remove. The text also describes
-    /// that change.
+    /// One of the `reasons`, if the student can avoid that reason by changing the submission. The
+    /// text also describes the necessary change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avoidable: Option<String>,
 }
@@ -331,7 +335,8 @@ pub struct FailureGroup {
     /// violated. `liveness` means that something that must eventually happen did not happen in
     /// time. Three kinds are counted as errors instead of failed runs: `internal` (the toolkit
     /// failed), `needs-real-clock` (the run cannot be judged on the simulated clock) and
-    /// `undetermined` (a checker ran out of steps, or the suite has a mistake).
+    /// `undetermined` (for example, a checker exceeded its step limit, the suite has a mistake, or
+    /// a problem with the machine disturbed the run).
     #[cfg_attr(test, schemars(with = "crate::schema::Names<FailureKind>"))]
     pub kind: FailureKind,
     /// The violated property, if the failure concerns a property that is checked continuously.

@@ -26,8 +26,8 @@ const MAX_CAUSES_PER_TEST: usize = 5;
 /// A group of identical failures from one or more tests, represented by the first failure.
 pub(super) struct FailureCause<'a> {
     test: &'a TestReport,
-    /// The first failure with this cause. `None` for a disputed test whose failed runs were all
-    /// replaced by passing second attempts.
+    /// The first failure with this cause. `None` if the test is disputed and has no failures left,
+    /// because a passing second attempt replaced each failed run.
     failure: Option<&'a FailureGroup>,
     /// Number of runs of `test` that failed with this cause.
     runs: u64,

@@ -225,7 +225,8 @@ fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lin
             .find(is_detail_start)
             .unwrap_or(shown_lines),
     };
-    // Do not omit a single line, because the note about the omission would also take one line.
+    // If only one line would be omitted, show that line. A note about the omission would take the
+    // same space.
     let shown_lines = if lines.len() == shown_lines + 1 { lines.len() } else { shown_lines };
     let omitted = lines.len().saturating_sub(shown_lines);
     if omitted > 0 && failure.kind == FailureKind::Safety {

@@ -28,7 +28,8 @@ pub struct Layout<'a> {
     /// Whether to show only the failures and the line that summarizes the verdicts.
     pub is_quiet: bool,
     /// Whether the session was configured to stop at its first failure. If the session did stop,
-    /// the other runs are not shown, because they are too few to be meaningful.
+    /// the report omits the overview of the tests, because too few runs have finished to be
+    /// meaningful.
     pub fail_fast: bool,
     /// Whether this report is the latest in the session history, so that `grader replay` and
     /// `grader show` find it without a session name.

@@ -167,8 +167,8 @@ pub enum Fate {
     Lost,
     /// The message cannot be delivered, because the sender or the receiver is disconnected or down.
     Unreachable,
-    /// The sender or the receiver is disconnected or crashes before there is a reply. Also used for
-    /// a request that no handler accepts.
+    /// The sender or the receiver is disconnected or crashes before a reply is sent. This outcome
+    /// is also used if the receiver rejects the request, because no handler accepts it.
     CutOff,
     /// The message arrives after the caller has stopped waiting for it.
     TooLate,

@@ -36,8 +36,8 @@ pub struct Logs {
     /// terms are the next values in `terms`.
     pub adds: Vec<usize>,
     /// For each change, the highest log index that the server has revealed since it last started.
-    /// The server had the entries after this index before its restart, and is assumed to still have
-    /// them.
+    /// Any entries after this index are known only from before the restart. The server is assumed
+    /// to still have these entries.
     pub shown: Vec<LogIndex>,
     /// For each change, the server's commit index, or 0 if nothing is committed yet.
     pub commit: Vec<LogIndex>,
@@ -150,7 +150,8 @@ struct ServerLog {
     last_recorded: (usize, Progress),
 }
 
-/// The highest log indices that a server has revealed in messages, committed and applied.
+/// A server's progress: the highest log index that its messages have revealed, its commit index and
+/// its last applied index.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Progress {
     revealed: LogIndex,
@@ -223,7 +224,8 @@ struct LogTracker {
     terms_in_flight: BTreeMap<u32, Vec<Term>>,
     /// The replica group of each server, indexed by server ID.
     groups: Vec<usize>,
-    /// Number of log entries that may still be processed before the limit is reached.
+    /// The remaining part of `MAX_PROCESSED_ENTRIES`: the number of log entries that may still be
+    /// processed.
     entry_budget: usize,
 }
 
@@ -253,8 +255,8 @@ impl LogTracker {
         Some(server)
     }
 
-    /// Returns the log of `server`, and charges the budget for growing the log up to `index`.
-    /// Returns `None` if the budget is exhausted.
+    /// Returns the log of `server`. Subtracts from `entry_budget` the number of entries that the
+    /// log needs to reach `index`. Returns `None` if the budget is exhausted.
     fn reserve_log(&mut self, server: Server, index: LogIndex) -> Option<&mut ServerLog> {
         let log = self.logs.entry(server).or_default();
         let new_entries = (index as usize).saturating_sub(log.terms.len());

@@ -103,14 +103,14 @@ pub struct Timeline {
     pub events: Events,
 }
 
-/// The failure probability over the course of a run. To measure it at a given time, the run is
-/// continued from that time with different seeds.
+/// How the probability of a failure changes during a run. To measure the probability at a given
+/// time, the grader continues the run from that time with different seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Risk {
     /// The corner points of a non-decreasing curve of the failure probability. Each point is
-    /// `[time_us, failed, total]`, where `failed` and `total` count the continued runs at that
-    /// level of the curve.
+    /// `[time_us, failed, total]`. The probability at that point is `failed / total`: `total` runs
+    /// were continued with different seeds, and `failed` of them failed.
     pub points: Vec<[u64; 3]>,
     /// The `[start, end]` times of each window in which the failure probability jumps, in
     /// microseconds. The most important window comes first.
@@ -199,7 +199,7 @@ pub struct NetworkSpan {
     /// A description of the network's faults, for example `partitioned: 0 2 | 1; unreliable`.
     pub text: String,
     /// The groups of servers in a network partition. `None` if no links are cut, or if the cut
-    /// links do not form a clean partition.
+    /// links do not split the servers into separate, fully connected groups.
     pub groups: Option<Vec<Vec<usize>>>,
 }
 

@@ -154,8 +154,8 @@ fn role_span(
     }
 }
 
-/// Returns the server that the test action `driven` affects, and the reason if that server is
-/// unavailable afterwards. Returns `None` if the action does not target a single server.
+/// Returns the server that the test action `driven` affects. If the server is unavailable after the
+/// action, also returns the reason. Returns `None` if the action does not target a single server.
 fn absence_after(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceCause>)> {
     let (Driven::Start(server)
     | Driven::Crash(server)

@@ -56,19 +56,19 @@ pub(super) enum DigestEntry<'a> {
 /// Counts of one server's idle requests, which are requests that changed nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct IdleCounts {
-    /// Number of heartbeats without new information.
+    /// Number of heartbeats that carry no new information.
     pub(super) heartbeats: u64,
     /// Number of heartbeats and repeated requests that got no reply.
     pub(super) unanswered: u64,
-    /// Number of requests that repeat an earlier request and get no new reply.
+    /// Number of requests that repeat an earlier request and get either the same reply or no reply.
     pub(super) repeats: u64,
 }
 
 /// Maximum time between the first and the last event of one entry, in nanoseconds.
 const GROUPING_WINDOW_NS: u64 = 10_000_000;
-/// Minimum length of a quiet period that is shown if there were idle requests, in nanoseconds.
+/// Minimum length, in nanoseconds, of a displayed quiet period that has idle requests.
 const MIN_PAUSE_NS: u64 = 100_000_000;
-/// Minimum length of a quiet period that is shown even without idle requests, in nanoseconds.
+/// Minimum length, in nanoseconds, of a displayed quiet period that has no idle requests.
 const LONG_PAUSE_NS: u64 = 1_000_000_000;
 
 /// Groups the events of `trace` that match `selection` into entries.

@@ -1,5 +1,5 @@
-//! Converts a trace to a list with one line per row. This format is more compact than the view with
-//! one column per server.
+//! Converts a trace to the list view, which describes each event in one line of text. This view is
+//! more compact than the view with one column per server.
 
 use super::rows::{self, Placement, Row};
 use super::{Selection, Trace, digest, words};

@@ -148,7 +148,8 @@ pub enum EventKind {
     },
     /// A server wrote to its stable storage. The string gives the size, for example `310 bytes`.
     Saved(String),
-    /// The test observed that enough servers agree.
+    /// The test observed that enough servers agree on a command. The string describes the
+    /// agreement, for example `103 at index 1 is on 1 server`.
     Agreed(String),
     /// A log message from the submission.
     Log {
@@ -200,8 +201,8 @@ pub enum Driven {
     },
     /// The test restores all cut links.
     Mend,
-    /// A lasting fault begins or ends. Such faults are held requests, pauses, clock drift,
-    /// duplicated requests and lost replies.
+    /// A lasting fault begins or ends. Such faults are messages that the network holds back, paused
+    /// servers, clock drift, duplicated requests and lost replies.
     Fault {
         /// ID of the fault. The events for the beginning and the end of a fault have the same ID.
         number: u32,
@@ -333,8 +334,8 @@ pub enum Arrival {
     Lost,
     /// The reply is discarded, because the caller has stopped waiting for it.
     Discarded,
-    /// No caller waits for the reply, because the network held the request back. The value is the
-    /// delay in nanoseconds of simulated time.
+    /// The request arrived after the network had held it back, so no caller waits for the reply.
+    /// The value is the request's delay in nanoseconds of simulated time.
     OfHeld(u64),
     /// No caller waits for the reply, because the request was a duplicate. The value is the age of
     /// the original request in nanoseconds of simulated time.

@@ -17,7 +17,7 @@ pub(super) struct PingDetector(BTreeMap<(Server, Server, String), ([String; 2], 
 
 impl PingDetector {
     /// Records that the server `to` answered `message` from the server `from`. Returns `true` if
-    /// this RPC is a repeated ping.
+    /// the same request and reply have now occurred more than `MAX_REPEATS_SHOWN` times in a row.
     pub(super) fn record(
         &mut self,
         from: Server,

@@ -10,10 +10,13 @@ const MIN_STALL_NS: u64 = 1_500_000_000;
 const TEARDOWN_NS: u64 = 100_000_000;
 
 impl Trace {
-    /// Returns the time at which the run last made progress, in nanoseconds of simulated time.
-    /// Progress means that the test took a step or changed the cluster, or that all servers
-    /// connected to a majority applied a command. If a command was accepted after that time and at
-    /// least `MIN_STALL_NS` before the end, returns the time of the first such command instead.
+    /// Returns the time at which the run last made progress, in nanoseconds of simulated time. The
+    /// run makes progress when the test starts a step or changes the cluster. It also makes
+    /// progress when every server that can reach a majority has applied a command.
+    ///
+    /// A server may have accepted a new command after the last progress. This function then returns
+    /// the time of the first such command, if that time is at least `MIN_STALL_NS` before the end
+    /// of the run.
     ///
     /// Returns `None` if the run ended soon after its last progress, has not ended, or does not use
     /// Raft. Also returns `None` if the trace is truncated, or if no server can reach a majority.

@@ -125,8 +125,8 @@ fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
     Ok(Some(line))
 }
 
-/// Upper limit for server IDs. Each server needs memory for its column, so unrealistically large
-/// IDs are ignored.
+/// Upper limit for server IDs. Each server gets a column when the trace is displayed, and each
+/// column needs memory. Unrealistically large IDs are therefore ignored.
 const MAX_SERVERS: u32 = 1000;
 
 /// Builds a `Trace` line by line, and stores the state that is needed to interpret later lines.
@@ -343,8 +343,9 @@ impl TraceBuilder {
             .as_ref()
             .and_then(|(from, message)| self.roles.on_reply(responder, *from, message, &reply));
         self.record_role(line.ns, responder, role);
-        // An accepted heartbeat can be hidden. Later events show the heartbeat's effect, and a
-        // separate role event shows a new leader.
+        // Mark the reply to an accepted heartbeat as idle, so that a view of the trace can hide the
+        // reply. Later events show the heartbeat's effect, and a separate role event shows a new
+        // leader.
         let is_idle =
             origin.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
         let event_index = self.trace.events.len();
@@ -372,8 +373,8 @@ impl TraceBuilder {
         Some(())
     }
 
-    /// Marks a request that no handler accepts as rejected. Also adds an event with the reason,
-    /// unless the request is a repeat.
+    /// Marks a request as rejected, because no handler accepts it. Also adds an event with the
+    /// reason, unless the request only repeats the sender's previous request to that server.
     fn record_rejection(&mut self, line: &Line) -> Option<()> {
         let request = self.request_mut(line.object)?;
         request.fate = Fate::Rejected;

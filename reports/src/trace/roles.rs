@@ -58,9 +58,9 @@ impl RoleTracker {
         }
     }
 
-    /// Records that `server` revealed `term`. If the term is new, the server becomes a follower
-    /// with an unknown leader. Returns that role only if the server was a candidate or a leader,
-    /// because only stepping down is worth showing.
+    /// Records that a message shows that `server` is in `term`. If the term is new, the server
+    /// becomes a follower with an unknown leader. Returns that role only if the server was a
+    /// candidate or a leader, because only stepping down is worth showing.
     fn observe_term(&mut self, server: Server, term: u64) -> Option<Role> {
         let previous_role = *self.role_mut(server);
         if previous_role.is_some_and(|role| role.term() >= term) {

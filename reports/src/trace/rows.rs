@@ -87,8 +87,9 @@ fn spanning_placement(entry: &Entry<'_>) -> Placement {
 
 /// Returns the indices of the entries after entry `i` in which other servers do the same thing.
 ///
-/// Merging moves these entries up into the row of entry `i`. An entry is never moved before another
-/// entry of its server, a barrier (see `is_barrier`), or an entry that concerns the whole cluster.
+/// Merging moves these entries up into the row of entry `i`. An entry never moves past an earlier
+/// entry of the same server. It also never moves past a barrier (see `is_barrier`), or past an
+/// entry that concerns the whole cluster.
 fn find_matching_entries(
     entries: &[Entry<'_>],
     labels: &[Label],

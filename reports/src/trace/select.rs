@@ -62,8 +62,8 @@ impl Selection {
         self.servers.as_ref().is_none_or(|servers| servers.contains(&server))
     }
 
-    /// Returns `true` if `event` passes the filter. Such an event is displayed, or is counted as an
-    /// idle request.
+    /// Returns `true` if `event` passes the filter. Such an event is displayed, unless it is [only
+    /// counted](Self::is_only_counted).
     pub(super) fn includes(&self, event: &Event) -> bool {
         let in_time = event.at_ns >= self.from_ns && self.to_ns.is_none_or(|to| event.at_ns <= to);
         let in_column = event.server.is_none_or(|server| self.has_server(server));
@@ -120,7 +120,8 @@ impl Selection {
         }
     }
 
-    /// Returns `true` if `event` is an idle request that is only counted and not displayed.
+    /// Returns `true` if `event` is only counted and not displayed. Unless `all` is set, this
+    /// applies to requests that change nothing, such as heartbeats without new information.
     pub(super) fn is_only_counted(&self, event: &Event) -> bool {
         !self.all && matches!(&event.what, EventKind::Request(request) if request.is_idle)
     }

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use super::imports::{import_path, resolve_relative};
 
-/// Path of the lab's folder inside the temporary folder of a run. It ends with `src`, because some
-/// testers search for that name.
+/// Path of the lab's folder inside the temporary folder of a run. The path ends with `src`, because
+/// the test code of some courses searches for that name.
 pub(super) const LAB_FOLDER_IN_RUN: &str = "course/src";
 
 /// The base folder of a lab. Import paths and paths in a run are computed relative to this folder.
@@ -38,7 +38,8 @@ impl BaseFolder {
     }
 
     /// Converts a `path` in the lab to the corresponding path in the temporary folder of a run. The
-    /// path relative to the base folder stays the same, unless it would leave the temporary folder.
+    /// result keeps its position relative to the base folder, unless that position would be outside
+    /// the temporary folder.
     pub(super) fn path_in_run(&self, path: &Path) -> PathBuf {
         let common_count =
             self.folder.iter().zip(path).take_while(|(left, right)| left == right).count();

@@ -74,8 +74,9 @@ impl CgoPackages {
         Some(self.needs_cgo_message().unwrap_or_else(fallback))
     }
 
-    /// Returns an "undetermined" failure for all runs of the lab, if the lack of cgo may have
-    /// caused the build error `stop`. Otherwise returns `None`.
+    /// Checks whether the build error `stop` may have occurred because cgo is disabled. If so,
+    /// returns a failure of the kind `Undetermined` for all runs of the lab. Otherwise returns
+    /// `None`.
     pub(super) fn undetermined_failure(&self, stop: &Stop) -> Option<Failure> {
         let message =
             self.needs_cgo_message().filter(|_| !stop.details.contains(": syntax error: "))?;

@@ -46,7 +46,7 @@ enum ExecutableKind {
 struct Target<'a> {
     kind: ExecutableKind,
     package: &'a str,
-    /// Path of this executable in the cache, or `None` if it is not cached.
+    /// Path of this executable in the cache, or `None` if this build does not use the cache.
     cache_path: Option<PathBuf>,
 }
 
@@ -157,8 +157,8 @@ impl GoBuilder<'_> {
             let mut content_hash = Sha256::new();
             lab.hash_build_inputs(package, &mut content_hash);
             let slot = self.target_folder.join(format!("programs/go-{}", short_name(slot)));
-            // Cache executables only for builds that show progress, because the executables of a
-            // whole class would fill the disk.
+            // Cache executables only if the build shows its progress in the terminal. Caching the
+            // executables of every submission in a class would fill the disk.
             Target {
                 kind,
                 package,

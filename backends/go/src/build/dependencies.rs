@@ -2,8 +2,8 @@
 //! loops take simulated time.
 //!
 //! A checker such as Porcupine computes until its timeout. That timeout would never expire if
-//! computing took no simulated time. Go allows no overlay in its module cache, so `go.mod` replaces
-//! the modules with the copies.
+//! computing took no simulated time. Go's `-overlay` flag cannot replace files in the module cache,
+//! so `replace` directives in `go.mod` point to the copies instead.
 
 use std::fmt::Write;
 use std::fs;

@@ -58,8 +58,7 @@ pub(super) fn are_starter_errors(lines: &[String]) -> bool {
     !errors.is_empty() && errors.iter().all(is_unfinished)
 }
 
-/// Returns whether the error `lines` report that a module which `lab` requires needs a newer Go
-/// version.
+/// Returns whether the error `lines` report that a dependency of `lab` needs a newer Go version.
 pub(super) fn need_newer_go(lines: &[String], lab: &Lab) -> bool {
     let is_version_error =
         |line: &String| line.starts_with("go: ") && line.contains(" requires go >= ");

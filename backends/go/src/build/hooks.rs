@@ -101,8 +101,8 @@ impl<'a> Hooks<'a> {
         senders.any(|name| method.body_contains(&[name, "("])).then_some(Class::Client)
     }
 
-    /// Returns whether `file` is in a library package of the tester. RPCs inside such a package are
-    /// not recorded.
+    /// Returns whether `file` is in a helper package of the lab's tests. Such a package has `test`
+    /// in its folder name, and is not the tested package. RPCs inside it are not recorded.
     fn is_in_tester_package(&self, file: &Path) -> bool {
         let name = parent_folder(file).file_name().unwrap_or_default().to_string_lossy();
         name.contains("test") && parent_folder(file) != self.tested_folder
@@ -197,8 +197,8 @@ impl<'a> Hooks<'a> {
             return is_recorded
                 .then(|| HookCall { class, ..HookCall::for_function(Hook::Method, function) });
         }
-        // Also recognise a Raft's constructor by its parameter types, because it may call another
-        // function to create the object.
+        // Also recognise a Raft's constructor by its parameter types, because the constructor may
+        // call another function to create the object.
         let has_parameter = |type_prefix: &str| {
             parameters.iter().any(|parameter| parameter.type_name.starts_with(type_prefix))
         };
@@ -320,8 +320,9 @@ fn storage_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Opt
 
 /// Returns the code to insert for the hook of `function`, as pairs of byte offset and text.
 ///
-/// A hook reads results by name, so unnamed results are given names. Returns `None` if that would
-/// make an invalid bare `return` compile.
+/// A hook reads results by name, so this function gives names to unnamed results. Returns `None` if
+/// `function` has an unnamed result and a bare `return`. Such code is invalid, and the added names
+/// would hide the compiler error.
 fn hook_insertions(function: &Function<'_>, hook_call: HookCall) -> Option<Vec<(usize, String)>> {
     let HookCall { hook, class, name, entry_values, mut exit_values } = hook_call;
     let Signature { results, bare_result, .. } = &function.signature;

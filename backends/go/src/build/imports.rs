@@ -5,8 +5,8 @@ use std::path::{Component, Path, PathBuf};
 /// The module name for a lab that does not specify a module name.
 pub(super) const DEFAULT_MODULE_NAME: &str = "lab";
 
-/// Name of the `vendor` folder in the build folder. With this name, Go treats vendored packages as
-/// part of the lab, so no `modules.txt` is needed.
+/// The name that a lab's `vendor` folder gets in the build folder. Because the name is not
+/// `vendor`, Go treats the vendored packages as part of the lab, and needs no `modules.txt`.
 pub(super) const STAGED_VENDOR_FOLDER: &str = "grader-vendor";
 
 /// Name prefix of the generated folders that contain the sources of a lab's programs during a

@@ -72,8 +72,8 @@ pub fn install_version(version: &str, interrupt: &Interrupt) -> Result<PathBuf> 
     activity.at("downloading");
     let existing_go = Toolchain::query_any_version("go".as_ref()).ok();
     let root = match existing_go.filter(|go| can_download(go) && !has_pip()) {
-        // If the existing Go already has the requested version, it downloads nothing, so return its
-        // folder.
+        // The existing Go already has the requested version, so `go` would download nothing. Return
+        // the folder of the existing Go.
         Some(go) if go.version == format!("go{}", release.version) => return Ok(go.root),
         Some(go) => download_with_go(release, &go, stage.path(), interrupt)?,
         None => {

@@ -33,8 +33,8 @@ pub(super) struct SourceFile {
 #[derive(Debug, Default)]
 pub(super) struct Assembly {
     pub(super) files: BTreeMap<PathBuf, SourceFile>,
-    /// Paths of the submitted assembly files and headers that the course's folder lacks, or has
-    /// with different contents.
+    /// Paths of the submitted assembly files and headers that differ from the course's files, or
+    /// that the course does not have.
     pub(super) submitted_paths: Vec<PathBuf>,
 }
 
@@ -88,7 +88,8 @@ pub(super) struct Lab {
     pub(super) module_folder: PathBuf,
     /// The root folder of the submission.
     pub(super) root: PathBuf,
-    /// The folder that import paths and paths in a run are relative to.
+    /// The folder of the Go module or standalone package. Import paths and the file paths that a
+    /// test run sees are computed relative to this folder.
     pub(super) base_folder: BaseFolder,
     /// Import paths of the third-party packages that the lab imports.
     pub(super) external_imports: BTreeSet<String>,
@@ -115,8 +116,8 @@ pub(super) struct Lab {
     pub(super) embedded_files: BTreeMap<PathBuf, Vec<u8>>,
     /// The assembly files of the lab's packages.
     pub(super) assembly: Assembly,
-    /// Whether a course file replaces a submitted non-test file with different contents, in a
-    /// package that students write.
+    /// Whether the course replaced one of the student's source files with a different version. Only
+    /// non-test files in the packages that students write count.
     pub(super) has_replaced_source: bool,
     /// Whether the lab is built with the course's tests instead of the submission's tests.
     pub(super) has_course: bool,
@@ -149,9 +150,9 @@ impl Lab {
         self.package_folders.values().map(PathBuf::as_path).find(|folder| folder.ends_with(name))
     }
 
-    /// Returns an error message if the course's folder contains a complete package that the
-    /// `written` setting lists as student work. `errors` are the compiler errors from building the
-    /// course's files alone.
+    /// Checks that the course's folder does not contain a complete version of a package that
+    /// students must write. The `written` setting lists these packages. Returns an error message if
+    /// one is complete. `errors` are the compiler errors from building the course's files alone.
     pub(super) fn complete_package_error(
         &self,
         errors: &[String],
@@ -161,8 +162,8 @@ impl Lab {
             let heading = format!("# {}", package.display());
             errors.contains(&heading)
         };
-        // A package that imports a broken package is not compiled, so the absence of errors does
-        // not show that it is complete.
+        // Go does not compile a package that imports a broken package. Such a package has no
+        // errors, even if it is incomplete.
         let is_compiled = |package: &Path| {
             let files = self.files.iter().filter(|(file, _)| file.parent() == Some(package));
             let mut imports = files.flat_map(|(_, file)| GoFile::read(&file.text).imports);

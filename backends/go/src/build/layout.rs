@@ -135,8 +135,9 @@ impl GoBuilder<'_> {
         Ok((program, placed_files.into_values().collect()))
     }
 
-    /// Creates the observer that checks the recordings of `lab`. For a scenario build, this first
-    /// runs `program` to learn the Raft's message format.
+    /// Creates the observer that checks the recordings of `lab`. If the lab was built to run
+    /// scenarios, this function first runs `program` to learn the message format of the
+    /// submission's Raft.
     fn create_observer(&self, lab: &Lab, program: &Program) -> Result<RecordingObserver> {
         let observer = RecordingObserver {
             unrecorded_reason: (self.patched_runtime.is_none())
@@ -183,11 +184,12 @@ fn source_paths(lab: &Lab, from_course: bool) -> Vec<&Path> {
     files.map(|(path, _)| &**path).take(256).collect()
 }
 
-/// Returns a symlink that gives the lab's base folder its original name in a run, if a source file
-/// refers to `../NAME`. The result is the path of the symlink and the path of its target.
+/// Returns the path and the target of a symlink that gives the lab's base folder its original name,
+/// `NAME`, during a run. The symlink is needed if a source file refers to `../NAME`. Otherwise this
+/// function returns `None`.
 ///
-/// With the course's tests, the symlink is never named after the submission's root folder, because
-/// the name of a student's folder must not affect a run.
+/// If the course's tests are used, `NAME` is never the name of the submission's root folder,
+/// because the name of a student's folder must not affect a run.
 fn base_folder_alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
     let submission_name = lab.root.file_name().filter(|_| !lab.has_course);
     let name = lab.base_folder.folder.file_name().or(submission_name)?.to_str()?;
@@ -217,8 +219,8 @@ fn detect_raft(lab: &Lab, calls: &[String]) -> RaftDetection {
 
 /// Returns whether the tests of `lab` may run the `go` command.
 ///
-/// If the course's tests are used, submitted files are ignored. Otherwise a submission could make
-/// its failure look as if the grader had refused a `go` command.
+/// If the course's tests are used, only the course's files are searched for a `go` command.
+/// Otherwise a submission could make its failure look as if the grader had refused a `go` command.
 fn runs_go(lab: &Lab) -> bool {
     let mut tester_files = lab.files.values().filter(|file| file.is_from_course || !lab.has_course);
     let is_command = |text: &&str| *text == "go" || text.contains("go build");

@@ -131,8 +131,8 @@ impl GoBuilder<'_> {
         if !outcome.is_ok {
             return Err(machine::fault("Go's library does not build", outcome.errors.join("; ")));
         }
-        // Ignore errors, because another grader process may have created the folder first if file
-        // locks are not supported.
+        // Ignore errors. On a system without file locks, another grader process may have created
+        // the folder first.
         let _ = fs::rename(stage, folder);
         Ok(())
     }

@@ -11,13 +11,13 @@ use crate::plan::syntax::{Token, TokenKind, tokenize};
 
 const RUNTIME_IMPORT: &str = "; import graderRuntime \"runtime\"";
 const COUNT_CALL: &str = " graderRuntime.GraderLoop();";
-/// Name of the state variable that is added to unbounded loops and to loops that can be idle. The
-/// runtime uses it to slow down a test's busy clients (see `runtime/pace.go`).
+/// Name of the state variable that is added to unbounded loops and to loops that may busy-wait. The
+/// runtime uses the variable to slow down a test's busy clients (see `runtime/pace.go`).
 const STATE_VAR: &str = "graderRounds";
 /// Go expression for the initial value of a loop's state variable.
 const INITIAL_STATE: &str = "(graderRuntime.GraderRounds{})";
-/// The field of a loop's state variable with which the runtime detects an idle busy loop (see
-/// `runtime/spin.go`).
+/// Go expression for the `Spin` field of [`STATE_VAR`]. The runtime uses this field to detect a
+/// loop that busy-waits without side effects (see `runtime/spin.go`).
 const SPIN_FIELD: &str = "graderRounds.Spin";
 /// The runtime function that is called in each iteration of a bounded loop in a test file (see
 /// `runtime/pace.go`).
@@ -85,8 +85,9 @@ fn fixed_work_calls(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(us
         }
         _ => &before[before.len() - 1],
     };
-    // Derive a one-byte loop ID from the file name and the offset. A collision is harmless, because
-    // it only makes clients pause a little more or less.
+    // Derive a one-byte loop ID from the file name and the offset. Two loops may get the same ID.
+    // This is harmless, because the runtime then only pauses the test's clients a little more or
+    // less.
     let name = file.file_name().unwrap_or_default().as_encoded_bytes();
     let loop_id =
         name.iter().fold(first.start.to_le_bytes()[0], |sum, byte| sum.wrapping_add(*byte));
@@ -133,8 +134,8 @@ const MAX_HEADER_TOKENS: usize = 2000;
 /// `struct`, `interface`, `func` or `[…]`, and not after a plain type name.
 pub(super) fn parse_header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
     let (mut header, mut depth) = (Vec::<Token<'a>>::new(), 0_usize);
-    // `in_type` is true after the start of a type or a function literal, until the brace of its
-    // value or body.
+    // `in_type` is true from the start of a type or a function literal up to the next `{` that
+    // opens the literal's value or body. That brace does not open the loop body.
     let mut in_type = false;
     for &token in rest.iter().take(MAX_HEADER_TOKENS) {
         let last = header.last();

@@ -168,8 +168,8 @@ impl<'a> GoBuilder<'a> {
     ) -> Result<Self> {
         let toolchain = Toolchain::find(base.settings.toolchain.as_deref())?;
         let race = race || base.settings.race;
-        // The race detector needs the `synctest` clock, because the seed cannot control the
-        // detector's threads and memory.
+        // Use the `synctest` clock with the race detector. The seeded runtime cannot make the
+        // detector's threads and memory deterministic.
         let clock = if race { Some(GoClock::Synctest) } else { base.settings.clock };
         let patched_runtime = PatchedRuntime::for_toolchain(&toolchain, clock)?;
         let target_folder = base.target.clone();
@@ -368,9 +368,9 @@ impl<'a> GoBuilder<'a> {
 
     /// Validates the course's files by compiling them without a submission.
     ///
-    /// Fails if the files form a complete package, as an unchanged starter does, because they would
-    /// replace the students' work. Warns about single files that seem to be left over from the
-    /// starter.
+    /// Fails if the course's files already contain the code that students must write, for example
+    /// an unchanged copy of the starter code. Such files would replace the students' work. Also
+    /// warns about each file that seems to be left over from the starter code.
     fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
         let checked = || self.checked_packages.lock().unwrap_or_else(PoisonError::into_inner);
         if checked().contains(&course.package) {
@@ -527,8 +527,8 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     work::Files::read(folder, work::Rules::default()).add_to(hash);
 }
 
-/// Like [`hash`], but computes the hash that version 1.1 of the grader used. The class results that
-/// this old version stored identify their submissions by that hash.
+/// Like [`hash`], but computes the hash that version 1.1 of the grader used. Class results from
+/// version 1.1 identify each submission by this older hash.
 pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
     for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
         match Lab::read_with_v1_1_paths(package) {

@@ -86,9 +86,9 @@ impl GoMod {
     /// Resolves the local folders in `replace` directives, relative to `root`, which contains the
     /// `go.mod`.
     ///
-    /// `module_folder` is the path of `root` within the course's folder, or `None` without a
-    /// course. If a replacement folder is inside the lab but the course lacks it, students write
-    /// that module.
+    /// `module_folder` is the path of `root` within the course's folder, or `None` if there is no
+    /// course folder. A `replace` directive may refer to a folder inside the lab for which the
+    /// course provides no module. Students write such a module, so it is added to `inner_modules`.
     pub(super) fn resolve_replacements(&mut self, root: &Path, module_folder: Option<&Path>) {
         for words in self.directives.iter_mut().filter(|words| words[0] == "replace") {
             let [_, module, .., arrow, target] = &mut words[..] else { continue };

@@ -43,8 +43,8 @@ impl GoBuilder<'_> {
             let mut labs = Vec::new();
             for package in &submission.labs {
                 let lab_folder = submission.lab_path(package);
-                // A lab that cannot be read only gets a note, because its tests are unknown and
-                // cannot be reported as failed.
+                // If a lab cannot be read, only add a note to the report. The lab's tests are
+                // unknown, so they cannot be reported as failed.
                 match Lab::read(package) {
                     Ok(lab) => labs.push((lab_folder, lab, package.is_further)),
                     Err(error) => {

@@ -5,7 +5,8 @@
 //! private networks.
 //!
 //! On other machines, only a lab that needs TCP or UDP can get the machine's network. If the
-//! course's tests are used and the sandbox is on, the course's own files must need TCP or UDP.
+//! course's tests are used and the sandbox is on, the lab gets that network only if the course's
+//! own files use TCP or UDP.
 
 use std::sync::LazyLock;
 

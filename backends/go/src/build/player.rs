@@ -137,11 +137,11 @@ fn player_call(function: &Function<'_>, interface: &RaftInterface) -> Option<Str
         .then(|| format!(" defer graderPlayer.Saved({receiver});"))
 }
 
-/// Returns a `return` statement and its byte offset, if `function` adds an annotation to the HTML
-/// page of MIT's tester.
+/// Returns a `return` statement that disables `function`, and the byte offset at which to insert
+/// the statement. Only functions that add an annotation to the HTML page of MIT's tester are
+/// disabled.
 ///
-/// Students may call such functions, but the functions work only while MIT's tester runs, so they
-/// must be disabled.
+/// Students may call such functions, but the functions work only while MIT's tester runs.
 fn disable_annotation(function: &Function<'_>) -> Option<(usize, String)> {
     let statement = match &*function.signature.results {
         _ if !function.is_exported() || !function.name.contains("Annotat") => return None,
@@ -152,9 +152,9 @@ fn disable_annotation(function: &Function<'_>) -> Option<(usize, String)> {
     Some((function.body_start, statement.to_owned()))
 }
 
-/// Returns the source of [`ENTRY_FILE`]. The generated code gives the player's notes class 2
-/// (Raft), so that they are recorded even if tracing is off. Notes that are only for the trace get
-/// class 0.
+/// Returns the source of [`ENTRY_FILE`]. The generated code passes the scenario player's notes to
+/// the Go runtime as events. The notes get event class 2 (Raft), which is recorded even if tracing
+/// is off. Notes that are only for the trace get event class 0.
 fn entry_source(package: &str, interface: &RaftInterface) -> String {
     let RaftInterface {
         constructor,

@@ -24,8 +24,8 @@ pub(super) struct RaftInterface {
     pub(super) has_snapshots: bool,
     pub(super) asks_to_install: bool,
     pub(super) reads_snapshot: bool,
-    /// A note that says why scenarios take no snapshots, if the lab has snapshots with an
-    /// unsupported interface.
+    /// A note that explains why scenarios take no snapshots. It is set if the lab's snapshot
+    /// interface is not supported.
     pub(super) snapshot_note: Option<&'static str>,
 }
 

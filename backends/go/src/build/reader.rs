@@ -73,9 +73,10 @@ impl Lab {
         Ok(Self::from_reader(reader, data, starts_programs))
     }
 
-    /// Reads a lab whose tests are in the generated `script_package`. Submitted Go files are
-    /// included only if a program uses them. The tests start in the lab's root folder, and can read
-    /// all data files of the lab.
+    /// Reads a lab that is tested by scripts. `script_package` contains the Go tests that were
+    /// generated from these scripts. Submitted Go files are included only if the tests start a
+    /// program that uses them. The tests start in the lab's root folder, and can read all data
+    /// files of the lab.
     ///
     /// # Errors
     /// Fails if the files cannot be read, exceed the limits on count and size, or lack one of the
@@ -334,8 +335,8 @@ impl<'a> LabReader<'a> {
             && (self.go_mod.requires(import) || (is_other_module && import.contains('/')))
     }
 
-    /// Adds the data files in `folder` to the embeddable files of the package `path`, if one of its
-    /// `files` uses `//go:embed`.
+    /// Makes the data files in `folder` available to `//go:embed` in the package with the import
+    /// path `path`. Does nothing unless one of the package's source `files` uses `//go:embed`.
     fn add_embedded_files(
         &mut self,
         folder: &Path,
@@ -477,8 +478,8 @@ impl<'a> LabReader<'a> {
         self.submitted_files_matching(folder, is_source)
     }
 
-    /// Returns the contents of the submitted files in a `folder` of the lab for which `is_wanted`
-    /// returns true. Symlinks that lead out of the lab are not followed.
+    /// Returns the contents of the submitted files in a `folder` of the lab. Includes only the
+    /// files that `is_wanted` accepts. Symlinks that lead out of the lab are not followed.
     fn submitted_files_matching(
         &self,
         folder: &Path,
@@ -511,8 +512,8 @@ impl<'a> LabReader<'a> {
         replaced_note.into_iter().chain(ignored_note).collect()
     }
 
-    /// Returns the notes for the report about unused files and about tests that build constraints
-    /// exclude.
+    /// Returns the notes for the report. They list the unused submitted files, and the test files
+    /// that Go's build constraints exclude.
     fn notes(&self) -> Vec<String> {
         let is_excluded =
             |(path, file): &(&PathBuf, &SourceFile)| is_test(path) && !is_built(path, &file.text);

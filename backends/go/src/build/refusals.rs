@@ -149,11 +149,11 @@ fn check_files<'a>(
     refusals
 }
 
-/// Returns a warning if `lab`, which runs with its own tests, contains code that is forbidden with
-/// a course's tests.
+/// Checks a `lab` that is run with the tests in its own folder. Returns a warning if the lab
+/// contains code that would be forbidden when a course's tests grade it.
 ///
-/// A Go file is checked only if it is in the graded package and is not part of the tester, because
-/// other files may come from the course.
+/// Go files outside the graded package and test code are not checked, because they may come from
+/// the course.
 pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
     let is_student_file = |(path, file): &(&PathBuf, &SourceFile)| {
         path.parent() == Some(Path::new(&lab.graded_package))
@@ -161,8 +161,8 @@ pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
             && !is_test(path)
     };
     let mut refusals = check_files(lab, lab.files.iter().filter(is_student_file));
-    // Assembly outside the modules that `go.mod` requires was added by hand, because
-    // `go mod vendor` copies only required modules.
+    // `go mod vendor` copies only the modules that `go.mod` requires. An assembly file outside
+    // those modules must therefore have been added by hand.
     let is_added = |path: &&PathBuf| {
         let import = path.to_str().and_then(|path| strip_vendor_prefix(lab, path));
         lab.go_mod.name().is_some()

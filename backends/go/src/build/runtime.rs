@@ -30,7 +30,8 @@ const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" }
 
 /// The list of patches to Go's runtime, in TOML.
 const PATCHES_TOML: &str = go_source!("runtime/changes.toml");
-/// The path of the file in Go's runtime that the simulated clock replaces, and the new contents.
+/// The file of Go's runtime that is replaced to add the simulated clock, as a pair of path and new
+/// contents.
 const CLOCK_FILE: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// The files that are added to Go's standard library, as pairs of path and contents.
@@ -204,8 +205,8 @@ pub(super) fn is_compatible(toolchain: &Toolchain) -> bool {
         && PatchedRuntime::patch(toolchain, ARCH).is_ok()
 }
 
-/// Returns a message that explains why runs with `toolchain` are not recorded, and how to fix this.
-/// It applies to runs without the patched runtime.
+/// Returns a message for runs that do not use the patched runtime. The message explains why such
+/// runs are not recorded and, if possible, how to fix this.
 pub(super) fn unrecorded_reason(toolchain: &Toolchain, race: bool) -> String {
     if race {
         "runs with --race are not recorded; also run without it".to_owned()

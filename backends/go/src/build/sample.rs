@@ -23,7 +23,8 @@ const SAMPLE_FILES: [(&str, &str); 2] = [
     ),
 ];
 
-/// A sample test that starts a subprocess. On the seeded clock, this needs additional system calls.
+/// A sample test that starts a subprocess. On the simulated clock, starting a subprocess needs
+/// additional system calls.
 const SUBPROCESS_TEST: (&str, &str) = (
     "sample/child_test.go",
     r#"package sample

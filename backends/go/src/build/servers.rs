@@ -14,7 +14,7 @@ use super::toolchain::{Toolchain, configured_go, format_version, parse_version};
 use crate::exit::Result;
 use crate::files::{self, SETTINGS_CAP};
 
-/// Minimum minor version of Go that can compile our library for servers.
+/// Minimum minor version of Go that can compile the toolkit's Go library for servers.
 const MIN_MINOR_VERSION: u32 = 22;
 
 /// Returns the `bin` folder of the Go toolchain to use for servers, or `None` to use the `go` in

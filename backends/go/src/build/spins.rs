@@ -14,7 +14,8 @@ use std::path::Path;
 use super::loops::parse_header;
 use crate::plan::syntax::{Token, TokenKind, tokenize};
 
-/// Standard library methods that a busy loop can call without arguments and still be idle.
+/// Standard library methods that do not count as a side effect in a busy loop, if they are called
+/// without arguments.
 const IDLE_METHODS: [&str; 5] = ["Load", "Lock", "RLock", "RUnlock", "Unlock"];
 /// Name of the method `Context.Done`. A call of it has no side effects if it is in a `select` case.
 const CONTEXT_DONE: &str = "Done";
@@ -67,8 +68,8 @@ impl<'a> IdleAnalysis<'a> {
                 .collect(),
         };
         for (file, file_tokens) in &files {
-            // A name that appears without a call is not idle, because it may be a variable or a
-            // field that holds any function.
+            // If a name appears anywhere without a call, assume that calling the name has side
+            // effects. The name may be a variable or a field, which can hold any function.
             let mut end_of_struct = 0;
             for (index, token) in file_tokens
                 .iter()
@@ -114,8 +115,9 @@ impl<'a> IdleAnalysis<'a> {
         self.block_changes(file, body)
     }
 
-    /// Returns the byte offsets of the nested blocks and cases in the statements `rest` that may
-    /// have side effects. Returns `None` if a statement outside these blocks may have side effects.
+    /// Analyses the statements in `rest`. Returns the byte offset of each nested block or case that
+    /// may have side effects. Returns `None` if a statement outside these blocks may have side
+    /// effects.
     fn block_changes(&self, file: &Path, mut rest: &[Token<'_>]) -> Option<Vec<usize>> {
         let mut changes = (rest.len() <= MAX_BLOCK_TOKENS).then(Vec::new)?;
         while let Some(first) = rest.first() {
@@ -140,9 +142,9 @@ impl<'a> IdleAnalysis<'a> {
         Some(changes)
     }
 
-    /// Splits a compound statement, where `rest` starts after its keyword. Returns the byte offset
-    /// of the body, the body's tokens, and the tokens after the body. Returns `None` if the header
-    /// may have side effects.
+    /// Splits a compound statement, such as an `if` or a `for`. `rest` contains the tokens after
+    /// the keyword. Returns the byte offset of the body, the body's tokens, and the tokens after
+    /// the body. Returns `None` if the header may have side effects.
     fn split_compound<'t, 'w>(
         &self,
         file: &Path,
@@ -217,8 +219,8 @@ impl<'a> IdleAnalysis<'a> {
         })
     }
 
-    /// Returns whether the parenthesis after the tokens `callee` is not a call, or is a call of a
-    /// function without side effects.
+    /// Checks an opening parenthesis that follows the tokens `callee`. Returns `true` if the
+    /// parenthesis does not start a call, or if the called function has no side effects.
     fn is_idle_call(&self, file: &Path, callee: &[Token<'_>], has_no_arguments: bool) -> bool {
         match callee {
             [] => true,
@@ -244,8 +246,8 @@ fn function_key<'a>(file: &'a Path, name: &'a str, is_method: bool) -> FunctionK
     ((!is_exported).then(|| (file.parent().unwrap_or(file), is_method)), name)
 }
 
-/// Returns the key and the body of each function and method in `file`, which contains the tokens of
-/// the file at `path`.
+/// Returns the `FunctionKey` and the body of each function and method in a source file. `path` is
+/// the path of the file, and `file` contains its tokens.
 fn function_bodies<'t, 'a>(
     path: &'a Path,
     file: &'t [Token<'a>],

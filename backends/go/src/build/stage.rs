@@ -94,7 +94,7 @@ pub(super) fn write_lab(
 }
 
 /// Writes the `go.mod` and the `go.sum` of `lab` to `stage`, and creates symlinks to the local
-/// modules. Other modules are omitted from `go.mod` unless `with_dependencies` is true.
+/// modules. `go.mod` lists the non-local modules only if `with_dependencies` is true.
 pub(super) fn write_module(
     lab: &Lab,
     builder: &GoBuilder<'_>,
@@ -126,8 +126,8 @@ pub(super) fn write_module(
 pub(super) fn add_harness_imports(lab: &Lab, stage: &Path) -> io::Result<()> {
     let mut files: Vec<_> =
         lab.files.iter().filter(|(path, _)| !lab.is_package_test_file(path)).collect();
-    // Sort the compiled files last, because the last file of each folder provides the package name.
-    // A file that build constraints exclude may belong to another package.
+    // Put the files that Go compiles at the end, because the package name is read from the last
+    // file of each folder. A file that build constraints exclude may declare a different package.
     files.sort_by_key(|(path, file)| is_built(path, &file.text));
     let files: BTreeMap<_, _> = files
         .into_iter()

@@ -156,8 +156,9 @@ pub(super) fn configured_go(setting: Option<&Path>) -> Option<PathBuf> {
     Some(std::path::absolute(&program).ok().filter(|_| is_path).unwrap_or(program))
 }
 
-/// Returns advice on how to make `grader` use a supported Go. `is_preferred` means that the current
-/// toolchain takes precedence over an installed toolchain, so the advice must set `GRADER_GO`.
+/// Returns advice on how to make `grader` use a supported Go. `is_preferred` means that `grader`
+/// would keep using the current toolchain even after `grader go install`. The advice must then set
+/// `GRADER_GO`.
 fn install_advice(is_preferred: bool) -> &'static str {
     if is_preferred {
         "`export GRADER_GO=$(grader go install)` gets a known Go used"

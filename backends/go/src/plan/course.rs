@@ -29,7 +29,8 @@ pub struct Course {
     pub folder: PathBuf,
     /// The package whose tests are graded, as a path relative to `folder`, such as `raft`.
     pub package: PathBuf,
-    /// Other packages that students write according to the settings, as paths relative to `folder`.
+    /// The other packages that students write, as listed in the `written` setting. The paths are
+    /// relative to `folder`.
     pub written: Vec<PathBuf>,
     /// The packages that lack a declaration which students must write, as paths relative to
     /// `folder`.
@@ -45,9 +46,9 @@ impl Course {
     /// Reads the course's files in `folder`, or in its subfolder `src` if `folder` has no `go.mod`
     /// (the layout from before Go modules).
     ///
-    /// If several packages have tests, the `package` setting selects the graded package, or else
-    /// the path of `submission` does. If neither selects a package, all packages that students must
-    /// complete are graded.
+    /// If several packages have tests, the `package` setting selects the graded package. Without
+    /// that setting, the path of `submission` selects the package. If neither selects a package,
+    /// all packages that students must complete are graded.
     ///
     /// # Errors
     /// Fails if the folder cannot be read, or contains no suitable package.
@@ -144,7 +145,8 @@ impl Course {
         }
     }
 
-    /// Returns whether `package` is a folder `test` or `tests` in which students write nothing.
+    /// Returns whether `package` is a folder named `test` or `tests` in which students write no
+    /// code.
     fn has_only_tests(&self, package: &Path) -> bool {
         (package.ends_with("test") || package.ends_with("tests")) && !self.is_written(package)
     }
@@ -172,16 +174,16 @@ impl Course {
         read_sources(&self.folder)
     }
 
-    /// Returns advice on which files to remove, if the course's folder contains all files of a
-    /// `package` that students write.
+    /// Returns advice on which files to remove from the course's folder. The advice is for a folder
+    /// that contains a complete `package`, although students must write that package.
     pub(crate) fn starter_removal_advice(&self, package: &Path) -> String {
         let mut sources = self.sources().unwrap_or_default();
         sources.retain(|file, _| file.parent() == Some(package));
         skeleton::removal_advice(&sources, &BTreeSet::from([package]))
     }
 
-    /// Returns the course's files in the tested package that students may have edited, with their
-    /// contents. Each of these files replaces the student's file with the same name.
+    /// Returns the paths and contents of the course's files in the tested package that students are
+    /// allowed to edit. Each of these files replaces the student's file with the same name.
     fn editable_files(&self) -> BTreeMap<PathBuf, String> {
         let entries = walk::entries(self.folder.join(&self.package));
         let editable = entries.filter(|entry| is_source(&entry.relative)).filter_map(|entry| {
@@ -192,8 +194,9 @@ impl Course {
         editable.collect()
     }
 
-    /// Returns the files in the tested package whose comments ask students to write code, with
-    /// their contents. The course has probably forgotten to remove these starter files.
+    /// Returns the paths and contents of the course's starter files in the tested package. A
+    /// starter file has comments that ask students to write code. The course has probably forgotten
+    /// to remove these files.
     #[doc(hidden)]
     pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
         let mut files = self.editable_files();

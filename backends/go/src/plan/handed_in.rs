@@ -80,8 +80,9 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
 fn ungraded_test_notes(package: &GoPackage, folder: &Path, course: &Course) -> Vec<String> {
     let mut survey = TestSurvey::search(&folder.canonicalize().unwrap_or_default());
     let labs = || package.labs.iter().chain([package]);
-    // Map paths to the course's folder to recognise the student's copies of course files. The
-    // course's own notes already cover these copies.
+    // Convert a path in the upload to the corresponding paths in the course's folder. This
+    // identifies the student's copies of course files. These copies need no note here, because the
+    // notes about the course's tests already cover them.
     let course_paths = |path: &Path| {
         let relative_paths = labs().filter_map(|lab| path.strip_prefix(lab.root.as_ref()?).ok());
         relative_paths.map(|relative| course.folder.join(relative)).collect::<Vec<_>>()

@@ -1,8 +1,8 @@
 //! Finds the incomplete packages in a course's folder, which students must complete.
 //!
-//! A package is incomplete if it lacks a name that the course's files use. The compiler cannot find
-//! all such packages, because it skips each package that imports an incomplete package. In
-//! uncertain cases, a name is assumed not to be missing.
+//! A package is incomplete if it does not declare an identifier that the course's files use. The
+//! compiler cannot find all such packages, because it skips each package that imports an incomplete
+//! package. In uncertain cases, this module assumes that the identifier is declared.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

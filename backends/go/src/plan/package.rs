@@ -48,9 +48,10 @@ impl GoPackage {
         }
     }
 
-    /// Finds the labs in `folder`, to be graded with their own tests.
+    /// Finds the labs in `folder`. Each lab is graded with the tests that it contains.
     ///
-    /// If `folder` itself has tests, it is the only lab. Otherwise the labs below it are used.
+    /// If `folder` itself contains tests, it is the only lab. Otherwise, the labs in its subfolders
+    /// are used.
     /// Returns `None` if `folder` is a Rust package, or if it has no labs and does not directly
     /// contain a Go file.
     pub fn find(folder: &Path) -> Option<Self> {
@@ -163,8 +164,8 @@ impl GoPackage {
     }
 }
 
-/// Returns the root folder of the lab that contains the package in `folder`. This is the first of
-/// these that exists:
+/// Returns the root folder of the lab that contains the package in `folder`. The root is the first
+/// of the following folders that exists:
 ///
 /// 1. The folder of the enclosing module.
 /// 2. The `src` folder of a GOPATH, if the package imports something from it.

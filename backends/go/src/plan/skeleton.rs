@@ -1,5 +1,5 @@
-//! Finds the files in an unchanged starter that students must write, so that the course can be told
-//! to remove them.
+//! Finds the files that students must write in a course's unchanged starter code. The instructor
+//! can then be told to remove these files.
 //!
 //! The detection is a guess based on comments. It can therefore cause a warning or a review
 //! question for the instructor, but never determines a grade.
@@ -21,8 +21,8 @@ static ASKS_FOR_CODE: LazyLock<Regex> = LazyLock::new(|| {
     ))
 });
 
-/// Matches phrases such as `TODO` that may ask for code. They are used only for a tested package,
-/// because finished code can contain them too.
+/// Matches phrases such as `TODO` that may ask students for code. Finished code can contain these
+/// phrases too, so this pattern is applied only to packages that the course tests.
 static MAY_ASK_FOR_CODE: LazyLock<Regex> =
     LazyLock::new(|| compile_regex(r"\bTODO\b|(?i:not (yet )?implemented|unimplemented)"));
 
@@ -65,8 +65,9 @@ pub(super) fn normalized_tokens(text: &str) -> Vec<&str> {
     code
 }
 
-/// Returns advice on which of the course's Go files in `sources` to remove. `tested` contains the
-/// tested packages, which the course's folder provides completely.
+/// Returns advice for the instructor on which Go files in `sources` to remove from the course's
+/// folder, because students write these files. `tested` contains the folders of the packages that
+/// the course tests.
 pub(super) fn removal_advice(
     sources: &BTreeMap<PathBuf, String>,
     tested: &BTreeSet<&Path>,

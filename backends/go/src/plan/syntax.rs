@@ -207,9 +207,9 @@ fn quoted_length(text: &str, quote: char) -> usize {
     text.len()
 }
 
-/// Returns the text with which the last comment in `gap` begins. `gap` is the text between two
-/// tokens. Consecutive `//` lines form one comment, but a comment that follows code on the same
-/// line is separate.
+/// Returns the text of the last comment in `gap`, which is the text between two tokens. Consecutive
+/// `//` lines form one comment, and only their first non-empty line is returned. A comment that
+/// follows code on the same line is a separate comment.
 fn last_comment(gap: &str) -> &str {
     if let Some((_, block)) =
         gap.trim_end().strip_suffix("*/").and_then(|rest| rest.rsplit_once("/*"))

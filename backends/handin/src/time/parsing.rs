@@ -40,8 +40,8 @@ const FIXED_OFFSET_ZONES: [(&str, i8); 11] = [
     ("PST", -8),
 ];
 
-/// Abbreviations of time zones whose UTC offset depends on the date, and `AOE` ("anywhere on
-/// Earth"), each with its IANA name.
+/// Maps time zone abbreviations to IANA names. The table contains the zones whose UTC offset
+/// depends on the date, and `AOE` ("anywhere on Earth").
 const NAMED_ZONES: [(&str, &str); 5] = [
     ("ET", "America/New_York"),
     ("CT", "America/Chicago"),

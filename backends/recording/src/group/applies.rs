@@ -16,7 +16,7 @@ pub(super) enum SkipPermission {
     #[default]
     Forbidden,
     /// A leader has sent the server a snapshot, which may have reached the state machine without
-    /// being recorded. A skip is tolerated, but reported as not observed.
+    /// being recorded. The server may skip entries, but the skip is reported as unchecked.
     Unverified,
     /// The server may skip entries, because it has restarted or has sent its state machine a
     /// message without a command, such as a snapshot.
@@ -68,8 +68,9 @@ impl Group {
         Ok(self.checkers.applied(incarnation, index, checker_command)?)
     }
 
-    /// Converts a `note` from the scenario player to a failure, if the note reports a gap or a
-    /// wrong snapshot. The player's state machines check their own snapshots.
+    /// Converts a `note` to a failure, if the note reports skipped entries or a wrong snapshot. The
+    /// note comes from the test code that runs a scenario. The state machines of that code check
+    /// their own snapshots.
     pub(crate) fn violation_from_note(&mut self, note: &Record<'_>) -> Option<Failure> {
         let (kind, text) = note.note();
         let (property, hint) = match kind {

@@ -1,5 +1,8 @@
-//! Parses the RPC requests of a Raft cluster. Once the cluster's log numbering is confirmed, an
-//! impossible term or index is reported as a mistake of the sender, and the checks continue.
+//! Parses the RPC requests of a Raft cluster.
+//!
+//! A valid `AppendEntries` request that refers to an existing entry confirms how the Raft numbers
+//! its log entries. After such a request, an impossible term or index is reported as a mistake of
+//! the sender, and the checks continue.
 
 use std::borrow::Cow;
 
@@ -11,16 +14,16 @@ use crate::dialect::has_plausible_numbers;
 
 /// An RPC request, parsed for the Raft checkers.
 pub(super) struct Message {
-    /// The standard name of the RPC method, or the submission's name if the method is not a
-    /// standard Raft RPC.
+    /// The standard name of the RPC method. If the method is not a standard Raft RPC, this is the
+    /// name that the submission gave the method.
     pub(super) method: Box<str>,
     pub(super) original_name: Box<str>,
     /// The parsed request, or `None` if the request is not a standard Raft RPC or could not be
     /// parsed as one.
     pub(super) parsed: Option<Request<'static>>,
     pub(super) unread: Unread,
-    /// A description of an impossible term or index in the request. It is set only after the
-    /// cluster's log numbering has been confirmed.
+    /// A description of an impossible term or index in the request. It is set only after a valid
+    /// `AppendEntries` request has confirmed how the Raft numbers its log entries.
     pub(super) invalid_value: Option<String>,
     _charge: MemoryCharge,
 }
@@ -70,9 +73,11 @@ impl Group {
         }
     }
 
-    /// Parses a request that was rejected because of an impossible value, and also returns a
-    /// description of that value. A wrong term is corrected if it belongs to a committed entry.
-    /// Otherwise the request is treated as opaque.
+    /// Parses a request that the normal parser rejected because of an impossible value, such as an
+    /// entry of term 0. Also returns a description of that value.
+    ///
+    /// If the request gives a committed entry an impossible term, this function corrects the term.
+    /// If an impossible value remains, the result is `Request::Other`.
     ///
     /// Returns `None` if the request is unreadable for another reason.
     fn parse_with_invalid_value<'a>(

@@ -10,9 +10,9 @@ use linearizability::{Model, kv};
 pub(super) struct Call {
     pub(super) key: String,
     pub(super) put: Option<(Arc<str>, u64)>,
-    /// Whether the call is a rejected put whose value no client has read. The search assumes that
-    /// such a put had no effect, because otherwise each version would have too many possible
-    /// writers.
+    /// Whether the call is a put that was rejected with `ErrVersion`, and whose value no client has
+    /// read. The linearizability check assumes that such a put had no effect. Otherwise, each
+    /// version would have too many possible writers.
     pub(super) is_rejected_put: bool,
 }
 

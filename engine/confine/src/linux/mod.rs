@@ -83,7 +83,7 @@ pub(crate) fn confine_fork(config: &LaunchConfig) -> Result<(), Error> {
 }
 
 /// Prevents a fork server and its forks from starting child processes. They can still start sibling
-/// processes.
+/// processes, which have the same parent as the caller.
 pub(crate) fn deny_child_processes(config: &LaunchConfig) -> Result<(), Error> {
     if config.seccomp { seccomp::add_filter(syscalls::child_process_deny_rules()) } else { Ok(()) }
 }

@@ -157,15 +157,17 @@ const SIDE_CHANNEL_CALLS: &[c_long] = &[
     // The inode numbers of pipes and sockets come from a counter that all processes on a core
     // share.
     libc::SYS_pipe2,
-    // A server may create a socket pair. With these calls, other processes could see the socket's
-    // name, or count the file descriptors that are being sent through it.
+    // A sandboxed server may create a socket pair. With these calls, the server could give a socket
+    // a name, or send file descriptors through the socket. Other processes could see that name, or
+    // count those descriptors.
     libc::SYS_bind,
     libc::SYS_connect,
     libc::SYS_sendmsg,
     libc::SYS_sendmmsg,
     // The kernel counts timers per user, so the count reveals the timers of other processes.
     libc::SYS_timer_create,
-    // `setrlimit` is the older call for setting limits. The C library uses `prlimit64` instead.
+    // `setrlimit` is the older call for setting limits. It can be denied, because the C library
+    // uses `prlimit64` instead.
     libc::SYS_setrlimit,
     // A seccomp filter cannot inspect the arguments of these calls, and isolated programs do not
     // need them.
@@ -203,8 +205,8 @@ const COMPUTE_ONLY_CALLS: &[c_long] = &[
     libc::SYS_mprotect,
     libc::SYS_mremap,
     libc::SYS_munmap,
-    // These calls implement locks, which are uncontended in a single-threaded process, and signals
-    // that the process sends to itself.
+    // These calls implement locks, and signals that the process sends to itself. The locks are
+    // uncontended, because the process has only one thread.
     libc::SYS_futex,
     libc::SYS_rt_sigaction,
     libc::SYS_rt_sigprocmask,
@@ -309,7 +311,7 @@ const ENOSYS_CALLS: &[c_long] = &[libc::SYS_clone3];
 /// The action that the seccomp filter takes for a system call number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SyscallAction {
-    /// The system call is allowed, unless the filter for arguments denies it.
+    /// The system call is allowed, unless a rule from `deny_rules` matches its arguments.
     Allow,
     /// The system call fails with EPERM.
     Deny,
@@ -385,8 +387,8 @@ pub(super) fn deny_rules(options: &FilterOptions) -> DenyRules {
         calls.extend([(libc::SYS_newfstatat, by_path(3)), (libc::SYS_statx, by_path(2))]);
     }
     if !options.may_change_modes && !options.fakes_mode_changes {
-        // Deny `utimensat` only if it has a path. Without a path, it refers to an open file, and
-        // the other filter fakes its success.
+        // Deny `utimensat` only if it has a path. Without a path, the call refers to an open file,
+        // and `actions_by_number` makes the call report success without any effect.
         calls.insert(libc::SYS_utimensat, vec![match_all([ArgCondition(1, Qword, Ne, 0)])]);
     }
     if options.is_compute_only {
@@ -405,8 +407,8 @@ pub(super) fn deny_rules(options: &FilterOptions) -> DenyRules {
     calls
 }
 
-/// Returns the rules that deny a forked process the system calls that only its fork server may
-/// make.
+/// Returns the rules for a process that a fork server has forked. The rules deny the system calls
+/// that only the fork server itself may make.
 pub(super) fn fork_deny_rules(options: &FilterOptions) -> DenyRules {
     let mut calls = process_rules(options);
     // An empty list of rules denies the system call unconditionally.
@@ -441,7 +443,8 @@ fn self_only_rules(options: &FilterOptions) -> DenyRules {
             vec![match_all([arg_ne(0, PRIO_PROCESS)]), match_all([arg_ne(1, 0)])],
         ),
         (libc::SYS_ioctl, ioctl_rules(options)),
-        // The process must not change its parent-death signal, or make its memory readable again.
+        // The process must keep SIGKILL as its parent-death signal. It also must not become
+        // dumpable, because other processes could then read its memory.
         (
             libc::SYS_prctl,
             vec![
@@ -452,9 +455,9 @@ fn self_only_rules(options: &FilterOptions) -> DenyRules {
     ])
 }
 
-/// Returns the rules that deny `ioctl` requests that control a terminal. For an isolated process,
-/// they also deny requests for file attributes, in which the file's owner could leave data for
-/// other processes.
+/// Returns the rules that deny the `ioctl` requests for controlling a terminal. If
+/// `options.is_isolated` is set, the rules also deny requests for file attributes. A file's owner
+/// could use these attributes to pass data to other processes.
 fn ioctl_rules(options: &FilterOptions) -> Vec<SeccompRule> {
     let terminal = TERMINAL_IOCTLS.map(|request| match_all([arg_eq(1, request)]));
     let file =
@@ -494,9 +497,9 @@ fn side_channel_rules() -> DenyRules {
         (libc::SYS_open, with_o_path(1)),
         (libc::SYS_openat, with_o_path(2)),
         // Allow Unix stream socket pairs without flags, because Java 17 creates such a pair before
-        // it opens a file channel. Deny all other socket pairs. This makes Python's `asyncio` fail,
-        // because it sets a flag. Otherwise, `asyncio` would wait for a clock that does not
-        // advance.
+        // it opens a file channel. Deny all other socket pairs. Python's `asyncio` sets a flag, so
+        // it fails here. This is intended, because `asyncio` would otherwise wait for a clock that
+        // does not advance.
         (
             libc::SYS_socketpair,
             vec![

@@ -1,7 +1,8 @@
 //! Gives a program a private `/tmp`, in a new mount namespace.
 //!
 //! The new mount hides the original contents of `/tmp`, which often include the program itself.
-//! Each hidden path that the rules list is therefore mounted again at its original location.
+//! Each hidden path that the sandbox rules list is therefore mounted again at its original
+//! location.
 //!
 //! Landlock's write permission for `/tmp` also applies to everything below it. These mounts are
 //! therefore read-only, unless the rules allow writing to them. Their parent folders are read-only

@@ -76,7 +76,7 @@ pub(super) fn checkers_cost(
 }
 
 /// Returns by what percentage the `measured` runs take longer than the `baseline` runs. Both
-/// arguments are indices into a round. Each test is weighted by its CPU time.
+/// arguments contain indices into a `RoundTimes`. Each test is weighted by its CPU time.
 fn overhead_percent(tests: &[Vec<RoundTimes>], measured: [usize; 2], baseline: [usize; 2]) -> f64 {
     let cpu_s = |round: &RoundTimes, [a, b]: [usize; 2]| round[a] + round[b];
     let (mut weighted, mut weights) = (0.0, 0.0);

@@ -129,7 +129,8 @@ impl Nodes {
         self.common.busy_threads.lock().clone()
     }
 
-    /// Returns the cause if the run was ended because a node was lost or could not start.
+    /// Returns the cause of the failure, if the run was ended because a node could not start or its
+    /// exit status could not be read.
     pub(crate) fn loss_cause(&self) -> Option<Cause> {
         self.common.loss_cause.get().copied()
     }

@@ -88,8 +88,8 @@ impl<S: Servers> Cluster<S> {
         servers.into_iter().for_each(|server| self.disconnect(server));
     }
 
-    /// Blocks the calls from `from` to `to`, even after restarts. Calls and one-way messages in the
-    /// opposite direction still arrive and are still answered.
+    /// Blocks the calls from `from` to `to`. The link stays cut even if a server restarts. Calls
+    /// and one-way messages in the opposite direction still arrive and are still answered.
     pub fn cut(&self, from: ServerId, to: ServerId) {
         trace::emit(
             TraceEvent::Cut,
@@ -179,8 +179,8 @@ impl<S: Servers> Cluster<S> {
     fn enable_ends(&self, server: ServerId, connected: bool) {
         let network = self.ctx().network();
         let mut members = self.0.members.lock();
-        // A server that crashed right after a save must stay disconnected until its instance is
-        // stopped.
+        // The test can make a server crash right after it saves its state. Such a server must stay
+        // disconnected until its instance is stopped.
         let connected = connected && !matches!(members[server].save_crash, SaveCrash::Triggered(_));
         members[server].connected = connected;
         for (peer, member) in members.iter().enumerate() {
@@ -223,7 +223,8 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Enables or disables long reordering. With the default network settings, long reordering
-    /// delays about two thirds of the replies and one-way answers by 0.2 to 2.2 s.
+    /// delays about two thirds of the replies by 0.2 to 2.2 s. A one-way message that answers
+    /// another message counts as a reply.
     pub fn long_reordering(&self, on: bool) {
         if on {
             self.lab().on_event(ClusterEvent::Reordering(true));
@@ -239,8 +240,9 @@ impl<S: Servers> Cluster<S> {
     pub(super) fn create_client_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
         let (ends, names): (_, Vec<_>) =
             self.servers().map(|to| self.create_client_end(from, to)).unzip();
-        // Register the owner only if `from` is a server. The network uses the owner to detect
-        // one-way answers, and a client can neither send nor receive such answers.
+        // Register `from` as the owner of the ends only if `from` is a server. The network uses the
+        // owner to detect one-way messages that answer another message. A client can neither send
+        // nor receive such answers.
         for end in names.iter().filter(|_| from.server < self.size()) {
             self.ctx().network().assign(end, self.name(from.server));
         }

@@ -15,8 +15,9 @@ pub(super) struct Recording {
     pub(super) requests: Vec<Sent>,
 }
 
-/// Formats RPCs from another lab in the form that the log and the timeline recognise. For example,
-/// `raft_suite::FORMATTER` formats Raft's RPCs. To change the text of a lab's own RPCs, override
+/// Formats the RPCs of another lab, such as the Raft RPCs inside a key-value service, so that the
+/// log and the timeline recognise them. For example, `raft_suite::FORMATTER` formats Raft's RPCs.
+/// To change the text of a lab's own RPCs, override
 /// [`Contract::describe`](labapi::Contract::describe) instead.
 ///
 /// ```
@@ -37,8 +38,8 @@ pub struct MessageFormatter {
     pub reply: fn(&str, &[u8], &[u8]) -> Option<String>,
 }
 
-/// A tap that writes RPCs to the full trace, using the lab's own descriptions. These entries do not
-/// affect the trace hash.
+/// A tap (a callback that observes RPCs) that writes each RPC to the full trace, using the lab's
+/// own descriptions. These entries do not affect the trace hash.
 pub(super) struct MessageLogger<T> {
     pub(super) from: Incarnation,
     pub(super) to: ServerId,

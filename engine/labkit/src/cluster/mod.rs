@@ -430,7 +430,7 @@ impl<S: Servers> Cluster<S> {
         move || f(&cluster).unwrap_or_else(|failure| cluster.ctx().fail(failure))
     }
 
-    /// Returns how many RPCs have reached any of the servers so far.
+    /// Returns how many RPCs have reached the cluster's servers so far.
     pub fn rpcs_received(&self) -> u64 {
         let network = self.ctx().network();
         self.0.names.iter().map(|name| network.rpc_count(name)).sum()

@@ -261,11 +261,11 @@ impl<C: Contract> fmt::Debug for Objects<C> {
     }
 }
 
-/// A wrapper around a `ClientEnd` that blocks the calling thread forever once its incarnation has
-/// crashed.
+/// A wrapper around the `ClientEnd` of one incarnation. After that incarnation has crashed, the
+/// wrapper blocks each calling thread forever.
 ///
 /// If the submission runs in the test's process, the threads of a crashed incarnation keep running.
-/// Blocking them prevents their retries from counting against any limit.
+/// Blocking these threads prevents their retries from counting against any limit.
 struct CrashAwareEnd<S: Servers> {
     end: ClientEnd,
     cluster: Weak<ClusterInner<S>>,

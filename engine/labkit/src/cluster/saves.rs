@@ -9,14 +9,14 @@ use labrt::time::Duration;
 
 use super::{Cluster, ClusterEvent, ClusterInner, Incarnation, ServerId, Servers};
 
-/// The state of a crash that is triggered when a server saves its state.
+/// The status of a crash that is scheduled to happen right after a server saves its state.
 #[derive(Debug, Default)]
 pub(super) enum SaveCrash {
     /// No crash is scheduled.
     #[default]
     Off,
-    /// The server crashes after this number of further saves. The slot then receives the server's
-    /// ID.
+    /// The server crashes after this number of further saves. The `Slot` then receives the server's
+    /// ID, which wakes `crash_after_save`.
     Armed(u32, Slot<ServerId>),
     /// The crash was triggered with this saved state. Anything that the instance saves before it is
     /// stopped is discarded.
@@ -66,8 +66,8 @@ impl<S: Servers> Cluster<S> {
         cause();
         victim_slot.wait_timeout(timeout);
         self.disarm();
-        // There may be several victims, because on the real clock a second server can trigger its
-        // crash before it is disarmed.
+        // Several servers may have triggered their crash. On the real clock, a second server can
+        // save before `disarm` cancels its crash.
         let victims =
             self.servers_where(|member| matches!(member.save_crash, SaveCrash::Triggered(_)));
         for &server in &victims {

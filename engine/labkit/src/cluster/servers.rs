@@ -70,10 +70,11 @@ pub trait Servers: Sized + Send + Sync + 'static {
     /// consecutive saves.
     fn separate_saves(instance: &Self::Instance, count: u32);
 
-    /// Called for each change in the cluster. The call comes before a disconnect or a network fault
-    /// begins. It comes after a server is connected or a network fault has ended. This order
-    /// ensures that a checker never wrongly assumes that a server is connected or that the network
-    /// is reliable.
+    /// Called for each change in the cluster.
+    ///
+    /// A disconnect or the start of a network fault is reported before it takes effect. A connect
+    /// or the end of a network fault is reported afterwards. A checker therefore never wrongly
+    /// assumes that a server is connected or that the network is reliable.
     fn on_event(&self, event: ClusterEvent) {
         #[expect(deprecated, reason = "an earlier suite implements only that")]
         self.changed(event.into());
@@ -94,7 +95,7 @@ pub enum ClusterEvent {
     Connected(ServerId, bool),
     /// The network becomes reliable (`true`) or unreliable.
     Reliable(bool),
-    /// Long reordering is switched on (`true`) or off.
+    /// The network starts (`true`) or stops reordering replies with long delays.
     Reordering(bool),
     /// The incarnation has saved its state. The second field is the size in bytes.
     Saved(Incarnation, usize),

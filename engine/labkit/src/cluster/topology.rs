@@ -167,8 +167,8 @@ impl Topology {
         }
     }
 
-    /// Returns the trace text that labels the timeline lane of `server`. Returns `None` if `server`
-    /// is not in a named group.
+    /// Returns the label for the row of `server` in the timeline, as text for the trace. Returns
+    /// `None` if `server` is not in a named group.
     pub(super) fn lane_label(&self, server: ServerId) -> Option<String> {
         let group = self.groups.iter().position(|(_, servers)| servers.contains(&server))?;
         let name = match &self.groups[group] {

@@ -114,8 +114,8 @@ pub(super) const BYTES: Test = test(
 fn bytes(ctx: &Context) -> Result<(), Failure> {
     const PAYLOAD_BYTES: u64 = 128 * 1024;
     const CALLS: u64 = 17;
-    /// Maximum number of bytes per call in addition to the string itself. This covers the length
-    /// prefix and the small number that is sent in the opposite direction.
+    /// Maximum number of bytes that a call may use in addition to its large string. The extra bytes
+    /// are the string's length prefix, and the integer that is sent in the opposite direction.
     const MAX_OVERHEAD: u64 = 16;
     let network = ctx.network();
     let _probe = add_probe(network, "server");

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-/// How much CPU time a watchdog spends spinning before it decides that another thread is blocked.
-/// This is longer than the OS lets one thread run while another thread of the same priority is
-/// waiting.
+/// The CPU time for which a watchdog spins before it decides that another thread is blocked. This
+/// is longer than one OS time slice, so a waiting thread of the same priority gets a chance to run.
 const SPIN_CPU_TIME: Duration = Duration::from_millis(50);
 
 /// Returns the CPU time that a process has used. Returns `None` if the process has exited or the

@@ -86,8 +86,8 @@ impl Frames {
             .find(|location| !is_toolkit_code(location))
     }
 
-    /// Formats the innermost run of consecutive calls in the submission's code, innermost first.
-    /// Repeated recursive calls are listed once.
+    /// Formats the innermost sequence of consecutive calls in the submission's code, innermost
+    /// first. Repeated recursive calls are listed once.
     ///
     /// The outer calls are not resolved, because that would take longer than most runs.
     pub(crate) fn submission_calls(&self) -> Vec<String> {
@@ -128,8 +128,8 @@ impl Frames {
         None
     }
 
-    /// Returns the innermost source location in a course's suite. Returns `None` if there is no
-    /// such location, or if the suite has called the submission's code from there.
+    /// Returns the innermost source location in a course's test suite. Returns `None` if there is
+    /// no such location, or if the backtrace has code of the submission further inside.
     pub(crate) fn suite_location(&self) -> Option<String> {
         for address in self.user_addresses() {
             let Some(crate_root) = crate_root_file(address) else { continue };

@@ -1,10 +1,11 @@
-//! Detects a stuck guest simulation from another process. The guest's process has a single OS
-//! thread and no real clock.
+//! Detects from another process that a guest simulation is stuck. A *guest* is a simulation that
+//! shares one simulated clock with simulations in other processes. The guest's process has a single
+//! OS thread and no real clock.
 //!
-//! The guest's process cannot have a watchdog thread. The guest could use a second thread as a real
-//! clock, by letting it count while the first thread waits for its time slice. Instead, the guest
-//! publishes its step count in memory that it shares with a [`Watch`] in another process. The
-//! `Watch` measures the guest's CPU time.
+//! The guest's process must not have a watchdog thread, because the guest could use a second thread
+//! as a real clock. The second thread could count while the first thread waits for its time slice.
+//! So the guest publishes its step count in memory that it shares with a [`Watch`] in another
+//! process. The `Watch` measures the guest's CPU time.
 //!
 //! If the guest is stuck, a signal makes it report its source location. The guest receives no
 //! signal before that, because signals would also reveal the real time.
@@ -33,8 +34,8 @@ const MAX_IDLE_CHECKS: u32 = 40;
 /// Maximum number of signals that are sent to a stuck guest. If the guest has not responded by
 /// then, it is killed.
 const MAX_SIGNALS: u32 = 60;
-/// Maximum number of signals that the guest ignores because they interrupted it inside the C
-/// library.
+/// Maximum number of signals that the guest ignores. The guest ignores an endless-loop signal that
+/// arrives inside the C library, because the thread may be inside the allocator.
 const MAX_IGNORED_SIGNALS: u32 = 20;
 
 /// The shared memory in which the next guest simulation of this process publishes its progress.
@@ -184,7 +185,8 @@ pub(crate) fn take_shared_progress() -> Option<&'static Progress> {
     unsafe { SHARED_PROGRESS.swap(ptr::null_mut(), Ordering::Relaxed).as_ref() }
 }
 
-/// Performs the initialization that needs access to files or to a real clock.
+/// Performs the initialization that needs access to files or to a real clock. Call this function
+/// before the guest's process gives up that access.
 pub(crate) fn prepare() {
     symbols::open();
     #[cfg(target_os = "linux")]

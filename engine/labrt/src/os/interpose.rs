@@ -258,8 +258,8 @@ unsafe extern "C" fn pthread_create(
 /// Turns an abort in a lab thread into a failure of the run. If a panic that could not unwind
 /// caused the abort, the failure describes that panic.
 ///
-/// On the real clock, any other abort really aborts the process. The abort may come from std's
-/// stack overflow handler, in which nothing else can be done.
+/// On the real clock, an abort with any other cause aborts the process. The caller may be std's
+/// stack overflow handler, where nothing else can be done.
 #[unsafe(no_mangle)]
 extern "C" fn abort() -> ! {
     panics::end_instead_of_abort();
@@ -285,8 +285,9 @@ extern "C" fn exit(status: c_int) -> ! {
     original!(c"exit": fn(c_int) -> !; status)
 }
 
-/// Writes to a file descriptor. The installed [disk](crate::disk) may stall the write partway
-/// through. Writes to stdout and stderr are also [reported](printing) to the listener.
+/// Writes to a file descriptor. If a test has installed a simulated [disk](crate::disk), that disk
+/// may stall the write partway through. A lab thread's writes to stdout and stderr are also passed
+/// to the callback in [`printing`].
 ///
 /// # Safety
 /// The requirements of `write(2)` apply.

@@ -1,4 +1,5 @@
-//! Prepares stacks and the heap once, in a process whose forks each run a simulation.
+//! Prepares stacks and the heap once in a parent process. Each fork of that process then runs one
+//! simulation.
 
 use std::io;
 use std::ops::Range;

@@ -58,7 +58,8 @@ pub(crate) fn is_toolkit_code(location: &str) -> bool {
     let file = Path::new(location.split(':').next().unwrap_or_default());
     let is_in_toolkit = (is_judge_code(file) && path_in_course(file).is_none())
         || is_in_engine_folder(display_path(file), "labrt");
-    // Require a `src` folder, because the toolkit's tests play the role of submissions.
+    // Require a `src` folder in the path. The toolkit's own tests act as submissions, so they must
+    // not count as toolkit code.
     is_in_toolkit && display_path(file).iter().any(|part| part == "src")
 }
 

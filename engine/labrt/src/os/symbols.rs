@@ -1,8 +1,8 @@
 //! Resolves addresses to functions and source lines, using the running program's debug information.
 //!
-//! A guest simulation has no file access, so its process must [open](open) the executable before it
-//! gives up that access. Reading the debug information is slow and needs a large stack (see
-//! [`with_stack`](crate::with_stack)).
+//! A guest simulation (one whose clock another process controls) has no file access. Its process
+//! must therefore [open](open) the executable before it gives up that access. Reading the debug
+//! information is slow and needs a large stack (see [`with_stack`](crate::with_stack)).
 //!
 //! ```
 //! use labrt::symbols;

@@ -99,8 +99,8 @@ fn install_handler() {
     });
 }
 
-/// Captures the backtrace of the interrupted thread. Other threads hold the lock of
-/// `CAPTURED_FRAMES` only briefly.
+/// Captures the backtrace of the interrupted thread, and stores it in `CAPTURED_FRAMES`. Other
+/// threads lock `CAPTURED_FRAMES` only briefly, so `try_lock` rarely fails.
 extern "C" fn handle_signal(_signal: c_int, _info: *mut libc::siginfo_t, _thread: *mut c_void) {
     let frames = Frames::capture();
     if let Ok(mut captured) = CAPTURED_FRAMES.try_lock() {

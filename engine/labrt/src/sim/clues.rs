@@ -12,15 +12,15 @@ use crate::os::source_paths;
 /// A thread that blocks while it holds a lock is reported once it has delayed other threads for
 /// this many nanoseconds. This is about one election timeout.
 const HARMFUL_WAIT_NS: u64 = 300_000_000;
-/// Short waits with a lock held are reported only if their total is a large share of the elapsed
-/// time. The minimum share is 1 divided by this number.
+/// Short waits while holding a lock are reported only if their total is at least the elapsed time
+/// divided by this number.
 const HARMFUL_TIME_DIVISOR: u64 = 5;
 
 #[derive(Default)]
 pub(super) struct Clues {
     pub(super) first: Option<Clue>,
-    /// Whether a clue was ever recorded. This stays `true` after `first` has been taken and sent to
-    /// the host.
+    /// Whether a clue was ever recorded. This stays `true` after the clue has been taken out of
+    /// `first`.
     has_clue: bool,
     /// Total time that threads have blocked while holding a lock that other threads were waiting
     /// for.

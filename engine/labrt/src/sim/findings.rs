@@ -94,8 +94,8 @@ impl SimCore {
                 );
                 let hint = lock.is_shared().then(|| WRITER_WAITS_HINT.to_owned());
                 let verdict = deadlock(message).with_details(hint.into_iter().collect());
-                // Show the backtrace. If both locations are in a helper function that takes the
-                // lock, only the callers reveal the mistake.
+                // Show the backtrace. If a helper function takes the lock both times, the two
+                // source locations are the same, and only the callers reveal the mistake.
                 return Some(verdict.with_backtrace(&Frames::capture()));
             }
             if let Some(leaked_hold) =
@@ -151,8 +151,8 @@ impl SimCore {
         }
     }
 
-    /// Adds notes that describe the holders of locks for which other threads have waited very long.
-    /// Called when the simulation ends, or when `server` crashes.
+    /// Finds the locks for which a thread has waited very long, and adds notes about the threads
+    /// that hold these locks. Called when the simulation ends, or when `server` crashes.
     pub(super) fn note_long_lock_waits(&mut self, server: Option<&str>) {
         self.exclude_pauses_from_waits();
         let contended_locks: Vec<u32> = self

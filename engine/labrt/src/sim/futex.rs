@@ -35,10 +35,10 @@ impl Futexes {
 
     /// Removes and returns the waiters whose futex value has changed.
     ///
-    /// Lab threads wake the waiters when they change a futex. Any other change therefore comes from
-    /// an OS thread outside the simulation, which may have released the lock of stdout, for
-    /// example. If `should_retry` is true, this function polls for a short wall-clock time, so that
-    /// such a thread can release its lock.
+    /// A lab thread that changes a futex also wakes the waiters. A change without a wake-up
+    /// therefore comes from an OS thread outside the simulation. For example, such a thread may
+    /// have released the lock of stdout. If `should_retry` is true, this function polls for a short
+    /// wall-clock time, so that such a thread can release its lock.
     pub(super) fn take_changed(&mut self, should_retry: bool) -> Vec<Waiter> {
         const MAX_ATTEMPTS: u32 = 50;
         if self.waits.is_empty() {

@@ -86,9 +86,9 @@ impl Sim {
         work()
     }
 
-    /// Advances the simulation's clock by the time that a guest has used. That time is `ns`
-    /// nanoseconds on the running thread's clock. `worked_ns` is the part in which the guest's
-    /// threads ran. It is converted to steps and added to the step count.
+    /// Advances the simulation's clock by the `ns` nanoseconds that a guest has used, as measured
+    /// on the running thread's clock. The guest's threads ran for `worked_ns` of these nanoseconds.
+    /// `worked_ns` is converted to steps and added to the step count.
     pub(crate) fn advance_clock(&self, ns: u64, worked_ns: u64) {
         let mut core = self.core.borrow_mut();
         core.now = core.now.max(core.to_global(core.to_local(core.now).saturating_add(ns)));

@@ -174,8 +174,8 @@ impl Sim {
         self.is_in_task.get()
     }
 
-    /// Returns whether the runtime has borrowed the simulation's state, so that no other code may
-    /// modify it.
+    /// Returns whether the runtime is currently borrowing the simulation's state (`core`). No other
+    /// code may modify the state during that time.
     #[inline]
     pub(crate) fn is_core_borrowed(&self) -> bool {
         self.core.try_borrow_mut().is_err()
@@ -199,7 +199,7 @@ impl Sim {
         core.tasks.get(core.current_slot).ordinal
     }
 
-    /// Returns the ID of the caller on whose behalf the running thread works, if one was set.
+    /// Returns the caller ID that `Builder::works_for` set for the running thread, if any.
     pub(crate) fn caller_id(&self) -> Option<u32> {
         let core = self.core.borrow();
         core.tasks.get(core.current_slot).caller_id

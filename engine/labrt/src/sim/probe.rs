@@ -12,8 +12,8 @@ use rand::{Rng, SeedableRng};
 use super::{Sim, SimCore};
 use crate::os::source_paths;
 
-/// Maximum number of steps that a guest simulation reports for one time slice. The limit ensures
-/// that the report fits in one protocol frame.
+/// Maximum number of steps that a guest (a simulation in another process) reports to its host for
+/// one time slice. The limit ensures that the report fits in one protocol frame.
 const MAX_REPORTED_STEPS: usize = 2000;
 
 /// The probe of a simulation, and its results so far.
@@ -49,9 +49,9 @@ impl SimCore {
         self.system_rng = SeedableRng::from_rng(&mut seeds);
     }
 
-    /// Like [`watch_step`](Self::watch_step), but skips the step if the thread's previous step was
-    /// at the same source location. Steps inside a high-level call, such as an RPC, are skipped
-    /// too. This ensures that the thread has not already passed a breakpoint at the recorded
+    /// Like [`watch_step`](Self::watch_step), but skips two kinds of steps: a step at the same
+    /// source location as the thread's previous step, and a step inside a high-level call such as
+    /// an RPC. In both cases, the thread may already have passed a debugger's breakpoint at that
     /// location.
     #[inline]
     pub(super) fn watch_new_location(&mut self, location: &'static Location<'static>) {

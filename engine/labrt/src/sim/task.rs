@@ -64,8 +64,8 @@ pub(crate) enum WaitFor {
     Join(TaskRef),
     /// The thread waits on a lock or condition variable of the standard library.
     StdLock,
-    /// The thread waits for an event in the coordination of host and guest simulations, such as
-    /// input from another process.
+    /// The thread waits for an event from outside this simulation, such as input from another
+    /// process. Used when one simulation hosts the simulations of other processes.
     External,
 }
 
@@ -134,8 +134,9 @@ pub(crate) struct Task {
     /// Number of steps since the thread last rested, for example in a long sleep. It is used to
     /// detect [busy-waiting](super::busy).
     pub(crate) busy_steps: u32,
-    /// The source location to report if the thread is busy-waiting. Among the thread's steps after
-    /// the warning threshold, this is the location that comes first in the source code.
+    /// The source location to report if the thread is busy-waiting. The locations of the thread's
+    /// steps are compared once the thread has taken `BUSY_WARNING_STEPS` steps. The location that
+    /// comes first in the source code is kept.
     pub(crate) busy_location: Option<&'static Location<'static>>,
     /// Number of locks that the thread holds.
     pub(crate) held_lock_count: u32,
@@ -252,8 +253,8 @@ impl Tasks {
         TaskRef { slot, ordinal }
     }
 
-    /// Removes the thread in `slot`, and returns its worker. All `Waiter` handles that refer to the
-    /// thread become stale.
+    /// Removes the lab thread in `slot`, and returns the `Worker` that ran it. All `Waiter` handles
+    /// that refer to the thread become stale.
     pub(crate) fn remove(&mut self, slot: Slot) -> Option<Worker> {
         let task = self.get_mut(slot);
         task.status = Status::Free;

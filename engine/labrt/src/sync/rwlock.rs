@@ -175,8 +175,9 @@ impl<T: ?Sized> RwLock<T> {
         Some(SimHold { sim, lock, location })
     }
 
-    /// Tries to take the lock in the simulation, and returns an error if it is unavailable. Returns
-    /// `Ok(None)` on the real clock, where the inner std lock decides.
+    /// Tries to take the lock in the simulation, and returns an error if the lock is unavailable.
+    /// Returns `Ok(None)` on the real clock, because only the inner `std::sync::RwLock` is used
+    /// there.
     fn try_acquire(
         &self,
         access: Access,

@@ -19,8 +19,8 @@ use super::snapshot::{Snapshot, map_far_away};
 /// Stack size of a run's main thread, in bytes. It matches the usual stack size of a program.
 const STACK_BYTES: usize = 8 << 20;
 
-/// The arguments for the process of a new run. They are stored on the server's stack, which runs do
-/// not modify.
+/// The arguments for the process of a new run. They are stored on the fork server's stack, which
+/// runs do not modify.
 struct RunArgs<'a> {
     streams: [RawFd; 3],
     control: RawFd,
@@ -41,8 +41,8 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
     let stacks = labrt::host::open_reserved_stacks();
     let Some(mut snapshot) = Snapshot::take(stacks) else { return };
 
-    // From here on, the server makes only direct system calls, because an active run owns the C
-    // library's memory.
+    // From here on, the fork server makes only direct system calls. It shares the C library's
+    // memory with the active run, which may be using that memory.
     let mut args = RunArgs { streams: [0; 3], control: control.as_raw_fd(), run };
     while let Ok(Some(streams)) = confine::streams::receive(control, &mut [0]) {
         // SAFETY: The grader waits for the previous run to exit before it requests another run.

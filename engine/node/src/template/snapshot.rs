@@ -11,12 +11,12 @@ use std::{ptr, slice};
 use libc::{MAP_ANONYMOUS, MAP_FAILED, MAP_FIXED, MAP_NORESERVE, MAP_PRIVATE};
 use libc::{PROT_NONE, PROT_READ, PROT_WRITE};
 
-/// Maximum number of memory mappings in a snapshot. Before Linux 6.13, each prepared stack needs
-/// two mappings.
+/// Maximum number of memory mappings in a snapshot. Before Linux 6.13, each thread stack that is
+/// allocated in advance needs two mappings.
 const MAX_MAPPINGS: usize = 512;
 
-/// Maximum resident memory of a fork server, in KiB. The server exits if runs leave it with more,
-/// because that memory would count toward the next run's limit.
+/// Maximum resident memory of a fork server, in KiB. The fork server exits if it uses more memory
+/// after a run, because that memory would count toward the next run's limit.
 const MAX_RESIDENT_KIB: usize = 32 << 10;
 
 /// A reserved address range that is smaller than this size is treated as a guard area, which runs
@@ -277,8 +277,8 @@ fn read_into_buffer<'a>(path: &str, buffer: &'a mut [u8]) -> Option<&'a str> {
 }
 
 /// Maps `bytes` bytes of zeroed memory between two guard areas, far from the addresses that the
-/// kernel normally uses. A run then gets the same addresses as in a process without these mappings,
-/// such as a replay.
+/// kernel normally uses. These mappings therefore do not affect the addresses that a run gets. The
+/// run gets the same addresses in a process without these mappings, for example in a replay.
 pub(super) fn map_far_away(bytes: usize) -> Option<*mut u8> {
     /// Size of each guard area. It is at least one page on every system.
     const GUARD_AREA_BYTES: usize = 128 << 10;

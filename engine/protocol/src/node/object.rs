@@ -27,8 +27,9 @@ pub enum Call {
     Object(ByteBuf),
     /// Requests the live threads that the object has started. The response is [`Value::Threads`].
     Threads,
-    /// Pauses the thread that reaches the object's scheduling point with this index. Indices count
-    /// from 0, starting at this call. The response is [`Value::Done`].
+    /// Pauses the thread of the object that reaches the scheduling point with this index. Index 0
+    /// is the first scheduling point after this call. Each use of a lock, a channel or `sleep` is a
+    /// scheduling point. The response is [`Value::Done`].
     PauseAt(u64),
     /// Requests the source location of the thread that `PauseAt` paused. The response is
     /// [`Value::Place`].
@@ -38,8 +39,9 @@ pub enum Call {
     /// Requests the number of lines that the submission has logged. The response is
     /// [`Value::Count`].
     LoggedLines,
-    /// Makes the node report this number of upcoming saves individually, instead of merging them
-    /// with later saves in the same turn. The response is [`Value::Done`].
+    /// Makes the node report each of its next `n` saves separately, where `n` is the given number.
+    /// By default, a save replaces a save that directly precedes it and has not been reported yet.
+    /// The response is [`Value::Done`].
     SeparateSaves(u32),
 }
 

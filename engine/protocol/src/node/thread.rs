@@ -24,7 +24,8 @@ pub struct Thread {
 pub struct Wait {
     /// A description of the thing that the thread is waiting for, such as `a reply`.
     pub what: String,
-    /// The ID of the lock that the thread is waiting for, if the lock's holder is known.
+    /// The ID of the lock that the thread is waiting for. `None` if the thread is waiting for
+    /// something else, or if the lock's ID is unknown.
     pub lock: Option<u32>,
     /// The time at which the thread started waiting, on the clock of the thread's process. `None`
     /// if unknown.

@@ -21,9 +21,9 @@ pub struct Turn {
     /// The simulated time in nanoseconds at which the node must pause, even if it still has
     /// runnable threads. This time is later than `now`.
     pub until: u64,
-    /// Whether nothing else needs to run before `until`. If so, the node may advance its own clock
-    /// while all of its threads are blocked. Otherwise, or after any externally visible action, the
-    /// node advances its clock by at most 50 µs.
+    /// Whether no thread outside this node needs to run before `until`. If `true`, the node may
+    /// skip time on its own clock while all of its threads are blocked. The node skips at most 50
+    /// µs if the value is `false`, or after an action that other processes can observe.
     pub quiet: bool,
     /// An unguessable number that the node must echo in its report. This proves that the report was
     /// not written before the turn. The value is 0 on the real clock.
@@ -31,8 +31,9 @@ pub struct Turn {
     /// The incoming events for the node, in order. The first event of an incarnation is
     /// [`Event::Start`], which is sent only once.
     pub events: Vec<Event>,
-    /// The `Probe` of this run, if any. It is resent in every turn, because the node's clock may
-    /// drift.
+    /// The `Probe` of this run, if any. A probe is an instruction to change the run or to trace it
+    /// in more detail. The judge converts the probe's times to the node's clock. That clock may
+    /// drift, so the judge resends the probe in every turn.
     #[doc(hidden)]
     pub probe: Option<Probe>,
 }
@@ -152,8 +153,8 @@ pub enum Output {
         /// The encoded arguments.
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
-        /// The ID of the `Event::Call` whose thread sends this request, if any. That call cannot
-        /// return before the reply arrives. The ID is [`MAKING`] while the object is being
+        /// The ID of the `Event::Call` that the sending thread is executing, if any. That call
+        /// cannot return before the reply arrives. The ID is [`MAKING`] while the object is being
         /// constructed.
         within: Option<u32>,
     },
@@ -188,7 +189,7 @@ pub enum Output {
     /// The node has detected a fatal problem, such as a panic or a deadlock. This is its last
     /// output.
     Verdict {
-        /// The kind of the problem, or `None` if the problem is that a report was too long to send.
+        /// The kind of the problem. `None` if the node's [`Report`] was too large to send.
         kind: Option<crate::trace::VerdictKind>,
         /// A description of the problem.
         message: String,
@@ -220,7 +221,8 @@ pub enum Output {
     /// A thread step that was recorded for a `Probe::Watch`.
     #[doc(hidden)]
     Step(ThreadStep),
-    /// A mistake that may explain a later failure.
+    /// A mistake that the node observed, such as a call to an RPC method that does not exist. The
+    /// mistake may explain a later failure.
     #[doc(hidden)]
     Clue(Clue),
 }

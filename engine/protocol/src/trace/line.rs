@@ -54,8 +54,8 @@ impl<Text: Display> Line<Text> {
     }
 }
 
-/// Returns whether `line` is an event of the runtime, as most lines are. This check is much faster
-/// than parsing the line.
+/// Returns whether `line` contains one of the runtime's own kinds of event, as most lines do. This
+/// check is much faster than parsing the line.
 pub fn is_of_the_runtime(line: &[u8]) -> bool {
     // A plain search for the key is safe, because quotes inside string values are escaped.
     const CODE_KEY: &[u8] = br#""code":"#;

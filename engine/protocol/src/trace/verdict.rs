@@ -12,7 +12,7 @@ pub enum VerdictKind {
     Panic,
     /// A `labrt` thread reached a `todo!()` or an `unimplemented!()`.
     NotImplemented,
-    /// Threads are waiting for each other, or no runnable thread is left.
+    /// Threads are waiting for each other, or all threads are waiting and nothing can wake them.
     Deadlock,
     /// A thread took a very large number of steps without ever blocking.
     BusyWait,

@@ -1,9 +1,10 @@
 //! Generates scenarios in which one server falls behind, and then suffers another fault while it
 //! catches up.
 //!
-//! If there are many random faults, the next election soon resets a leader's incorrect state about
-//! a follower. These scenarios therefore inject one fault at a time, and each fault targets the
-//! same server as the previous fault. They end while the damage is still visible.
+//! A leader may have incorrect state about a follower. If there are many random faults, the next
+//! election soon resets that state and hides the bug. These scenarios therefore inject one fault at
+//! a time, and each fault targets the same server as the previous fault. The scenarios end while
+//! the damage is still visible.
 
 use super::{OptionalFault, Options, ScenarioRng, Timeline, mix, storage};
 use crate::event::{Action, Back, Holds, Messages, Millis, Trigger, Victim};
@@ -172,7 +173,8 @@ fn add_missed_commands(timeline: &mut Timeline, at: &mut u32, snapshots: u32) {
 /// the time of the last event in milliseconds.
 ///
 /// Commands are submitted at the moment when each old leader returns and learns that it was
-/// replaced. Delayed replies to the first leader may arrive when it is the leader again.
+/// replaced. Replies to the first leader may be delayed, and may arrive when that server has become
+/// the leader again.
 fn add_deposed_leaders(
     timeline: &mut Timeline,
     mut at: u32,
@@ -205,8 +207,8 @@ fn add_deposed_leaders(
     at
 }
 
-/// Adds events in which `server`, which returned at the time `at`, soon crashes again. The first
-/// requests to the server after its return, or its first replies, are held back for at least the
+/// Adds events in which `server` crashes again soon after its return at the time `at`. Either the
+/// first requests to the returned server or its first replies are held back, for at least the
 /// duration of an election.
 ///
 /// Returns the time in milliseconds at which the messages are released. The server restarts at that

@@ -1,7 +1,9 @@
-//! Generates additional scenarios for a Raft that our suites do not test, such as a Raft in Go.
+//! Generates additional scenarios for Raft implementations that the toolkit's suites do not test,
+//! such as implementations in Go.
 //!
-//! Our suites include requests that arrive seconds late, and they limit the duration of an
-//! election. A course's own tests have no such requests, and allow five seconds for an election.
+//! The toolkit's suites deliver some requests seconds late, and they limit the duration of an
+//! election. A course's own tests have no such late requests, and allow five seconds for an
+//! election.
 
 use super::absence::ELECTION_TIME_MS;
 use super::{OptionalFault, Options, ScenarioRng, Timeline, mix, tailor};
@@ -14,8 +16,9 @@ const LATE_REQUESTS_PERCENT: u32 = 35;
 const SLOW_PERCENT: u32 = 25;
 
 impl Scenario {
-    /// Generates a scenario like [`draw`](Self::draw), but some scenarios focus on late requests,
-    /// and some are slowed down.
+    /// Generates a scenario like [`draw`](Self::draw), with two variations. Some scenarios hold
+    /// back requests so that they arrive late. Some scenarios are stretched to two or three times
+    /// their duration.
     #[doc(hidden)]
     pub fn draw_widely(seed: u64, options: &Options) -> Self {
         let mut scenario = Self::draw(seed, options);
@@ -57,8 +60,9 @@ fn hold_requests(from: Option<Victim>, to: Option<Victim>, during_ms: u32) -> Ac
     Action::Hold(Messages { from, to, during: Some(Millis(during_ms)), ..Messages::default() })
 }
 
-/// Adds events in which a minority of servers become candidates in the first leader's term, while
-/// their vote requests are held back. Returns the end time in milliseconds.
+/// Adds events that delay vote requests. A minority of the servers become candidates in the same
+/// term as the first leader, and their vote requests are held back. Returns the end time in
+/// milliseconds.
 ///
 /// The requests arrive after the other servers have restarted, or have been isolated for about an
 /// election timeout.
@@ -81,10 +85,11 @@ fn add_late_vote_requests(timeline: &mut Timeline) -> u32 {
     end
 }
 
-/// Adds events in which the first requests to a recovering follower arrive after it has received
-/// later entries. Returns the end time in milliseconds.
+/// Adds events that delay the first requests to a restarted follower. These requests arrive after
+/// the follower has received newer entries. Returns the end time in milliseconds.
 ///
-/// The follower is disconnected by then, so no leader can restore entries that it wrongly discards.
+/// The follower is disconnected when the requests arrive. If it wrongly discards entries, no leader
+/// can restore them.
 fn add_late_entries(timeline: &mut Timeline, snapshots: u32) -> u32 {
     let server = timeline.random_server();
     let victim = Victim::Server(server);

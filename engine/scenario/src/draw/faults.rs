@@ -94,8 +94,9 @@ fn add_fault(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
     }
 }
 
-/// Chooses a random trigger and schedules events that provoke it at the time `at`. Returns the
-/// target that stands for the next server that performs the trigger.
+/// Chooses a random `Trigger`, such as a server casting a vote. Schedules events that should cause
+/// this trigger at the time `at`. Returns a `Victim` that selects the next server that performs the
+/// trigger's action.
 fn provoke_trigger(timeline: &mut Timeline, at: u32, repair: u32) -> Victim {
     let trigger = timeline.rng.choose(&Trigger::ALL);
     let submit = Action::Submit { to: Victim::Leader, count: 1 };

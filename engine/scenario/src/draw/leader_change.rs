@@ -76,12 +76,12 @@ pub(super) fn add_events(
     timeline.restart_soon(repaired_ms)
 }
 
-/// Adds events in which the new leader crashes soon after a write. The aim is that no server knows
-/// yet that the entry of this write is committed. Returns the time of the last event in
+/// Adds events in which the new leader crashes soon after a client's write. The crash should happen
+/// before any server knows that the write is committed. Returns the time of the last event in
 /// milliseconds.
 ///
-/// The old leader may then become leader again, and apply that entry at the log index for which one
-/// of the `stranded` clients is waiting.
+/// The old leader may then become leader again. It may apply the write at a log index where one of
+/// the `stranded` clients expects its own operation.
 fn add_leader_comeback(
     timeline: &mut Timeline,
     partition_ms: u32,

@@ -28,7 +28,8 @@ pub(super) enum Fault {
     /// A server restarts right after a [trigger](crate::Trigger), and loses all state that it has
     /// not persisted.
     RestartAfterTrigger,
-    /// A server crashes right after a `Trigger` action, such as voting, and restarts later.
+    /// A server crashes right after it performs a [trigger](crate::Trigger) action, such as voting.
+    /// The server restarts later.
     CrashAfterTrigger,
     /// A server is disconnected for a while, right after a `Trigger` action such as voting.
     DisconnectAfterTrigger,
@@ -119,8 +120,8 @@ pub(super) fn random_apply_ms(rng: &mut ScenarioRng) -> u32 {
     if rng.chance(15) { rng.log_uniform(10, 1500) } else { 0 }
 }
 
-/// The network latencies to choose from, in milliseconds. The largest latency is almost enough to
-/// make elections time out.
+/// The network latencies to choose from, in milliseconds. The largest latency is almost high enough
+/// to make elections time out.
 const LATENCIES_MS: [u32; 6] = [0, 1, 3, 10, 25, 50];
 
 /// Generates random network conditions. With a probability of `percent` percent, the network has

@@ -5,9 +5,10 @@
 //! workload, and only then the events (Groce et al., "Swarm Testing", ISSTA 2012).
 //!
 //! A generated network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The
-//! safety phase is usually short, because most bugs appear early. If a lab allows optional faults,
-//! about half of the scenarios have some. If a Raft supports snapshots, most scenarios take a
-//! snapshot every 1 to 12 commands.
+//! *safety phase* is the first part of a scenario, and ends when all faults are repaired. This
+//! phase is usually short, because most bugs appear early. If a lab allows optional faults, about
+//! half of the scenarios have some. If a Raft supports snapshots, 50 to 75 % of the scenarios take
+//! a snapshot every 1 to 12 commands.
 //!
 //! | module | generates |
 //! | --- | --- |
@@ -52,7 +53,8 @@ pub struct Options {
     /// The cluster sizes to choose from. Sizes below three are chosen less often. The list must not
     /// be empty.
     pub servers: Vec<usize>,
-    /// The length of the safety phase. If `None`, the length is chosen at random.
+    /// The length of the safety phase, after which all faults are repaired. If `None`, the length
+    /// is chosen at random.
     pub until: Option<Millis>,
     /// Whether state machines may take snapshots.
     pub snapshots: bool,
@@ -106,9 +108,9 @@ const fn cluster_size_weight(servers: usize) -> usize {
     if servers < 3 { 1 } else { 6 }
 }
 
-/// Range in milliseconds from which the length of the safety phase is chosen, log-uniformly. Short
-/// phases are preferred, because a longer run costs more time and most bugs appear in the first
-/// seconds.
+/// Minimum and maximum length of the safety phase (the time until all faults are repaired), in
+/// milliseconds. The length is drawn log-uniformly. Short phases are preferred, because a longer
+/// run costs more time and most bugs appear in the first seconds.
 const SAFETY_PHASE_RANGE_MS: (u32, u32) = (400, 5_000);
 
 /// Percentage of scenarios that focus on one server that falls behind. These scenarios are short

@@ -1,5 +1,5 @@
-//! Generates the faults that a lab must opt in to. A solution is not tested with a fault that its
-//! lab does not require it to tolerate.
+//! Generates the faults that a lab must opt in to. A solution is tested only with the faults that
+//! the lab requires solutions to tolerate.
 
 use std::fmt;
 use std::str::FromStr;

@@ -12,8 +12,8 @@ use crate::{MAX_UNTIL, Network, Scenario};
 /// Maximum number of clients that make calls throughout a scenario. Any additional clients make
 /// calls only in events that involve all clients.
 pub(super) const MAX_ACTIVE_CLIENTS: usize = 4;
-/// Range of the length of the safety phase, in milliseconds. The phase must be long enough for
-/// faults that last one or two elections.
+/// Range of the length of the safety phase (the part of a scenario with faults), in milliseconds.
+/// The phase must be long enough for faults that last one or two elections.
 const SAFETY_PHASE_RANGE_MS: (u32, u32) = (1_500, 6_000);
 /// The approximate time in milliseconds at which the first leader is elected.
 const FIRST_LEADER_MS: u32 = 600;
@@ -114,8 +114,8 @@ fn add_common_faults(timeline: &mut Timeline) {
     );
 }
 
-/// Adds events in which the leader is replaced without noticing it. One client keeps reading from
-/// the old leader, while another client writes to the new leader.
+/// Adds events in which a new leader is elected and the old leader does not notice. One client
+/// keeps reading from the old leader, while another client writes to the new leader.
 fn add_deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
     let [reader, writer] = [0, 1].map(|client| Victim::Client(client % timeline.clients));
     let should_use =

@@ -1,9 +1,11 @@
 //! Generates event sequences that test whether a server persists its state correctly.
 //!
-//! Lost entries normally go unnoticed. The leader soon resends them, and with pre-votes the
-//! affected follower never becomes a candidate. In these sequences, a minority therefore misses the
-//! last entries, and the leader is disconnected after the restart. The next election then depends
-//! on the restarted server's log.
+//! If a follower loses entries in a restart, the loss normally goes unnoticed. The leader soon
+//! resends the entries, and with pre-votes the follower never becomes a candidate.
+//!
+//! These sequences make the loss visible. A minority of the servers misses the last entries, and
+//! the leader is disconnected after the restart. The next election then depends on the restarted
+//! server's log.
 
 use super::Timeline;
 use super::absence::ELECTION_TIME_MS;
@@ -19,8 +21,8 @@ impl Timeline {
         self.schedule(at, Action::Submit { to: Victim::Leader, count });
     }
 
-    /// Disconnects followers so that the leader has only a bare majority. Followers that were
-    /// already disconnected are the first to be reconnected for this majority.
+    /// Leaves the leader connected to just enough followers for a majority. Prefers the followers
+    /// that have been disconnected for the longest time.
     fn keep_bare_majority(&mut self, at: u32) {
         self.schedule(at, Action::Disconnect(Victim::Others));
         (0..self.servers / 2).for_each(|_| self.schedule(at, Action::Connect(Back::Longest)));
@@ -81,9 +83,9 @@ pub(super) fn add_interrupted_saves(timeline: &mut Timeline, mut at: u32) -> u32
 /// Adds events in which a server restarts soon after its log was repaired. Returns the time of the
 /// last event in milliseconds.
 ///
-/// The leader is disconnected after `agreed_count` commands, and accumulates entries that the next
-/// leader replaces. The restart follows soon, usually right after a snapshot, because a later save
-/// would hide an incorrect earlier save.
+/// The leader is disconnected after `agreed_count` commands. It then appends entries that the next
+/// leader replaces. The restart follows soon, usually right after a snapshot. If the restart came
+/// later, the server could persist its state again and so overwrite an incorrectly saved state.
 pub(super) fn add_log_repair(
     timeline: &mut Timeline,
     mut at: u32,

@@ -1,5 +1,5 @@
-//! Adapts a generated scenario to a lab. It directs faults at the lab's roles, and removes the
-//! faults that the lab excludes.
+//! Adapts a generated scenario to a lab. It removes the faults that the lab excludes. If the lab
+//! defines server roles, it also makes some faults target the server that has a given role.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,7 +25,8 @@ impl CommonFault {
     /// All kinds of common faults.
     pub const ALL: [Self; 4] = [Self::Crash, Self::Partition, Self::Loss, Self::Delay];
 
-    /// Returns the kind of common fault whose exclusion removes `action` from a scenario, if any.
+    /// Returns the kind of fault that `action` belongs to. If a lab excludes that kind, `action` is
+    /// removed from the scenario. Returns `None` for an action that is never removed in this way.
     fn from_action(action: &Action) -> Option<Self> {
         match action {
             Action::Crash(_)

@@ -9,8 +9,8 @@ use crate::event::{Action, Back, Millis, Victim};
 use crate::{MAX_UNTIL, Scenario};
 
 impl Scenario {
-    /// Returns a new scenario that follows up on `lead`, which is a sign of a bug that this
-    /// scenario revealed. The new scenario tries to make that bug cause a violation.
+    /// Returns a new scenario that tries to make a suspected bug cause a violation. `lead` is the
+    /// sign of that bug, and was observed while `self` was played.
     ///
     /// The new scenario may start with the same events as this scenario. The caller should
     /// therefore play it with the same thread schedule.
@@ -47,8 +47,8 @@ impl Scenario {
     /// Repeats this scenario up to an event that may have made a server lose state, and then
     /// disconnects all servers. Returns the end time in milliseconds.
     ///
-    /// No leader can repair the loss afterwards, and every server starts an election with the state
-    /// that it has.
+    /// No leader can restore the lost state afterwards. Every server starts an election with its
+    /// remaining state.
     fn replay_and_isolate(&self, timeline: &mut Timeline) -> u32 {
         let suspects = self.events.iter().filter(|event| {
             matches!(

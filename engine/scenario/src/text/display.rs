@@ -34,7 +34,8 @@ impl fmt::Display for Victim {
 }
 
 impl fmt::Display for Back {
-    /// Writes the target with a leading space. Writes nothing for the default, [`Back::Longest`].
+    /// Writes the selected servers with a leading space. Writes nothing for the default,
+    /// [`Back::Longest`].
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Longest => Ok(()),

@@ -192,7 +192,8 @@ impl<'a> PartParser<'a> {
         victim_from_word(word).ok_or_else(|| self.invalid_word(word, EXPECTED_VICTIM))
     }
 
-    /// Parses the leader, a server index, a client or a role.
+    /// Parses a word that refers to the leader, to a server by its index, to a client, or to a role
+    /// that the lab defines.
     fn parse_endpoint(&mut self) -> Result<Victim, ParseError> {
         let word = self.next_word(EXPECTED_ENDPOINT)?;
         let endpoint = victim_from_word(word).filter(|target| {

@@ -23,8 +23,8 @@ pub(super) fn is_code_statement(statement: &Stmt) -> bool {
 
 fn is_code_item(item: &Item) -> bool {
     match item {
-        // Prose such as "use it;" parses as an import, so a single name is not enough without a
-        // visibility.
+        // Prose such as "use it;" parses as an import. An import of a single name therefore counts
+        // as code only if it has a visibility, such as `pub`.
         Item::Use(ItemUse { tree, vis, .. }) => {
             !matches!(tree, UseTree::Name(_)) || !matches!(vis, Visibility::Inherited)
         }

@@ -8,7 +8,7 @@ use two_phase_commit_api::{Decision, Event, Txn};
 pub struct Log(BTreeMap<Txn, Vec<Event>>);
 
 impl Log {
-    /// Loads the log from storage and emits all its events again, as the contract requires after a
+    /// Loads the log from storage and emits all its events again, as the lab's API requires after a
     /// restart.
     pub fn recover(env: &Env<Event>) -> Self {
         let log = Self(decode(&env.storage.load()).unwrap_or_default());

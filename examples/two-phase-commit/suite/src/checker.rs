@@ -41,8 +41,8 @@ impl Checker {
         txn
     }
 
-    /// Records that `server` has started or restarted. Its latest events are forgotten, because the
-    /// server must emit them again to show that it has persisted them.
+    /// Records that `server` has started or restarted. The checker forgets the server's latest
+    /// events. The server must emit these events again, to show that it has persisted them.
     pub fn record_start(&mut self, server: ServerId) {
         for history in self.txns.values_mut() {
             history.latest_events.remove(&server);

@@ -80,8 +80,8 @@ impl Harness {
         }
     }
 
-    /// Returns a random vote for each participant. Most votes are yes, because only a commit can be
-    /// lost.
+    /// Returns a random vote for each participant. Most votes are yes, so that many transactions
+    /// commit. Commits matter most, because only a decision to commit can be lost.
     pub fn random_votes(&self) -> Vec<Vote> {
         let vote = |_| if rng().random_bool(0.9) { Vote::Yes } else { Vote::No };
         (1..self.cluster.size()).map(vote).collect()

@@ -2,9 +2,10 @@
 //! enrol and leave. The instructor answers questions, edits the gradebook, changes points, grades
 //! in shards and starts the next assignment, in any order.
 //!
-//! After each step, every exported grade must be correct. Apart from open questions, the class must
-//! also match a fresh grading with the same files and answers. Set `LAB_HISTORIES=N` to run N
-//! histories, or `LAB_HISTORY=SEED` to run the histories of one seed.
+//! After each step, every exported grade must be correct. The results must also match a fresh
+//! grading with the same files and answers, except in rows that have an unanswered question for the
+//! instructor. Set `LAB_HISTORIES=N` to run N histories, or `LAB_HISTORY=SEED` to run the histories
+//! of one seed.
 
 pub(crate) mod course;
 pub(crate) mod fake_examiner;
@@ -26,8 +27,8 @@ use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
 use course::{Course, NAMES, Platform, Student, Upload};
 
 /// Number of branches into which a test history splits at each step. Histories share their first
-/// steps to save time, because one invocation takes over ten milliseconds and most bugs need
-/// several steps.
+/// steps to save time. One `grader class` invocation takes over ten milliseconds, and most bugs
+/// appear only after several steps.
 const FORKS_PER_STEP: [u64; 4] = [1, 1, 2, 5];
 
 #[derive(Clone, Copy, Debug)]
@@ -101,8 +102,8 @@ fn every_exported_grade_is_true_after_any_history() {
         return run_in_subprocesses("histories::every_exported_grade_is_true_after_any_history");
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
-    // Require a minimum number of exported grades, because a grader that puts every row under
-    // review would also export no wrong grade.
+    // Require a minimum number of exported grades. Without this check, the test would pass if the
+    // grader marked every submission for review and exported nothing.
     assert!(seeds.len() < 5 || exported > seeds.len() * 25, "only {exported} grades");
 }
 
@@ -294,8 +295,8 @@ impl History {
         self.is_list_passed = false;
     }
 
-    /// Returns the `--answer` arguments that answer the open questions correctly, according to the
-    /// simulated course.
+    /// Returns the `--answer` arguments for the unanswered questions to the instructor. The answers
+    /// are correct for the simulated course.
     fn answer_args(&mut self) -> String {
         let (summary, mut args) = (self.summary.take().expect("a call"), String::new());
         for (question, rows) in summary.questions() {
@@ -398,8 +399,8 @@ impl History {
         let list =
             if std::mem::replace(&mut self.is_list_passed, true) { "" } else { "--list list.csv" };
         if self.run_class(&format!("{} {list} {extra_args}", export_args(self, &out))).is_none() {
-            // The command may fail only because the grades folder contains data from an earlier
-            // assignment. In that case, start again in a new folder.
+            // Only one reason for a failure is acceptable: the grades folder contains data from an
+            // earlier assignment. In that case, start again in a new folder.
             assert!(self.course.lab > 1, "{}", self.log);
             self.start_new_grades_folder();
             out = format!("grades-{}", self.out_number);
@@ -441,8 +442,9 @@ impl History {
             let index = index.unwrap_or_else(|| panic!("{log}{id} is of an earlier lab"));
             let student = &course.students[index];
             assert!(!student.has_manual_grade, "{log}{id} loses a grade that was given by hand");
-            // Accept any grade while an upload from the student's private account is unassigned,
-            // because that upload belongs to nobody until the instructor answers.
+            // Accept any grade if the student's last upload came from a private account and is
+            // still under review. The grader cannot tell who owns that upload until the instructor
+            // answers its question.
             let is_unknown = student.uploads.last().is_some_and(|work| work.is_private)
                 && self.has_unowned_upload(index);
             let expected = course.expected_grade(index);
@@ -460,9 +462,12 @@ impl History {
         summary.submissions.iter().filter(is_private).any(|row| row.status == Status::Review)
     }
 
-    /// Compares the summary after the test history with the summary of a `fresh` grading of the
-    /// same files. A row without questions must have the same score and no questions in `fresh`. If
-    /// a row has questions only in `history`, they must be about changes between invocations.
+    /// Compares two class summaries of the same files. `history` is the summary after all steps of
+    /// the test, and `fresh` comes from grading in an empty folder.
+    ///
+    /// If a row has no questions for the instructor in `history`, it must have the same score and
+    /// no questions in `fresh`. If a row has questions only in `history`, these questions must be
+    /// about changes between invocations.
     fn compare_with_fresh(&self, history: &Class, fresh: &Class) {
         let topics = |row: &Row| -> Vec<Topic> {
             row.questions

@@ -12,8 +12,8 @@ use super::{History, Step};
 /// The answers and exports that `grader class` is expected to remember between invocations.
 #[derive(Clone, Default)]
 pub(super) struct ExpectedMemory {
-    /// Maps the row ID and the [`question_kind`] of each answered question to the index of the
-    /// row's student.
+    /// The questions that the instructor has answered. The key is the row ID and the
+    /// [`question_kind`]. The value is the index of the row's student.
     answered: BTreeMap<(String, String), usize>,
     /// The exported grades that have not been imported into the platform yet, oldest export first.
     exports: Vec<BTreeMap<usize, f64>>,
@@ -101,8 +101,9 @@ impl History {
         }
         match step {
             Step::Answer => {
-                // Do not remember a gradebook question that has only one answer. The grader may ask
-                // about the gradebook column again whenever most uploads have changed.
+                // Do not remember a gradebook question that offers only one possible answer. The
+                // grader may ask about the gradebook column again whenever most uploads have
+                // changed.
                 let is_lasting = |question: &Question| {
                     question.topic != Topic::Gradebook || question.answers.len() > 1
                 };
@@ -120,8 +121,8 @@ impl History {
                 }
             }
             Step::HandIn | Step::MakeException | Step::ShardAndMerge => {}
-            // Exclude Moodle, because its new worksheet also updates the submission times of other
-            // students.
+            // When a student leaves, the answers must stay valid, except on Moodle. A new Moodle
+            // worksheet also updates the submission times of other students.
             Step::Leave if self.course.platform != Platform::Moodle => {}
             _ => memory.answered.clear(),
         }
@@ -149,8 +150,8 @@ impl History {
         }
     }
 
-    /// Returns `class` without the rows of students who have left. A fresh grading cannot know
-    /// about these students.
+    /// Returns `class` without the rows of students who have left. If the class is graded from
+    /// scratch, the grader cannot know about these students.
     pub(super) fn without_leavers(&self, class: &Class) -> Class {
         let mut class = class.clone();
         class.submissions.retain(|row| !self.course.students[self.owner_index(row)].has_left);

@@ -20,8 +20,8 @@ pub(super) struct Repair {
 }
 
 impl Student {
-    /// Returns the student's last upload. If a repair replaces that upload, the result has the
-    /// passing tests and the lateness of the repair.
+    /// Returns the student's last upload. If a repair replaces that upload, the returned upload has
+    /// the repair's number of passing tests and days late.
     pub(super) fn graded_upload(&self) -> Option<Upload> {
         let last = *self.uploads.last()?;
         let Some(repair) = self.repair.filter(|repair| repair.replaced_version == last.version)
@@ -34,9 +34,9 @@ impl Student {
         Some(Upload { passes: repair.passes, days_late, ..last })
     }
 
-    /// Returns the answer to the question whether the repair or the last upload is graded. Chooses
-    /// the repair only if it passes at least as many tests as the upload. In that case, records
-    /// that the repair replaces the last upload.
+    /// Answers the grader's question about which to grade, the repair or the last upload. Chooses
+    /// the repair only if it passes at least as many tests as the upload. If the repair is chosen,
+    /// records that it replaces the last upload.
     pub(super) fn choose_repair(&mut self) -> &'static str {
         match (&mut self.repair, self.uploads.last()) {
             (Some(repair), Some(last))
@@ -89,8 +89,9 @@ impl History {
         format!("--take-over grades-{}", self.out_number - 1)
     }
 
-    /// If `args` is a `--take-over` flag, checks that each question in `summary` was already open
-    /// in the earlier grades folder. The check applies only to the first lab.
+    /// If `args` is a `--take-over` flag, checks that `summary` has no new question for the
+    /// instructor. The summary in the earlier grades folder must already list each question. The
+    /// check applies only to the first lab.
     pub(super) fn check_regrading(&self, args: &str, summary: &Class) {
         let earlier = args.strip_prefix("--take-over ").filter(|_| self.course.lab == 1);
         let Some(earlier) = earlier else { return };

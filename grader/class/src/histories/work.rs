@@ -2,10 +2,11 @@
 //! branches, merges, old copies of files, and second packages. The simulated instructor eventually
 //! gives the answer that yields the most points.
 //!
-//! The test checks these properties after each step:
+//! The grader asks the instructor a question if it is unsure which work to grade. The test checks
+//! these properties after each step:
 //! - Each question has two answers with different grades, or is about work that was not tested.
 //! - Each answer results in the grade that was displayed for it.
-//! - A row without open questions has at least the points of every eligible version.
+//! - A row without unanswered questions has at least the points of every eligible version.
 //! - A commit that is too late changes nothing, and no step changes another student's row.
 
 use std::collections::BTreeMap;
@@ -37,13 +38,14 @@ struct History {
     has_repositories: bool,
     /// The index of the current step. It is also used as the hour of the step's commits.
     step: usize,
-    /// The number of tests that the latest version passes, keyed by student, branch or folder, and
-    /// day.
+    /// The number of tests that the latest version of a student's code passes. The key is the
+    /// student, the branch or package folder, and the day.
     passing_tests: BTreeMap<(&'static str, &'static str, usize), usize>,
     log: String,
 }
 
-/// Maps each student to the points of the student's rows and the IDs of their open questions.
+/// Maps each student to two lists: the points in the student's summary rows, and the IDs of the
+/// unanswered questions for the instructor about these rows.
 type RowsByStudent = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
@@ -159,7 +161,8 @@ impl History {
         }
         let day = if self.has_repositories { STEP_DAYS[self.step] } else { 1 };
         // Do not track the points of a copied file. The copy appears in many commits or next to
-        // several packages, and no simple rule determines which of them applies.
+        // several packages, and no simple rule determines which commit or package the copy belongs
+        // to.
         if place != "copy" {
             self.passing_tests.insert((student, place, day), passes);
         }
@@ -172,8 +175,8 @@ impl History {
         // branch and to `main`.
         let day = STEP_DAYS[self.step];
         self.passing_tests.remove(&(student, branch, day));
-        // After a merge commit, the commits of the branch also supersede the earlier commits of
-        // `main` that they are based on.
+        // A real merge (not `--squash`) also supersedes the earlier versions on `main`, because the
+        // commits of the branch are based on those versions.
         self.passing_tests
             .retain(|key, _| merge_flag == "--squash" || (key.0, key.1) != (student, "main"));
         let text = fs::read_to_string(format!("class/{student}/main/src/lib.rs")).expect("read");
@@ -242,7 +245,8 @@ impl History {
         }
         let is_untested =
             |meaning: &str| meaning.ends_with("or more)") || meaning.ends_with("(not graded)");
-        // The grader offers no separate answer for a file that is not a version of any tested file.
+        // A question may be about a file that is not a version of any tested file. The grader
+        // offers no separate answer for such a file, so the question may have only one answer.
         let was_not_run = question.answers.iter().any(|answer| is_untested(&answer.meaning))
             || question.answers.len() <= question.files.len().min(1);
         let grades_differ = grades.iter().any(|points| points.total_cmp(&grades[0]).is_ne());
@@ -280,8 +284,8 @@ fn rows_by_student(class: &Class) -> RowsByStudent {
     by_student
 }
 
-/// Parses the points from the description `meaning` of an answer. Returns `None` if the description
-/// contains no points.
+/// Parses the points from `meaning`, the description of an answer, which contains text such as
+/// `(2 of 5)`. Returns `None` if the description contains no points.
 fn parse_points(meaning: &str) -> Option<f64> {
     meaning.rsplit_once('(')?.1.split_once(" of ")?.0.parse().ok()
 }

@@ -266,8 +266,8 @@ impl Repairs {
 }
 
 /// Returns the subfolder of `edit` that contains the submission `original`, or `None` if no file of
-/// the submission was changed. Tries the submission's current location first, and then its location
-/// when it was graded.
+/// the submission was changed. Checks the current path of the submission first. Then checks the
+/// path that was recorded with its grade.
 fn edited_subfolder(
     original: &OriginalWork<'_>,
     edit: &Edit,
@@ -285,9 +285,9 @@ fn edited_subfolder(
     subfolders.find(is_changed).map(Path::to_owned)
 }
 
-/// Handles an upload that consists of individual files, which the grader has copied over the
-/// starter. Applies the instructor's edits of these files to `original`. Returns the resulting
-/// files and the edited paths, or `None` if `edit` contains no change that can be applied this way.
+/// Applies the instructor's edits to `original` if the upload consists of individual files. The
+/// grader has copied such files over the starter code. Returns the resulting files and the edited
+/// paths. Returns `None` if no change in `edit` can be applied this way.
 fn apply_loose_file_edits<'a>(
     original: &OriginalWork<'_>,
     edit: &'a Edit,
@@ -310,9 +310,11 @@ fn apply_loose_file_edits<'a>(
     (!used_paths.is_empty()).then_some((files, used_paths))
 }
 
-/// Creates the metadata for a repair from the subfolder `subfolder` of `edit`. If that subfolder is
-/// not known to have contained `original` before the edit, the original's digest is left empty, so
-/// that the instructor is asked about the repair.
+/// Creates the metadata for a repair that is made from `subfolder` of `edit`.
+///
+/// The grader may be unable to confirm that `subfolder` contained `original` before the edit. In
+/// that case, the metadata has no digest of the original, so the grader asks the instructor about
+/// the repair.
 fn repair_from_edit(
     original: &OriginalWork<'_>,
     edit: &Edit,

@@ -15,8 +15,9 @@ use crate::record::{REPAIRS_FOLDER, Recorder};
 use crate::{terminal, upgrade};
 
 impl Repairs {
-    /// Adds each repair that has a changed file to the ledger account of its original submission.
-    /// Prints a warning for each repair that is not used.
+    /// Records each repair (a submission edited by the instructor) that has a changed file. The
+    /// ledger stores the repair under the same account as the original submission. Prints a warning
+    /// for each repair that is not used.
     pub(crate) fn record(
         &mut self,
         members: &[Member],
@@ -86,9 +87,9 @@ fn account_of(repair: &Repair, members: &[Member], ledger: &Ledger) -> Option<St
     };
     let recorded_account = accounts.clone().find(|account| **account == repair.account);
     let row_account = || members.iter().find(is_of_row)?.accounts.first();
-    // As a last resort, search by the digest of the original submission. An answer from the
-    // instructor may have changed the ID of the student's result row since version 1.2 recorded the
-    // repair.
+    // As a last resort, search by the digest of the original submission. A repair from version 1.2
+    // refers to the student by the ID of a result row. An answer from the instructor may have
+    // changed that ID since then.
     recorded_account
         .or_else(row_account)
         .or_else(|| accounts.find(has_work).filter(|_| repair.account.is_empty()))

@@ -30,14 +30,14 @@ const SCHEMA: &str = "lab-class-repairs/1";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Repair {
-    /// The keys are the IDs of the students' result rows that the repair belongs to. Each value
-    /// contains the cells of the student list that give the upload time. Only version 1.2 recorded
-    /// these cells.
+    /// The result rows that the repair belongs to, keyed by row ID. Each value contains the cells
+    /// of the student list that give the upload time. Only toolkit version 1.2 recorded these
+    /// cells.
     pub(super) rows: BTreeMap<String, BTreeMap<String, String>>,
     /// The digest of the original submission. Empty if the original is not known.
     pub(super) upload: String,
-    /// The ledger account that contains the original submission. Empty for repairs from version
-    /// 1.2.
+    /// The student's account in the ledger (the record of all submissions) that contains the
+    /// original submission. Empty for repairs that toolkit version 1.2 created.
     pub(super) account: String,
     /// The submission time that the student list or the exceptions table specified for the original
     /// submission.
@@ -47,8 +47,8 @@ pub(super) struct Repair {
     pub(super) handed_in: HandedIn,
     /// The hashes of the files before the instructor edited them.
     pub(super) files: Hashes,
-    /// IDs of the review questions for the instructor that the repair settles. These questions ask
-    /// which files to grade, and were open when the repair was created.
+    /// IDs of the questions for the instructor that the repair answers. These questions ask which
+    /// files to grade, and were unanswered when the repair was created.
     pub(super) settles: BTreeSet<String>,
 }
 
@@ -57,8 +57,8 @@ pub(super) struct Repair {
 struct RepairsFile {
     /// The metadata of each repair, keyed by the name of the repair's folder.
     repairs: BTreeMap<String, Repair>,
-    /// A hash of every state that a repair has had in this grades folder. A repair in one of these
-    /// states is not imported from another grades folder, so that an old state does not return.
+    /// A hash of every version that a repair has had in this grades folder. An import from another
+    /// grades folder skips these versions, so that an old version does not come back.
     states: BTreeSet<String>,
 }
 
@@ -168,9 +168,9 @@ impl Repairs {
         Some(format!("{:016x}", xxh3_64(facts.as_bytes())))
     }
 
-    /// Copies the repairs from the grades folder `other`. Skips a repair if its current state has
-    /// already occurred in this grades folder. If the two folders have conflicting edits, prints a
-    /// warning and keeps the local repair.
+    /// Copies the repairs from the grades folder `other`. Skips a repair if this grades folder has
+    /// had the same version of the repair before. If the two folders have conflicting edits, prints
+    /// a warning and keeps the local repair.
     fn import_from(&mut self, other: &Path) -> Result<()> {
         let other = Self::read(other)?;
         for (name, repair) in other.existing_folders() {
@@ -195,8 +195,8 @@ impl Repairs {
         Ok(())
     }
 
-    /// Saves the metadata to `repairs.json` if it has changed. First updates each repair with the
-    /// submission time that `ledger` has for its original.
+    /// Saves the metadata to `repairs.json` if it has changed. Before that, updates the
+    /// `stated_time` of each repair from the original submission in `ledger`.
     pub(crate) fn save(&mut self, ledger: &Ledger) -> Result<()> {
         for repair in self.current.repairs.values_mut() {
             let is_original = |hand_in: &&HandIn| {

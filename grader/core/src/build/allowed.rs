@@ -42,8 +42,8 @@ pub(super) fn rejection_message(package: &str, allowed: &[&str]) -> String {
     format!("a submission may not depend on `{package}`{remedy}")
 }
 
-/// Checks that `dependency` is satisfied by the allowed crate, which was built in `version` with
-/// `features`.
+/// Checks that the allowed crate satisfies `dependency`. `version` and `features` describe how the
+/// allowed crate was built.
 ///
 /// # Errors
 /// Returns a one-line message that describes the mismatch and how to fix it.
@@ -79,9 +79,9 @@ pub(super) fn check(
     ))
 }
 
-/// Returns whether `version` matches `requirement` or is an earlier release of the same semver
-/// series. Earlier releases are accepted because `cargo add` requires the newest release even if
-/// the code does not need it.
+/// Returns whether `version` matches `requirement`, or is an older but semver-compatible release.
+/// Older releases are accepted because `cargo add` writes the newest release as the requirement,
+/// even if the code does not need that release.
 fn is_compatible(mut requirement: VersionReq, version: &Version) -> bool {
     for comparator in
         requirement.comparators.iter_mut().filter(|comparator| comparator.op == Op::Caret)

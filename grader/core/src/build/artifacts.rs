@@ -1,8 +1,9 @@
 //! Provides the judge and the libraries for one `grader` command, and builds each on first use.
 //!
-//! With a [packaged] judge, servers in other languages do not need cargo, and isolated runs in Rust
-//! need only the libraries of the node. With packaged crates, cargo is not needed at all. Without
-//! either, cargo builds the node's libraries and the judge together.
+//! `grader` may ship with a [packaged] (precompiled) judge and packaged crates. With a packaged
+//! judge, a submission in another language does not need cargo. Isolated runs of a Rust submission
+//! then need only the libraries that a node links to. With packaged crates, cargo is not needed at
+//! all. Without either, cargo builds the node's libraries and the judge together.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -82,15 +83,15 @@ impl<'a> Artifacts<'a> {
         get_or_try_init(&self.compiler, || compiler::find(self.toolkit))
     }
 
-    /// Returns whether the build needs only the toolkit's default crates, so that the packaged
-    /// crates are sufficient.
+    /// Returns whether the build needs only the toolkit's default crates. In that case, the
+    /// precompiled crates that ship with `grader` are sufficient.
     pub(super) fn can_use_packaged_crates(&self) -> bool {
         matches!(self.build_for, BuildFor::Submissions([]) | BuildFor::OneSubmission(_))
             && self.settings.dependencies.is_empty()
     }
 
-    /// Returns the packaged crates, if they are sufficient for this course and match the installed
-    /// compiler.
+    /// Returns the precompiled crates that ship with `grader`, if they are sufficient for this
+    /// course and match the installed compiler.
     pub(super) fn packaged_crates(&self) -> Option<&BuildOutputs> {
         let find = || packaged::crates::unpack_if_compatible(self.toolkit, self.compiler().ok()?);
         self.crates.get_or_init(|| self.can_use_packaged_crates().then(find)?).as_ref()
@@ -128,8 +129,8 @@ impl<'a> Artifacts<'a> {
             let prebuilt = Prebuilt::build(self, BuildScope::NodeAndJudge)?;
             let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
             if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
-                // Record the labs whose suites were built. If the write fails, small sessions just
-                // continue to use isolated runs.
+                // Record the labs whose suites were built. If the write fails, sessions with few
+                // runs continue to use isolated runs, which do not need this build.
                 let record = self.built_labs_file()?;
                 let _ = write_if_changed(&record, labs.join("\n"));
                 let _ = fs::remove_file(lost_time_file(&record));
@@ -149,11 +150,12 @@ impl<'a> Artifacts<'a> {
         Ok(!features::labs_in(self.build_for.required_features()).all(is_built))
     }
 
-    /// Adds `lost` to the total wall-clock time that was lost by using isolated runs. The faster
-    /// single-process runs first need a build of the suites. Returns whether the total exceeds the
-    /// estimated time for that build.
+    /// Decides whether building the suites is worth the time. Until the suites are built, the
+    /// grader uses isolated runs, which are slower than single-process runs.
     ///
-    /// With this rule, the user waits at most twice as long as with the best choice in hindsight.
+    /// Adds `lost` to the total wall-clock time that the slower runs have wasted. Returns whether
+    /// that total exceeds the estimated build time. With this rule, the user waits at most twice as
+    /// long as with the best choice in hindsight.
     pub(super) fn should_build_suites(&self, lost: Duration) -> Result<bool> {
         let file = lost_time_file(&self.built_labs_file()?);
         let previous_ms = fs::read_to_string(&file).ok().and_then(|text| text.parse().ok());
@@ -192,8 +194,8 @@ impl<'a> Artifacts<'a> {
     }
 }
 
-/// Returns the path of the file next to `record` that stores how many milliseconds were lost
-/// because the suites were not built.
+/// Returns the path of a file next to `record`. That file stores the total time, in milliseconds,
+/// that was wasted on isolated runs because the suites were not built.
 fn lost_time_file(record: &Path) -> PathBuf {
     record.with_extension("lost")
 }

@@ -77,7 +77,8 @@ impl<'a> BuildContext<'a> {
         })
     }
 
-    /// Checks the machine with a trial build for the kind of `source`. See [`Build::trial`].
+    /// Checks that this machine works, by building a known-good submission of the same kind as
+    /// `source`. See [`Build::trial`].
     pub fn trial(self, source: &Source, output: &str) -> Result<()> {
         dispatch!(source, submission => {
             submission.with_builder(self, |builder| builder.trial(submission, output))
@@ -190,8 +191,10 @@ impl Buildable for Package {
 }
 
 impl Build<Package> for RustBuilder<'_> {
-    /// Builds the package and adds the style suite, which only reads the source code. The isolation
-    /// `auto` becomes `full` if single-process runs would have to wait for a build.
+    /// Builds the package and adds the style suite, which only reads the source code.
+    ///
+    /// The isolation `auto` becomes `full` if the suites would first have to be built for
+    /// single-process runs. Isolated runs do not need that build.
     fn build(&self, package: &Package, Needs { isolation, .. }: Needs<'_>) -> Result<Harness> {
         let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
         let isolation = if would_wait { Isolation::Full } else { isolation };

@@ -19,8 +19,8 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity};
 
-/// The cargo profile that this command was built with: `dev` or `release`. The command builds the
-/// toolkit with the same profile, so that cargo reuses the crates that both have in common.
+/// The cargo profile that `grader` was built with: `dev` or `release`. `grader` builds the toolkit
+/// with the same profile, so that cargo reuses the crates that both have in common.
 pub(super) const PROFILE: &str = env!("TOOLKIT_PROFILE");
 
 /// A JSON message from cargo, with only the fields that the grader needs.

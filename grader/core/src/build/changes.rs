@@ -14,7 +14,8 @@ use crate::settings::{BuildSettings, FILE_NAME, TestChange};
 use crate::suggest::hint;
 use crate::terminal;
 
-/// ID of the only suite that tests the toolkit itself and therefore needs no contract.
+/// ID of the suite that tests the toolkit's own network. This suite needs no contract from a
+/// submission, so it may omit `needs`.
 const NETWORK_SUITE: &str = "labrpc";
 
 /// Adds the course's scenarios to `catalogue` as tests. Returns the scenario and the limit
@@ -27,8 +28,8 @@ pub(super) fn apply(
     static WARNED: Once = Once::new();
     WARNED.call_once(|| warn_of_new_suites(catalogue, settings));
     let mut adjustments = BTreeMap::<String, Adjustment>::new();
-    // New suites always test Raft, so that adding a lab to the course does not change the meaning
-    // of their scenarios.
+    // A suite that is created for a scenario always tests Raft. Otherwise, adding a lab to the
+    // course could change what an existing scenario tests.
     let suite_template =
         exploration::suite_for_lab(Labs::all().iter().next().expect("Raft"), catalogue);
     for (id, scenario) in settings.scenarios() {
@@ -154,8 +155,8 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
     check_needs(catalogue, settings)
 }
 
-/// Rejects a suite that needs a contract that no lab has, because such a suite would never test any
-/// submission.
+/// Rejects a suite whose `needs` names a contract that no lab defines. Such a suite would never
+/// test any submission.
 fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     let known_contracts = || Labs::all().iter().flat_map(|lab| &lab.contracts).map(String::as_str);
     let is_known = |kind: &str| {

@@ -57,9 +57,9 @@ pub fn find(toolkit: &Toolkit) -> Result<Compiler> {
     })
 }
 
-/// Returns the Rust version of the release archive, if the nearest `rust-toolchain.toml` requests
-/// exactly that version. Any other toolchain in that file is ignored, because the file may belong
-/// to a submission and could specify an arbitrary program.
+/// Returns the Rust version that built the grader's release archive, if the nearest
+/// `rust-toolchain.toml` requests exactly that version. Any other toolchain in that file is
+/// ignored, because the file may belong to a submission and could specify an arbitrary program.
 fn requested_version() -> Option<&'static str> {
     let is_overridden =
         ["RUSTC", "RUSTUP_TOOLCHAIN"].iter().any(|name| env::var_os(name).is_some());

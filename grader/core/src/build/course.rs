@@ -27,8 +27,8 @@ use crate::lab::course::{self, CourseCrate};
 use crate::machine;
 use crate::terminal::Activity;
 
-/// Name of the generated library that contains the `main` function of a judge with the course's
-/// labs.
+/// Name of the generated library that contains the `main` function of the course's judge. The judge
+/// is the executable that tests submissions.
 const MAIN_LIBRARY: &str = "course";
 /// Name of the generated crate for the judge's executable.
 const JUDGE_CRATE: &str = "judge";
@@ -249,8 +249,8 @@ impl Builder<'_> {
         let mut arguments = rustc::flags(&manifest.edition);
         if !course_crate.is_api {
             if rustc::should_optimize() {
-                // Use the same level as the built-in suites, because rustc reuses the generic code
-                // of `labkit` at this level.
+                // Use the optimization level of the built-in suites. At this level, rustc reuses
+                // the generic code that is already compiled in `labkit`.
                 arguments.extend(option("-C", "opt-level=1"));
             }
             // Use many codegen units, so that an edit recompiles only the few units that it
@@ -307,9 +307,9 @@ impl Builder<'_> {
         Ok(file)
     }
 
-    /// Locks and returns the folder in which every version of the crate from `origin` is compiled.
-    /// A fixed folder is needed because rustc reuses its incremental cache only if the paths stay
-    /// the same.
+    /// Locks and returns the work folder for the crate whose original folder is `origin`. Every
+    /// version of the crate is compiled in this work folder, because rustc reuses its incremental
+    /// cache only if the paths stay the same.
     ///
     /// Fails if the file system does not support locks.
     fn lock_work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {

@@ -33,8 +33,10 @@ pub(crate) fn check_explorer(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
     }
 }
 
-/// Checks that `lab` can be explored. Fails if the lab has no explorer. Also fails if the
-/// submission implements a lab of the course, but no lab that supports exploration.
+/// Checks that `lab` can be explored.
+///
+/// Fails if the submission implements a lab that the course wrote itself, and none of the
+/// implemented labs supports exploration. Also fails if `check_explorer` fails.
 pub fn check_explorable(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
     let mut implemented_labs =
         Labs::all().iter().filter(|candidate| candidate.is_implemented(catalogue));

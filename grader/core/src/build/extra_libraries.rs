@@ -21,8 +21,8 @@ use crate::settings::BuildSettings;
 /// Name of the generated package.
 pub(super) const PACKAGE_NAME: &str = "more";
 
-/// Returns the names of the dependencies in `settings`, or `None` unless the toolkit's own
-/// workspace provides all of them. Using that workspace is faster, because a separate workspace
+/// Returns the names of the dependencies in `settings` if the toolkit's own workspace provides all
+/// of them. Otherwise returns `None`. Using that workspace is faster, because a separate workspace
 /// makes cargo compile all of the toolkit's crates again.
 pub(super) fn provided_by_workspace(
     toolkit: &Toolkit,
@@ -47,8 +47,9 @@ fn is_member(toolkit: &Toolkit, name: &str, dependency: &Table) -> bool {
     keys.is_empty() && path == Some(&toolkit.package_folder(name))
 }
 
-/// Returns the version and the features with which `shared-features` depends on the crate `name`.
-/// Every build of the toolkit includes that crate. The MapReduce reference uses `rustix` this way.
+/// Returns the version and the features with which the package `shared-features` depends on the
+/// crate `name`. Every build of the toolkit includes the dependencies of `shared-features`. For
+/// example, the MapReduce reference solution gets `rustix` this way.
 fn shared_dependency(toolkit: &Toolkit, name: &str) -> Option<Table> {
     let manifest = |folder: &Path| -> Option<Table> {
         std::fs::read_to_string(folder.join(Manifest::FILE)).ok()?.parse().ok()
@@ -94,8 +95,9 @@ pub(super) fn write_package(
     if let Some(mut profile) =
         root.parse::<Table>().ok().and_then(|mut workspace| workspace.remove("profile"))
     {
-        // Optimize the course's libraries, because submissions spend CPU time in them. The
-        // optimization level also distinguishes them from the copies that are built for macros.
+        // Optimize the course's libraries, because submissions spend CPU time in them. Cargo may
+        // build a second copy of a library for use by macros. The optimization level also
+        // distinguishes these two copies.
         if let Some(level) = profile.get_mut(PROFILE).and_then(|active| active.get_mut("opt-level"))
             && level.as_integer() == Some(0)
         {

@@ -42,8 +42,9 @@ pub fn required_by(source: &Source, settings: &BuildSettings) -> Option<FeatureS
     for folder in &settings.labs {
         texts.extend(course::read_files(folder).ok()?.into_iter().map(|(_, text)| text));
     }
-    // Build all explorable labs if the course has scenarios for them. A scenario may belong to one
-    // of their suites, and would create a new suite if that suite were not built.
+    // If the course has scenarios for labs that `grader explore` supports, build all such labs. A
+    // scenario may belong to a suite of one of these labs. If that suite were not built, the
+    // scenario would create a new suite.
     if settings
         .scenarios()
         .any(|(id, _)| !is_course_lab_test(id) && !settings.changes[id].is_from_submission)

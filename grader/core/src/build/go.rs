@@ -67,8 +67,8 @@ impl Build<GoPackage> for GoScenarioBuilder<'_> {
         harness.catalogue = with_scenarios(&harness.catalogue, self.settings)?;
         let mut scenario_tests = harness.catalogue.clone();
         scenario_tests.suites.retain_mut(|suite| {
-            // Keep only scenario tests. They have an empty `course_name`, because that field
-            // contains the name of a Go test function.
+            // Keep only scenario tests. `course_name` is the name of a Go test function. A scenario
+            // test has no such function, so its `course_name` is empty.
             suite.tests.retain(|test| test.course_name.is_empty());
             !suite.tests.is_empty() && selected_suites.contains(&suite.id)
         });
@@ -117,9 +117,9 @@ fn with_scenarios(go_catalogue: &Catalogue, settings: &BuildSettings) -> Result<
     Ok(catalogue)
 }
 
-/// Rejects the test `id` if it creates a new suite whose name abbreviates a suite in
-/// `go_catalogue`. For example, with a new suite `3a`, `--suite 3a` would stop selecting
-/// `raft1-3a`.
+/// Rejects the scenario test `id` if it would create a suite whose name is a short form of an
+/// existing suite in `go_catalogue`. For example, with a new suite `3a`, `--suite 3a` would stop
+/// selecting `raft1-3a`.
 fn check_suite_name(id: &str, go_catalogue: &Catalogue) -> Result<()> {
     let (name, test) = id.split_once('/').unwrap_or_default();
     let is_new = go_catalogue.suites.iter().all(|suite| suite.id != name);

@@ -22,8 +22,9 @@ use crate::package::Package;
 pub(super) const CACHE_DIR: &str = "incremental";
 const LOCK_FILE: &str = "lock";
 
-/// The crate whose hash maps have an iteration order that depends on code addresses. The addresses
-/// depend on how the compiler splits the code into codegen units.
+/// Name of a crate whose hash maps iterate in an order that depends on code addresses. An
+/// incremental build can change that order, because the addresses depend on how the compiler splits
+/// the code into codegen units.
 const ADDRESS_DEPENDENT_CRATE: &str = "hashbrown";
 
 impl RustBuilder<'_> {

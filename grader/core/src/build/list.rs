@@ -26,7 +26,8 @@ use crate::signals::Interrupt;
 /// may hang.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Resource limits for the queried program. They are far higher than listing needs.
+/// Resource limits for the queried program. They are far higher than the program needs to list its
+/// suites.
 const LIMITS: Limits = Limits {
     address_bytes: Some(4 << 30),
     processes: Some(64),

@@ -48,15 +48,16 @@ const LAB_RULES: [LabRules; 3] = [
     },
 ];
 
-/// The lock searches to run on one submission.
+/// Specifies which searches for locks one submission needs. The searches find locks that the
+/// runtime cannot observe.
 pub(super) struct LockSearch {
     has_weather: bool,
     labs: Vec<&'static LabRules>,
 }
 
 impl LockSearch {
-    /// Returns the searches that `sources` need, or `None` if no search is needed, which saves much
-    /// compile time.
+    /// Returns the searches for locks that `sources` need, or `None` if they need no search.
+    /// Skipping the searches saves much compile time.
     ///
     /// Sources are searched if they mention `bank` or `weather`. A Raft or a key/value service is
     /// searched if it may use a lock that is not from `labrt`.
@@ -109,7 +110,8 @@ fn may_use_foreign_lock(text: &str) -> bool {
     })
 }
 
-/// Returns whether the tokens `following` a `sync` module select only items that are not locks.
+/// Returns whether a path through a `sync` module names only items that are not locks, as in
+/// `sync::{Arc, Weak}`. `following` contains the tokens after `sync`.
 fn selects_no_locks(following: &[&str]) -> bool {
     let is_harmless = |name: &str| ["Arc", "Weak", "OnceLock", "atomic"].contains(&name);
     match following {

@@ -25,8 +25,9 @@ const FOREIGN_LOCKS: &[(&str, &str, &str)] = &[
     ("tokio", "sync/", "tokio::sync"),
 ];
 
-/// Atomic operations that can implement a lock, because they reveal which thread came first. Each
-/// entry has the function name and the name to show in messages.
+/// Atomic operations that can implement a lock, because their result tells a thread whether it was
+/// the first to change the value. Each entry has the function name and the name to show in
+/// messages.
 const LOCKING_ATOMIC_OPS: &[(&str, &str)] = &[
     ("compare_exchange", "compare_exchange of an atomic"),
     ("compare_exchange_weak", "compare_exchange_weak of an atomic"),
@@ -133,8 +134,9 @@ impl fmt::Display for LockUse {
     }
 }
 
-/// Returns the locks that each function can reach, keyed by the function's symbol. This is used for
-/// the weather lab, where only a run reveals which functions are the aggregators.
+/// Returns the nearest lock that each function can reach, keyed by the function's symbol. The
+/// weather lab needs this for all functions, because its entry points (the aggregator functions)
+/// are known only at run time.
 pub(super) fn find_by_function(code: &IrModule) -> Locks {
     let find = |kind| {
         let locks = reachable_locks(kind, code).into_iter();
@@ -181,8 +183,8 @@ fn node_index(index: usize, is_submission: bool) -> usize {
 
 /// The call graph of a library, used to find the functions that can reach a lock.
 struct CallGraph {
-    /// For each node, the nodes that refer to it, each with the source location of the reference in
-    /// the submission.
+    /// For each node, the nodes that call it or refer to it. Each entry also has the source
+    /// location of that reference in the submission, if the location is known.
     callers: Vec<Vec<(usize, Option<String>)>>,
     /// For each node, a lock that the node acquires, if any. After `propagate_to_callers`, this
     /// includes a lock that is acquired in a called function.
@@ -263,9 +265,9 @@ impl CallGraph {
     }
 }
 
-/// Walks the inlined call stack `frames` of an instruction, and returns on whose behalf the
-/// instruction runs. Returns `Err` if the instruction is part of a lock that the submission
-/// acquires.
+/// Determines whether an instruction runs on behalf of the submission or of trusted code. `frames`
+/// is the instruction's stack of inlined calls. Returns `Err` if the instruction is part of a lock
+/// that the submission acquires.
 fn classify_instruction(
     frames: &[Frame<'_>],
     is_submission: bool,

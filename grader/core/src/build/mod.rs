@@ -117,8 +117,8 @@ fn apply_course_changes(mut harness: Harness, settings: &BuildSettings) -> Resul
     Ok(harness)
 }
 
-/// Returns the inputs that determine the runs of `harness`, keyed by a descriptive name. The values
-/// do not depend on the machine.
+/// Returns the inputs that affect the results of `harness`, such as a hash of the submission. Each
+/// key is a descriptive name. The values do not depend on the machine.
 pub(crate) fn run_inputs(harness: &Harness, source: &Source) -> BTreeMap<String, String> {
     let base_inputs = [
         ("the submission's content", digest(Ok(source))),
@@ -175,9 +175,9 @@ fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
     catalogue
 }
 
-/// Builds the submission, unless `source` is a prebuilt harness, and lists its tests. If the build
-/// fails in a way that suggests a problem with the machine, a [trial] build decides whether the
-/// submission or the machine is at fault.
+/// Builds the submission, unless `source` is a prebuilt harness, and lists its tests. If a build
+/// failure suggests a problem with the machine, the function also builds a known-good submission (a
+/// [trial]). That build shows whether the submission or the machine is at fault.
 pub fn harness(source: &Source, base: &BaseConfig, interrupt: &Interrupt) -> Result<Harness> {
     let all_tests = Selection::default();
     minimal_harness(source, Needs::all(Isolation::Full), &all_tests, base, interrupt, |_| true)
@@ -264,9 +264,9 @@ pub fn check_names(
     })
 }
 
-/// Records the time `lost` that the session would lose by using isolated runs. The faster
-/// single-process runs first need a build of the suites. Returns whether that build has become
-/// worthwhile.
+/// Returns whether building the suites has become worthwhile. That build allows single-process
+/// runs, which are faster than isolated runs. `lost` is the extra time that isolated runs would
+/// take in this session. The function adds `lost` to a total that is stored across sessions.
 pub fn should_build_suites(
     lost: Duration,
     base: &BaseConfig,
@@ -287,8 +287,8 @@ fn build_or_blame(tools: BuildContext<'_>, source: &Source, needs: Needs<'_>) ->
 }
 
 /// Builds the submission like [`harness_for`], for a session that gives points. A failed build
-/// would cost points, so the machine is checked with a [trial] build even after an ordinary
-/// compiler error.
+/// would cost points. Even after an ordinary compiler error, the function therefore checks the
+/// machine by building a known-good submission (a [trial]).
 pub fn harness_for_points(
     source: &Source,
     needs: Needs<'_>,
@@ -299,7 +299,7 @@ pub fn harness_for_points(
 }
 
 /// Builds a submission for grading. A build failure is blamed on the submission only if a second
-/// build also fails and the machine passes the [trial] build.
+/// build also fails and the machine can build a known-good submission (a [trial]).
 pub fn build_for_points(
     tools: &BuildContext<'_>,
     source: &Source,
@@ -310,8 +310,9 @@ pub fn build_for_points(
         result => return result,
     };
     let is_submission_fault = first_error.defect().is_some();
-    // Run the trial between the two builds. A temporary resource shortage that breaks both builds
-    // then also breaks the trial.
+    // Build the known-good submission between the two builds of the student's submission. If a
+    // temporary resource shortage breaks both of the student's builds, the shortage then also
+    // breaks the known-good build.
     let blamed_error = trial::blame(first_error, |output| tools.trial(source, output));
     if !is_submission_fault {
         return Err(blamed_error);

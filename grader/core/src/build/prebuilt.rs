@@ -203,7 +203,8 @@ impl Prebuilt {
         }
         let library_folder = isolated_folder(&allowed_files, &target).map_err(copy_error)?;
         for library in libraries.values_mut() {
-            // Use the link in `library_folder`, which contains every allowed library.
+            // Refer to the library through its link in `library_folder`. That folder contains every
+            // library that a submission may use.
             library.file = library_folder.join(library.file.file_name().unwrap_or_default());
         }
         let folder = common_folder(&files, &target).map_err(copy_error)?;
@@ -364,8 +365,8 @@ fn run_cargo(
                 )),
             },
         )?;
-    // `selection` still holds its lock, so no other grader process can have overwritten the
-    // executables of this build.
+    // Pin the executables while `selection` still holds its lock. The lock ensures that no other
+    // grader process has overwritten them since this build.
     for (_, program) in &mut built.executables {
         *program = pin_executable(program, &request.target_dir)
             .map_err(|error| machine::fault("cannot keep the judge", error))?;
@@ -403,8 +404,8 @@ impl LockFile {
         locked.flat_map(|locked| &locked.dependencies).filter_map(|entry| entry.split(' ').next())
     }
 
-    /// Returns the libraries of the direct dependencies of `package` that were built, keyed by
-    /// package name.
+    /// Returns the library of each direct dependency of `package`, keyed by package name.
+    /// Dependencies that were not built are omitted.
     fn dependencies_of(&self, package: &str, built: &BuildOutputs) -> BTreeMap<String, Library> {
         let locked = self.package.iter().find(|locked| locked.name == package);
         let dependencies = locked.into_iter().flat_map(|locked| &locked.dependencies);

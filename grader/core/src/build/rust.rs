@@ -189,11 +189,11 @@ impl RustBuilder<'_> {
         self.build_all(&parts, isolation).map_err(|failure| failure.into_stop(link_error))
     }
 
-    /// Builds the node executable, and also the single-process executable unless `isolation` is
-    /// `Full`.
+    /// Builds the node executable, which hosts the submission's servers. Unless `isolation` is
+    /// `Full`, also builds the executable that runs the judge and the servers in one process.
     ///
-    /// Isolated runs always use the separate node executable. Its addresses, and thus the order of
-    /// some hash maps, are then the same as in a graded run.
+    /// Runs with separate processes always use the node executable. Memory addresses, and thus the
+    /// order of some hash maps, are then the same as in a graded run.
     fn build_all(
         &self,
         parts: &ProgramInputs<'_>,
@@ -293,8 +293,9 @@ impl RustBuilder<'_> {
     }
 }
 
-/// Resolves the dependencies of `sources`. Returns the name in the source code and the library file
-/// of each dependency, or an error for each dependency that is rejected.
+/// Resolves the dependencies of `sources`. For each dependency, returns its name in the source code
+/// and its library file. If any dependencies are rejected, returns an error for each of them
+/// instead.
 pub(super) fn resolve_dependencies(
     sources: &Sources,
     prebuilt: &Prebuilt,
@@ -309,8 +310,8 @@ pub(super) fn resolve_dependencies(
     if refusals.is_empty() { Ok(dependencies) } else { Err(refusals) }
 }
 
-/// Returns the locks that the runtime cannot observe, as they were found in the submission's code
-/// when `program` was built.
+/// Reads the result of the lock search that ran when `program` was built. The result lists the
+/// locks in the submission's code that the runtime cannot observe.
 pub fn read_found_locks(program: &Path) -> Result<Locks> {
     let file = program.with_file_name(LOCKS_FILE);
     let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));

@@ -214,9 +214,11 @@ impl ToolInvocation<'_> {
     }
 }
 
-/// Returns the grader's `PATH` without the folders whose programs the sandbox may not execute. A C
-/// compiler searches the `PATH` for its own executable, and looks for its components next to that
-/// file. It must therefore not find itself in a forbidden folder.
+/// Returns the grader's `PATH`, without the folders from which the sandbox forbids running
+/// programs.
+///
+/// A C compiler searches the `PATH` for its own executable, and then looks for its components next
+/// to that file. This search must not end in a forbidden folder.
 fn search_path(is_unconfined: bool, execute: &[PathBuf]) -> Option<OsString> {
     let path = std::env::var_os("PATH")?;
     let canonical = |folder: &Path| folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
@@ -278,7 +280,8 @@ pub(super) fn should_optimize() -> bool {
 ///   again in each unit.
 /// - `opt-level=3` and LTO are not used. A submission is compiled once and runs for seconds, so
 ///   they would cost more time than they save.
-/// - Overflow checks are on, so that an index that wraps is an error, as it is under `cargo test`.
+/// - Overflow checks are on, as under `cargo test`, so that an overflow in an index calculation
+///   panics.
 pub(super) fn flags(edition: &str) -> Vec<OsString> {
     let flags = [
         ["-C", if should_optimize() { "opt-level=2" } else { "opt-level=0" }],

@@ -103,8 +103,8 @@ pub(super) fn prepare(
             write_files(&mut files, build_command, &stage.path().join(BUILD_DIR))?;
             let result = build(build_command, servers, stage.path(), cache_dir, builder);
             result.map_err(|stop| with_file_notes(stop, &notes))?;
-            // Give the servers a copy of the build outputs, because the outputs belong to the
-            // build's user and may be symlinks.
+            // Give the servers a copy of the build outputs. The original files belong to the user
+            // ID that ran the build, and may be symlinks.
             files = read_build_outputs(&stage.path().join(BUILD_DIR))?;
             for subfolder in [BUILD_DIR, TEMP_DIR] {
                 // Ignore errors, because the folder is also removed together with the staging
@@ -160,8 +160,8 @@ fn resolve_servers(
     let note = |requested| {
         harmless::line(&format!("`{used_program}` is started in place of `{requested}`"))
     };
-    // Add a note only if a specific version of a tool was replaced. Using an alias of the same tool
-    // is not worth a note.
+    // Add a note only if the command asked for a specific version of a tool, and another program is
+    // started instead. Another name for the same tool needs no note.
     let has_version = |requested: &String| {
         requested.ends_with(|c: char| c.is_ascii_digit())
             && !requested.ends_with(&*used_program.to_string())
@@ -171,8 +171,8 @@ fn resolve_servers(
     Ok(PreparedServers { command, readable_folders: reads, staging_dir: stage, notes })
 }
 
-/// Returns a note about the files that were left out of the servers' copy, or `None` if no file was
-/// left out.
+/// Returns a note about the files that were left out when the submission was copied, or `None` if
+/// no file was left out.
 fn omitted_files_note(files: &Files) -> Option<String> {
     let (path, reason) = files.left_out.first_key_value()?;
     let more = files.left_out.len() - 1;
@@ -197,9 +197,9 @@ pub(super) fn read_build_outputs(folder: &Path) -> Result<Files> {
     Ok(Files::read(folder, rules))
 }
 
-/// Writes `files` to `folder`. The file that the command `text` starts is made executable for all
-/// users. A linker cannot do this during the build, because the sandbox does not allow changing a
-/// file's mode through its path.
+/// Writes `files` to `folder`, and lets all users execute the program that the command `text`
+/// starts. The linker cannot set this permission during the build, because the sandbox does not
+/// allow changing a file's mode through its path.
 fn write_files(files: &mut Files, text: &str, folder: &Path) -> Result<()> {
     let program = shlex::split(text).and_then(|words| words.into_iter().next()).unwrap_or_default();
     if let Some(file) = files.taken.get_mut(Path::new(program.trim_start_matches("./"))) {
@@ -242,8 +242,8 @@ fn build(
     let resolved = |text| resolve_command_in(path, text, &build_dir, true, sandbox);
     let ResolvedCommand { command, readable_paths: mut reads, .. } =
         resolved(text).map_err(|error| invalid_command_error(servers, error))?;
-    // Accept only a `go` with an absolute path, and never a path from the submission. This program
-    // compiles the library that all submissions share.
+    // Accept only a `go` with an absolute path, and never a path from the submission. This `go`
+    // precompiles the Go standard library, which all submissions share.
     let go = uses_go.then(|| resolved("go").ok()).flatten();
     let go = go.filter(|go| go.command.program.is_absolute()).map(|go| {
         reads.extend(go.readable_paths);
@@ -251,15 +251,15 @@ fn build(
     });
     let version_note = go.as_ref().and_then(|go| go::fit(&build_dir, go));
     // Give each submission a separate cache, because a submission could use a shared cache to
-    // inject files into other builds. With separate user IDs, the cache is not reused, because a
-    // job cannot use files that another user has left.
+    // inject files into other builds. If the sandbox runs each job under its own user ID, use a
+    // temporary cache. A job then cannot use the files that an earlier job has left.
     let cache_name =
         format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
     let cache =
         cache_dir.filter(|_| !sandbox.has_ids()).map(|cache_dir| cache_dir.join(cache_name));
     let cache = cache.unwrap_or_else(|| temp.clone());
-    // Only fill a new cache. A cache that a build has used may contain symlinks that redirect the
-    // copy to any location.
+    // Copy the precompiled Go standard library only into a new cache. A cache that a build has used
+    // may contain symlinks that redirect the copy to any location.
     if let Some(go) = go.filter(|_| !cache.exists()) {
         library::fill(
             &cache,
@@ -380,8 +380,8 @@ fn give_recursively(job: &Job, folder: &Path) -> io::Result<()> {
 /// Returns the environment variables for a build command. They disable downloads, select UTF-8 for
 /// source files, and direct the caches of all tools to `cache`.
 fn environment(path: &OsStr, cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
-    // Set `GO_TELEMETRY_CHILD`, because otherwise `go` starts its telemetry in a new session and
-    // complains that the sandbox refuses this.
+    // Set `GO_TELEMETRY_CHILD`. Otherwise `go` tries to start its telemetry process in a new
+    // session, and prints an error when the sandbox refuses.
     let fixed = [("LANG", "C.UTF-8"), ("GO_TELEMETRY_CHILD", "2")];
     let fixed = fixed.into_iter().chain(library::VARIABLES);
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
@@ -445,8 +445,8 @@ pub fn example_messages(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<Stri
     Ok(examples.into_values().flatten().collect())
 }
 
-/// Runs a test in `program` to exchange messages with a server, and not to get a verdict.
-/// `purpose_and_test` contains the purpose, such as [`GREETING`], and the test ID.
+/// Runs a test in `program` only to exchange messages with a server. The test's verdict does not
+/// count. `purpose_and_test` contains the purpose, such as [`GREETING`], and the test ID.
 ///
 /// # Errors
 /// Fails if the grader is interrupted or the test could not be run.
@@ -509,8 +509,9 @@ pub(super) fn check_server_starts(
     let Some(test) = first_test(servers, &harness.catalogue, builder) else { return Ok(()) };
     let result = converse(&harness.program(), (GREETING, test), None, builder.interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
-    // Hide the output if it could reveal a hidden test. In a course's own lab, the first event may
-    // contain a value that the test chose. In the Raft lab, it contains no such value.
+    // Hide the server's output if it could reveal a hidden test. In a lab that a course wrote
+    // itself, the first event may contain a value that the test chose. The first event of the Raft
+    // lab contains no such value.
     if builder.hidden.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
         return Err(Stop::does_not_build(format!(
             "`{}` does not start; all tests are hidden, so its output is shown only with settings \

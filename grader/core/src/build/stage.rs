@@ -125,7 +125,8 @@ impl StagedBuild<'_> {
                     search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default(),
                 )
             }
-            // The reference solutions use only the runtime's locks, so they are not searched.
+            // Skip the search for locks. A precompiled library contains the reference solutions,
+            // which use only the runtime's locks.
             (None, Some(library)) => (library.clone(), Locks::default()),
             (None, None) => unreachable!("a program has sources or a library"),
         };
@@ -142,8 +143,8 @@ impl StagedBuild<'_> {
         Ok(incremental_dir.map_or(Ok(()), |dir| self.write_sources(dir)).map_err(failed)?)
     }
 
-    /// Links the submission's library, which was compiled for the program `node`, with the judge's
-    /// library `harness`.
+    /// Links the submission's library with the judge's library `harness`. `node` is the path of the
+    /// program for which the submission's library was already compiled.
     pub(super) fn link_with_judge(&self, node: &Path, harness: &Path) -> Result<(), BuildError> {
         let mut activity = self.activity();
         activity.waits("linking it with the suites");
@@ -173,8 +174,8 @@ impl StagedBuild<'_> {
         }
     }
 
-    /// Compiles the submission's library. If `is_searched` is `true`, also emits LLVM IR for the
-    /// lock search.
+    /// Compiles the submission's library. If `is_searched` is `true`, also emits LLVM IR, which the
+    /// grader searches for locks that the runtime cannot observe.
     fn compile(
         &self,
         sources: &Sources,
@@ -239,8 +240,9 @@ impl StagedBuild<'_> {
         Ok(search.run(&code))
     }
 
-    /// Links `library` into a program that calls the `main` function of a host crate. `name` is the
-    /// name of the host crate, and `host` is its library file.
+    /// Links `library` into a program that calls the `main` function of the crate that runs the
+    /// submission (`node` or `harness`). `name` is the name of that crate, and `host` is its
+    /// library file.
     fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), BuildError> {
         let main = format!(
             "fn main() -> std::process::ExitCode {{\n    \
@@ -260,8 +262,9 @@ impl StagedBuild<'_> {
         arguments.extend(option("-o", self.staging_dir.join(PROGRAM)));
         arguments.extend(option("-L", path_argument("dependency", &prebuilt.folder)));
         arguments.extend(extern_arguments(name, host));
-        // Check the return type of `submission()` against the toolkit's `contracts`. With a
-        // different type, a submission could supply its own hosting code.
+        // Let the compiler check that `submission()` returns the `Submission` type of the toolkit's
+        // `contracts` crate. With a different type, a submission could replace the toolkit's code
+        // that runs the submission.
         arguments.extend(extern_arguments(CONTRACTS, &prebuilt.contracts));
         arguments.extend(extern_arguments("submission", library));
         arguments.push(MAIN_FILE.into());

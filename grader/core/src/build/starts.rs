@@ -52,9 +52,10 @@ struct StartupOptimizer<'a> {
     added_files: Files,
 }
 
-/// Replaces the server command in `harness` with one that starts faster, provided that a server
-/// started with the new command answers the first event. Returns `true` if the command was
-/// replaced. Files that are slow to generate are cached in `cache_folder`, if it is given.
+/// Replaces the server command in `harness` with a command that starts faster. The new command is
+/// used only if a server that it starts answers the judge's first event. Returns `true` if the
+/// command was replaced. Files that are slow to generate are cached in `cache_folder`, if it is
+/// given.
 ///
 /// `has_answered` is `true` if a server started with the original command answered the first event.
 /// A faster command for Python is tried even if `has_answered` is `false`, because only the faster
@@ -75,8 +76,8 @@ pub(super) fn speed_up_startup(
     else {
         return Ok(false);
     };
-    // Do nothing if there is no copy, because the servers then start in the student's own folder.
-    // Also do nothing if the program belongs to the submission, because such a program may merely
+    // Do nothing if the submission was not copied, because the servers then start in the student's
+    // own folder. Also do nothing if the executable is part of the submission, because it may only
     // have the same name as Python or Java.
     if copy.is_none() || command.program.starts_with(&command.folder) {
         return Ok(false);

@@ -1,7 +1,7 @@
 //! Runs rustfmt and clippy on a submission's sources, for the `style` suite.
 //!
-//! Both tools run in the same kind of sandbox as the compiler, because the result of a macro
-//! expansion is the submission's code.
+//! Both tools run in the same kind of sandbox as the compiler, because the submission controls the
+//! code to which its macros expand.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

@@ -18,16 +18,16 @@ use crate::plan::submission::Source;
 /// have no starter package.
 const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; done"#;
 
-/// Returns `true` if a build failure may be the machine's fault. If no points are at stake, the
-/// machine is checked only in this case, because students should not have to wait for the check
-/// after every ordinary compiler error.
+/// Returns `true` if a build failure may be the machine's fault. A session that awards no points
+/// checks the machine only in this case. Students should not have to wait for the check after every
+/// ordinary compiler error.
 pub(super) fn may_be_machine_fault(stop: &Stop, source: &Source) -> bool {
     !source.explains(stop)
         || [&stop.message, &stop.details].iter().any(|text| machine::advice(text).is_some())
 }
 
-/// Returns `true` if a process crashed or exited in any run of `report`. Such failures also occur
-/// if the machine has broken since the build.
+/// Returns `true` if a process crashed or exited in any run of `report`. A machine problem that
+/// appeared after the build can also cause such failures.
 pub fn has_crash_or_exit(report: &Report) -> bool {
     use protocol::FailureKind::{Crash, Exit};
 
@@ -87,7 +87,7 @@ pub fn check_rust(builder: &RustBuilder<'_>) -> Result<()> {
 }
 
 /// Checks that the machine can run servers in `language`. The starter package for that language
-/// must build and answer the first event.
+/// must build, and its server must answer the first event that the judge sends.
 pub fn check_language(language: &Language, builder: &RustBuilder<'_>) -> Result<()> {
     let (description, advice) = (format!("{} server", language.name), tools::advice(language.name));
     attempt(&description, Some(advice), builder.show_progress, || {
@@ -96,7 +96,8 @@ pub fn check_language(language: &Language, builder: &RustBuilder<'_>) -> Result<
 }
 
 /// Checks the machine for a language that has no starter package. `tool` must work in the build
-/// sandbox, and a server written as a shell script must answer the first event.
+/// sandbox. A sample server, written as a shell script, must also answer the first event that the
+/// judge sends.
 fn check_with_shell(tool: Option<Tool>, builder: &RustBuilder<'_>) -> Result<()> {
     let build = tool.map(|Tool { name, version, .. }| format!("build = '{name} {version}'\n"));
     let manifest = build.unwrap_or_default() + "command = '/bin/sh server.sh'\n";

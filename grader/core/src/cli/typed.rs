@@ -11,8 +11,8 @@ use super::{Cli, OutputArgs};
 /// The arguments of a `grader` command, grouped by purpose.
 ///
 /// Options that were set through environment variables are included as flags, because another
-/// machine has a different environment. Global variables that describe this machine are left out.
-/// `--shard` is also left out, because it differs for each machine.
+/// machine has a different environment. The environment variables for global options that describe
+/// this machine are left out. `--shard` is also left out, because it differs for each machine.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct CommandLineParts {
     /// The global options, which every subcommand accepts.
@@ -39,7 +39,7 @@ impl CommandLineParts {
         Ok(Self::from_matches(&cli, &matches))
     }
 
-    /// Splits the arguments that `cli` has parsed into groups.
+    /// Splits the parsed arguments in `matches` into the fields of `CommandLineParts`.
     pub(super) fn from_matches(cli: &Command, matches: &ArgMatches) -> Self {
         let (name, matches) = matches.subcommand().expect("a command is required");
         let command = cli.find_subcommand(name).expect("it was found");
@@ -57,8 +57,8 @@ impl CommandLineParts {
             match matches.value_source(id) {
                 _ if id == "shard" => false,
                 Some(ValueSource::CommandLine) => true,
-                // Forward only these two global variables. The other global variables describe this
-                // machine, such as its paths.
+                // Of the environment variables for global options, forward only these two. The
+                // other variables describe this machine, such as its paths.
                 Some(ValueSource::EnvVariable) if arg.is_global_set() => {
                     ["profile", "sandbox"].contains(&id)
                 }

@@ -36,9 +36,9 @@ pub fn search_for_session(limit: Option<ExploreLimit>, seed: u64, source: &Sourc
     SearchConfig { max_runs: runs, max_time: time, seed, ..defaults }
 }
 
-/// Executes the runs of `search` and passes their outcomes to `collector`. Only the earliest
-/// violation is reported, after shrinking. Later violations are dropped, because their runs only
-/// happened to be in progress at the same time.
+/// Executes the runs of `search` and passes their outcomes to `collector`. Shrinks and reports only
+/// the earliest violation. Later violations are dropped, because they come from parallel runs that
+/// were still in progress by chance.
 pub fn explore(
     search: &SearchConfig,
     workers: &ExploreWorkers<'_>,

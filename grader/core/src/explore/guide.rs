@@ -32,7 +32,8 @@ const RUNS_PER_ROUND: u64 = 16;
 /// Number of coverage points that are sampled to choose a run to mutate. The run that reached the
 /// rarest of the sampled points is chosen.
 const RARITY_SAMPLE_SIZE: u64 = 6;
-/// One in this many runs targets a `Lead`, which is a sign of a possible bug from an earlier run.
+/// One in this many runs targets a `Lead`. A lead is a sign of a possible bug that an earlier run
+/// has shown.
 const TARGETED_ONE_IN: u64 = 4;
 /// Interval at which a worker checks for cancellation while it waits for a round to complete.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -215,9 +216,9 @@ impl GuideState {
             .nth(lead_index as usize)
             .filter(|_| local_index % TARGETED_ONE_IN == 1)?;
         let scenario = parent.scenario.aimed_at(*lead, random_run.seed, &search.options);
-        // If the new scenario starts like the original, reuse the original seed and policy, because
-        // only the same schedule reproduces the lead. Otherwise use a new schedule, so that other
-        // leaders get elected.
+        // If the new scenario starts like the original scenario, reuse the original seed and
+        // scheduling policy. Only the same thread schedule reproduces the sign of a bug (`lead`).
+        // Otherwise use a new schedule, so that other servers become leader.
         let has_same_start = scenario.network == parent.scenario.network
             && scenario.events.first() == parent.scenario.events.first();
         Some(if has_same_start {

@@ -26,7 +26,8 @@ const DEFAULT_EXPLORE_TIME: Duration = Duration::from_mins(1);
 /// Default time limit for shrinking one violation.
 pub(super) const DEFAULT_SHRINK_TIME: Duration = Duration::from_secs(20);
 
-/// Key of the `--faults` value in `Terms`, the settings on which all shards must agree.
+/// The key of the `--faults` value in `Terms`. `Terms` contains the settings that must be the same
+/// in all shards.
 pub(super) const FAULTS_KEY: &str = "--faults";
 
 /// The limits for shrinking one violation.
@@ -127,7 +128,8 @@ pub struct ExplorePlan {
     pub source: Source,
     /// Whether each server runs in a separate process.
     pub isolation: Isolation,
-    /// Whether users are testing their own code, and nobody else relies on the result.
+    /// Whether the submission is the user's own Rust package (see `isolation::is_own_code`). Always
+    /// `false` if the exploration is a shard or merges shards.
     pub is_own_code: bool,
     /// The settings that determine which runs are executed.
     pub search: SearchConfig,
@@ -154,8 +156,9 @@ pub struct ExplorePlan {
     pub json: Option<PathBuf>,
 }
 
-/// Returns the lab whose random scenarios `test` runs. This is the lab with the same name as the
-/// test's suite, or Raft if there is no such lab. Fails if `test` does not run random scenarios.
+/// Returns the lab whose random scenarios are run by `test`. This is the lab with the same name as
+/// the test's suite, or Raft if there is no such lab. Fails if `test` does not run random
+/// scenarios.
 fn lab_for_test(test: &str) -> Result<&'static Lab> {
     let Some((suite, scenario::DRAWN_TEST)) = test.split_once('/') else {
         return Err(Stop::usage(format!(

@@ -80,8 +80,8 @@ pub(super) fn policy_for_seed(seed: u64) -> Policy {
     POLICIES[(draw % POLICIES.len() as u64) as usize]
 }
 
-/// Returns `true` if `failure` is no evidence about the submission, such as an internal error or a
-/// killed process.
+/// Returns `true` if `failure` does not show whether the submission is correct. Examples are an
+/// internal error and a killed process.
 pub fn is_undetermined(failure: &Failure) -> bool {
     failure.kind.says_nothing() || failure.kind == FailureKind::Killed
 }
@@ -96,10 +96,10 @@ pub fn is_violation(result: &RunResult) -> bool {
 pub struct ExploreWorkers<'a> {
     /// The harness program that executes each run.
     program: Program,
-    /// Resource limits of a run. A run uses a single process, unless isolation is enabled for all
-    /// runs.
+    /// Resource limits of a run. For a Rust lab, the limits depend on whether each server runs in
+    /// its own process.
     allowance: Allowance,
-    /// The kinds of contract that the submission implements.
+    /// The names of the contracts (lab interfaces) that the submission implements.
     contract_kinds: Vec<String>,
     /// Whether the scheduling policy affects a run. This is `false` for labs in Go.
     pub(super) has_policies: bool,

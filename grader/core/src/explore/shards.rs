@@ -78,9 +78,8 @@ impl OtherShards {
         let parts =
             self.reports.iter().filter_map(|(file, report)| Some((file, report.part.as_ref()?)));
         for (index, (file, part)) in parts.enumerate() {
-            // If no shard is missing, this process executes no runs. The shards may then come from
-            // a different version of `grader`, so compare their versions with the first report
-            // instead.
+            // If no shard is missing, this process executes no runs, so its own version of `grader`
+            // does not matter. Expect the version of the first report instead.
             if index == 0 && self.origins.missing().is_empty() {
                 expected.extend(terms::of_the_grader(&part.terms));
             }
@@ -168,8 +167,8 @@ fn replay_sort_key(line: &str) -> Option<(usize, u64)> {
     Some((scenario.events.len(), value("--seed")?.parse().ok()?))
 }
 
-/// Merges `violation` into the entry for runs that failed in the same way. The entry keeps the
-/// earliest run and the total number of runs.
+/// Adds `violation` to `violations`. If an entry with the same failure exists, the two are merged.
+/// The merged entry keeps the earlier run and the total number of runs.
 fn merge_violation(violations: &mut BTreeMap<Key, Violation>, violation: Violation) {
     let key = Key::of(&violation.found.failure);
     let Some(existing) = violations.get_mut(&key) else {

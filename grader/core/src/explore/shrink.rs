@@ -104,7 +104,7 @@ struct Shrinker<'a> {
     /// The smallest failing run found so far.
     best: RunFailure,
     /// Maximum number of events that one step may remove. The limit is four times the number of
-    /// events that the last successful removal took out, because larger removals that failed before
+    /// events that the last successful step removed. Larger removals have already failed, and would
     /// usually fail again.
     max_removed_events: usize,
     /// Number of runs used so far, counted in the same way as [`ShrinkResult::tries`].

@@ -52,9 +52,9 @@ pub fn read_crates(folder: &Path) -> Result<Vec<CourseCrate>> {
     }
 }
 
-/// Returns `true` if `folder` is a library for submissions whose sources mention the contract
-/// `kind`. The sources are searched because such a library has no `lab.toml` that lists its
-/// contracts.
+/// Returns `true` if `folder` is a library for submissions, and the library's source files mention
+/// the contract `kind`. This function searches the source files, because such a library has no
+/// `lab.toml` that lists its contracts.
 pub(crate) fn is_library_for_contract(folder: &Path, kind: &str) -> bool {
     let is_library = read_crates(folder)
         .is_ok_and(|found_crates| found_crates.iter().all(|course_crate| course_crate.is_api));

@@ -378,8 +378,8 @@ impl Labs {
         self.0.iter()
     }
 
-    /// Returns the labs in this set together with the labs that they build on, each after its base.
-    /// A new package contains the starters of all these labs.
+    /// Returns the labs in this set and the labs that they build on. A lab comes after the lab that
+    /// it builds on. A new package contains the starters of all these labs.
     pub fn with_bases(self) -> impl Iterator<Item = &'static Lab> + Clone {
         let is_base = move |base: &Lab| {
             self.iter().any(|lab| lab.starter.builds_on.as_deref() == Some(base.name))

@@ -50,8 +50,9 @@ impl<'a> ImportSearch<'a> {
         for file in files.keys() {
             let module =
                 Syntax::for_file(file).map_or(file.clone(), |syntax| syntax.import_path(file));
-            // An empty import path means that the file is always reached. This is only correct in
-            // Go, where the top-level folder is compiled without being imported.
+            // A file with an empty import path is always reached. This is correct only in Go, which
+            // compiles the top-level folder without an import. In other languages, use the file's
+            // path instead.
             let compiles_folder =
                 Syntax::for_file(file).is_some_and(Syntax::compiles_whole_folders);
             let module =

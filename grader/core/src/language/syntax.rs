@@ -1,5 +1,6 @@
-//! Language-specific rules for reading source files. They are used to find a submission's files, to
-//! place them in a starter, and to check which files the tests use.
+//! Language-specific rules for reading source files. The grader uses the rules to find a
+//! submission's files, to place those files in the lab's starter code, and to check which files the
+//! tests use.
 //!
 //! The rules are simple text heuristics. No parser is needed, because a result only decides whether
 //! a missing file is supplied from the starter, or whether the instructor gets a review question
@@ -16,15 +17,17 @@ pub(crate) type Names<'a> = BTreeSet<&'a str>;
 pub struct Syntax {
     /// File extension of the language's source files, without the dot.
     pub extension: &'static str,
-    /// Stems of the files that are imported by their folder's name, such as `mod` in Rust. `None`
-    /// if this applies to every file, as in Go.
+    /// File names, without the extension, that an import refers to by the name of the folder. For
+    /// example, Rust imports `log/mod.rs` as `log`. `None` means that every file is imported by the
+    /// name of its folder, as in Go.
     index_stems: Option<&'static [&'static str]>,
     /// Function that extracts the components of the import paths from a source file.
     parse_imports: fn(&str) -> Names<'_>,
-    /// Prefixes of the lines that declare a name that must be unique within a folder.
+    /// Keywords that start a declaration, such as `func ` in Go. The declared name must be unique
+    /// within its folder.
     declaration_prefixes: &'static [&'static str],
-    /// Strings that indicate that a source file may communicate with the grader. If the list is
-    /// empty, any file may do so.
+    /// Strings that suggest that a source file is a server that communicates with the grader, such
+    /// as `stdin`. If the list is empty, every file counts as a possible server.
     server_markers: &'static [&'static str],
     comments: CommentSyntax,
 }

@@ -122,7 +122,8 @@ impl ServerSpec {
                 known_kinds.join(", ")
             );
         }
-        // The Raft contract is implied, unless the list contains only a course's own contracts.
+        // Put the Raft contract first in the list, even if `node.toml` omits it. The exception is a
+        // list that contains only contracts that the course defines.
         if implements.is_empty()
             || implements.iter().any(|kind| ANY_LANGUAGE_KINDS.contains(&&**kind))
         {

@@ -57,8 +57,8 @@ pub(super) fn plan_rerun(
     args.world.clock = args.world.clock.or(Some(report.clock));
     args.world.policy = args.world.policy.or(report.policy);
     let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
-    // Inherit only full isolation from the earlier session. `none` is not inherited, because this
-    // session may award points.
+    // Reuse the earlier session's `--isolation` value only if it was `full`. The value `none` is
+    // not reused, because this session may award points.
     let inherited = isolation
         .filter(|mode| *mode == Isolation::Full && report.tests().any(|test| test.planned > 1));
     args.world.isolation.isolation = args.world.isolation.isolation.or(inherited);

@@ -7,8 +7,9 @@ use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop};
 use crate::settings::Settings;
 
-/// Resolves the `requested` isolation mode. `auto` becomes `full`, unless `is_own_code` is set and
-/// this is not a CI job. `is_own_code` means that users test their own code only for themselves.
+/// Resolves the `requested` isolation mode. `auto` stays `auto` if `is_own_code` is true and this
+/// is not a CI job. Otherwise `auto` becomes `full`. `is_own_code` means that the user is testing
+/// their own code.
 pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
     match requested {
         Isolation::Auto if !is_own_code || protocol::is_ci() => Isolation::Full,

@@ -37,7 +37,7 @@ impl Jobs {
         }
     }
 
-    /// Returns the total number of shares that parallel runs can divide among themselves.
+    /// Returns the machine's capacity in shares. Each parallel run takes some of these shares.
     pub fn total_shares(self) -> usize {
         match self {
             Self::Fixed(jobs) => jobs,
@@ -45,7 +45,7 @@ impl Jobs {
         }
     }
 
-    /// Returns the number of shares that one run with the given `load` takes.
+    /// Returns how many shares of the machine's capacity one run with the given `load` takes.
     pub fn shares_per_run(self, load: Load) -> usize {
         match (self, load) {
             (Self::Fixed(_), Load::Core | Load::Light | Load::Slight) => 1,

@@ -70,9 +70,9 @@ pub struct BaseConfig {
 }
 
 impl BaseConfig {
-    /// Reads the settings file and detects which sandbox protections the machine supports.
-    /// `discovered` selects which automatically found settings files are used if `--config` is not
-    /// given.
+    /// Reads the settings file and detects which sandbox protections the machine supports. Without
+    /// `--config`, the parent folders are searched for a settings file. `discovered` specifies
+    /// which of the files found there may be used.
     pub fn new(args: &GlobalArgs, discovered: DiscoveredFiles) -> Result<Self> {
         let folder = current_folder()?;
         let settings =
@@ -185,8 +185,8 @@ impl BaseConfig {
         let is_rust = path.join("Cargo.toml").exists();
         let tests = args.go.tests.as_deref().or(self.settings.go.tests.as_deref());
         let servers = ServerSpec::from_manifest(&path).filter(|_| !rust_only || !is_rust);
-        // The settings may configure a Go lab even though this submission is not one. In that case,
-        // an error from reading it as a Go lab is ignored.
+        // The settings may configure a Go lab even if this submission is not written in Go. In that
+        // case, ignore any error from reading the submission as a Go lab.
         let is_not_go_lab = is_rust || (args.go.tests.is_none() && servers.is_some());
         let lab = tests
             .filter(|_| path.is_dir())

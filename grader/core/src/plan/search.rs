@@ -18,7 +18,7 @@ use crate::package::{self, NODE_MANIFEST, NoPackage, Package};
 
 const MANIFEST: &str = "Cargo.toml";
 
-/// Error message for a lab in Go that is found when only Rust is expected.
+/// Error message for a search for Rust submissions that finds only a lab in Go.
 const GO_LAB_MESSAGE: &str =
     "it is in Go; name the folder with the course's tests with --tests DIR";
 
@@ -138,8 +138,9 @@ impl PackageSearch<'_> {
         if is_link || folder.join(MANIFEST).symlink_metadata().is_ok() {
             let package = self.read_package(folder);
             let is_submission = package.is_ok();
-            // A copy of the toolkit must not be searched. Its crates use the contracts like a
-            // submission does, and a clone contains the reference solutions.
+            // Do not search a copy of the toolkit. Its crates look like submissions because they
+            // depend on `contracts`, and a clone of the repository contains the reference
+            // solutions.
             let is_toolkit = !is_submission && !is_link && toolkit::is_toolkit(folder);
             self.found.push(if is_toolkit {
                 Found::nothing(folder, "it is a copy of the toolkit, not a submission")

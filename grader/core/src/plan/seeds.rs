@@ -4,8 +4,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// Returns the seed for run number `run` (counted from 0) of the test with the full ID `test`.
 ///
-/// The result is the XXH3-64 hash, with hash seed 0, of the base seed (8 bytes, little-endian),
-/// `run` (8 bytes, little-endian) and `test` (UTF-8).
+/// The result is the XXH3-64 hash (with hash seed 0) of these values, in order: `base_seed` (8
+/// bytes, little-endian), `run` (8 bytes, little-endian) and `test` (UTF-8).
 ///
 /// This formula must never change, so that a base seed produces the same runs in every version. The
 /// result does not depend on the number of runs or on which other tests are selected.

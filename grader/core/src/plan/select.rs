@@ -60,9 +60,9 @@ impl Selection {
         let is_default = suite.kind == SuiteKind::Runs && !is_toolkit_suite(suite);
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
-            // Select an exploration that needs no contract only if it is requested by name.
-            // Otherwise, a course's pattern for its own Go tests could start the exploration by
-            // accident.
+            // An exploration suite without `needs` tests a lab in Go. Select such a suite only if
+            // it is requested by name. Otherwise, a course's pattern for its own Go tests could
+            // start the exploration by accident.
             [] if suite.kind == SuiteKind::Explores && suite.needs.is_none() => {
                 let names = self.names.iter().map(String::as_str);
                 let mut names = names.chain(self.test_pattern.as_ref().map(Regex::as_str));
@@ -405,9 +405,9 @@ pub fn is_optional(suite: &SuiteInfo) -> bool {
     Labs::all().iter().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
 }
 
-/// Returns whether the submission does not attempt `suite`. An optional suite is not attempted if
-/// it is not implemented. A required suite is not attempted if the submission implements nothing of
-/// the suite's lab, but does implement another lab.
+/// Returns whether the submission makes no attempt at `suite`. An optional suite is unattempted if
+/// the submission does not implement the suite. A required suite is unattempted if the submission
+/// implements another lab, but no part of this suite's lab.
 fn is_unattempted(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     if is_optional(suite) {
         return !suite.implemented;
@@ -419,9 +419,9 @@ fn is_unattempted(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
         && Labs::all().iter().any(is_implemented)
 }
 
-/// Returns whether the course defines its own labs and `suite` is unrelated to them. An unrelated
-/// suite belongs to a built-in lab. The course's labs do not build on that lab, and the submission
-/// does not implement that lab.
+/// Returns whether `suite` is unrelated to a course that defines its own labs. An unrelated suite
+/// belongs to a built-in lab that the course's labs do not extend and that the submission does not
+/// implement.
 fn is_unrelated(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     Labs::course_labs()
         .is_some_and(|course_labs| !course_labs.with_bases().any(|lab| lab.has_suite(suite)))

@@ -148,8 +148,8 @@ impl Source {
         .package
         .map_err(Stop::no_package)?;
         if package.folder == folder && package.labs.is_empty() {
-            // If the user points directly at the package inside a lab's folder tree, the rest of
-            // the lab is in the surrounding folders.
+            // `folder` is the graded package itself. If the package is inside a copy of the lab's
+            // folder tree, the other files of the lab are in the surrounding folders.
             let is_inside_lab = course.is_place(&folder, Path::new("/"));
             package.root = is_inside_lab.then(|| course.root_of(&folder, Path::new("/"))).flatten();
         }

@@ -51,7 +51,7 @@ impl Toolkit {
         }
     }
 
-    /// Returns the toolkit that a new package gets a symlink to. This is the toolkit at
+    /// Returns the toolkit that the symlink in a new package points to. This is the toolkit at
     /// `explicit_root`, or by default the embedded toolkit.
     ///
     /// The default is not the workspace, because the symlink would expose the reference solutions.
@@ -101,8 +101,8 @@ impl Toolkit {
         lab.folder.clone().unwrap_or_else(|| self.root.join("labs").join(lab.name))
     }
 
-    /// Returns the package name and folder of the solution to `lab` that can break rules on demand,
-    /// or `None` if the lab has no such solution.
+    /// Returns the name and the folder of the package `broken-<lab>`, which is a solution with
+    /// selectable bugs. Returns `None` if `lab` has no such package.
     pub fn breakable_solution(&self, lab: &str) -> Option<(String, PathBuf)> {
         let name = format!("broken-{lab}");
         let folder = self.package_folder(&name);

@@ -165,8 +165,8 @@ impl<'a> Collector<'a> {
     /// Returns (verdict, number of runs, number of failed runs) for the test of `job`, if `job` was
     /// the test's last run. Otherwise returns `None`.
     ///
-    /// For a test that was abandoned because it hangs, the last run is the last of the started runs
-    /// to finish.
+    /// A test may be abandoned because it hangs. Its verdict is then final as soon as all of its
+    /// started runs have finished.
     pub fn take_final_verdict(
         &mut self,
         session: &Session,
@@ -210,7 +210,8 @@ fn warning_as_failure(result: &RunResult) -> Option<Failure> {
     Some(Failure::new(FailureKind::Check, format!("warning: {warning}")))
 }
 
-/// The heading under which the judge for Go labs repeats the test's last output after a crash.
+/// After a crash in a Go lab, the judge prints this heading and then repeats the test's last
+/// output.
 const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, it printed:";
 
 /// Prefixes of the first line of a traceback in Python, Java and Go. They are used to omit the

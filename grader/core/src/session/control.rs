@@ -3,15 +3,16 @@
 //! The run's processes have exited by then, so their actions and output cannot affect the check.
 //!
 //! The machine must still be able to open a file and to start [`BASELINE_THREADS`] threads. If the
-//! run was refused a process, the machine must be able to start [`GRANTED_THREADS`] threads.
+//! kernel refused to create a process or a thread for the run, the machine must be able to start
+//! [`GRANTED_THREADS`] threads.
 
 use protocol::{Cause, Clock};
 use runner::{Ending, RunResult};
 
 use crate::machine;
 
-/// Number of threads that the sandbox allows for a run with several processes. If the machine can
-/// start this many, then a run that was refused a thread has exhausted its own quota.
+/// Number of threads that the sandbox allows for a run with several processes. If a run could not
+/// create a thread although the machine can start this many, the run has exhausted its own quota.
 const GRANTED_THREADS: usize = runner::PROCESSES as usize;
 
 /// Number of threads that any run may need.
@@ -21,7 +22,7 @@ const BASELINE_THREADS: usize = 16;
 /// lacks the resources for such a run.
 ///
 /// `starts_programs` means that the test spawns programs and cannot see why they fail. The machine
-/// is then checked even for a simulated failure without a known cause.
+/// is then checked even if the run used the simulated clock and its failure has no known cause.
 pub(super) fn check_machine(mut result: RunResult, starts_programs: bool) -> RunResult {
     let Ending::Failed(failure) = &mut result.ending else { return result };
     let threads = match result.cause {

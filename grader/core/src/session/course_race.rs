@@ -16,11 +16,13 @@ use super::pool::{self, Message};
 use super::queue::Job;
 use super::second_opinion::RealClockRunner;
 
-/// Number of runs in each series. If the test had more runs in the session, that number is used.
+/// Minimum number of runs in the control series and in the ordinary series. If the session ran the
+/// test more often, that higher number is used.
 const MIN_SERIES_RUNS: u64 = 200;
 
-/// Number of failures that is enough to blame the course's code. If both series were equally likely
-/// to fail, all six failures would occur in the same given series with probability 1/64.
+/// Number of failures in ordinary runs that is enough to blame the course's code, if the control
+/// runs do not show the failure. If both kinds of run were equally likely to fail, all six failures
+/// would occur in ordinary runs with a probability of only 1/64.
 const MIN_FAILURES_FOR_PROOF: u64 = 6;
 
 impl RealClockRunner<'_> {

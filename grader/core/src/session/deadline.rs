@@ -59,7 +59,8 @@ impl Deadline {
         }
     }
 
-    /// Returns whether the time limit has been reached. Ignores any extension for lost time.
+    /// Returns whether the time limit has been reached. Ignores the extension for the time in which
+    /// runs were suspended or waited for a CPU.
     pub fn is_expired(self) -> bool {
         stall::elapsed(self.start) >= self.time_limit
     }
@@ -76,8 +77,8 @@ pub fn extended_limit(time_limit: Duration, cancel: &CancelToken) -> Duration {
     time_limit.saturating_add(cancel.lost().min(time_limit.saturating_mul(stall::MOST_LOST)))
 }
 
-/// Returns whether the runs that use `cancel` were suspended or waited for a CPU for longer than
-/// the maximum extension of `time_limit`.
+/// Returns whether the lost time exceeds the maximum extension of `time_limit`. The lost time is
+/// the time in which the runs that use `cancel` were suspended or waited for a CPU.
 pub fn is_starved(time_limit: Duration, cancel: &CancelToken) -> bool {
     cancel.lost() > time_limit.saturating_mul(stall::MOST_LOST)
 }

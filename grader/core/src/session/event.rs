@@ -25,7 +25,8 @@ pub enum Event<'a> {
         job: Job,
         /// Outcome of the run.
         outcome: &'a RunOutcome,
-        /// The effect of this run on the results of its test.
+        /// What changed in the results when this run was added, for example whether its failure is
+        /// new.
         noted: Noted,
     },
     /// The last run of a test has finished, so the test has a verdict.

@@ -59,9 +59,9 @@ pub struct Session {
     pub programs_by_test: std::collections::BTreeMap<String, Program>,
     /// The tests, in the order in which each iteration starts them.
     pub tests: Vec<PlannedTest>,
-    /// Copies of `tests` that use the real clock. They are used for runs that the simulated clock
-    /// cannot judge, and to check simulated failures. Empty if this session never falls back to the
-    /// real clock.
+    /// Copies of `tests` that use the real clock. The session uses them to repeat a run that cannot
+    /// be simulated, and to check whether a simulated failure also occurs on the real clock. Empty
+    /// if this session never falls back to the real clock.
     pub(crate) real_clock_tests: Vec<PlannedTest>,
     /// The order in which the runs are started.
     pub order: RunOrder,
@@ -109,8 +109,8 @@ pub struct PlannedTest {
 pub(crate) const SCENARIO_TEST_ID: &str = "explore";
 
 /// Default time limit in seconds, used if neither the test nor the user sets a limit. A scenario
-/// gets this time in addition to its own duration. The value only determines how long the run's
-/// process may take on the real clock. The test itself does not check this limit.
+/// gets this time in addition to its own duration. The grader uses the value only to decide when to
+/// kill the process of a real-clock run. The test itself does not check this limit.
 const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
 
 impl PlannedTest {
@@ -234,8 +234,8 @@ impl Session {
 
     /// Executes all runs of `iterations`, or stops early if `cancel` is triggered.
     ///
-    /// The shares of the machine that `holder` can acquire limit the number of concurrent runs.
-    /// Events are sent to `reporter`, and results are stored in `collector`.
+    /// Each run needs CPU shares, so the shares that `holder` can acquire limit the number of
+    /// concurrent runs. Events are sent to `reporter`, and results are stored in `collector`.
     pub(crate) fn run_iterations(
         &self,
         iterations: Range<u64>,
@@ -272,8 +272,8 @@ impl Session {
         });
     }
 
-    /// Records and reports a finished run. Returns `true` if this run made its iteration exceed the
-    /// time limit of its suites.
+    /// Records and reports a finished run. Some suites share one time limit for each iteration.
+    /// Returns `true` if this run made its iteration exceed that limit.
     fn handle_finished_run(
         &self,
         job: Job,

@@ -29,8 +29,9 @@ pub trait RunSource: Sync {
     fn retries(&self, _job: &Self::Job) -> Option<&RetryState> {
         None
     }
-    /// Returns the clock on which to repeat the run, if `result` shows that the first clock could
-    /// not judge the run. Returns `None` if the run was judged or there is no other clock.
+    /// Returns the clock on which to repeat the run, if `result` shows that the run needs another
+    /// clock to reach a verdict. Returns `None` if the run needs no other clock, or if no other
+    /// clock is available.
     fn fallback_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<FallbackClock<'_>> {
         None
     }
@@ -39,7 +40,8 @@ pub trait RunSource: Sync {
     fn on_finished(&self, job: &Self::Job, result: &RunResult, cancel: &CancelToken);
 }
 
-/// The clock and resources for repeating a run that its first clock could not judge.
+/// The clock and resources for repeating a run whose first attempt gave no verdict, because the run
+/// needs another clock.
 pub struct FallbackClock<'a> {
     /// The clock on which the run is repeated.
     pub clock: Clock,
@@ -72,7 +74,8 @@ pub fn run_all<W: RunSource>(
     parallel::run(workers as usize, MAX_PENDING_MESSAGES, take, run, on_message);
 }
 
-/// Waits until `holder` has acquired enough shares of the machine, and then executes the run `job`.
+/// Waits until `holder` has reserved enough of the machine's capacity, and then executes the run
+/// `job`.
 fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
@@ -106,8 +109,8 @@ fn run_job<W: RunSource>(
     send(Message::Finished(job, Box::new(result)));
 }
 
-/// Executes a run, and retries it as `retries` requires. Only the time of one attempt is charged to
-/// the holder of `shares`.
+/// Executes a run, and retries it as `retries` requires. The time of each replaced attempt is
+/// refunded to `shares`, so only the last attempt counts as use of the machine.
 fn run_with_retries(
     retries: Option<&RetryState>,
     run: impl Fn() -> RunResult,
@@ -128,8 +131,8 @@ fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunR
     if let (Some(record), Some(failure)) = (&mut rerun.record, first_attempt.failure()) {
         let (reason, clock) = (&failure.message, rerun.clock.name());
         record.warnings.push(format!("{reason}; so it was made again on the {clock} clock"));
-        // A first attempt with zero wall-clock time means that the judge declined to simulate the
-        // lab. No failure was observed, so the rerun does not replace one.
+        // If the first attempt took no wall-clock time, the judge did not simulate the lab at all.
+        // That attempt observed no failure, so the rerun does not count as a replacement.
         record.is_replacement =
             first_attempt.record.as_ref().is_none_or(|first| first.wall_s > 0.0);
     }

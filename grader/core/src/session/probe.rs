@@ -23,8 +23,8 @@ const SAVED_FRACTION: f64 = 0.85;
 /// Estimates the wall-clock time that `session` would save in single-process mode, by timing the
 /// first run of each test that can use this mode.
 ///
-/// Returns `None` if the session is small. Also returns `None` if a timed run fails, because the
-/// user should see that failure without waiting for a build.
+/// Returns `None` if the session has too few runs. Also returns `None` if a timed run fails. The
+/// user should see that failure without waiting for the extra build that single-process mode needs.
 pub fn estimate_saving(session: &Session, cancel: &CancelToken) -> Option<Duration> {
     let would_benefit = |test: &usize| {
         session.tests[*test].run_isolation(Isolation::Auto, false) == Isolation::None

@@ -64,8 +64,9 @@ impl Queue {
     pub(crate) fn pop(&self, priority: impl Fn(usize) -> Priority) -> Option<Job> {
         let mut next = self.next_iterations.lock().unwrap_or_else(PoisonError::into_inner);
         let unfinished = (0..next.len()).filter(|&test| next[test] < self.end);
-        // After a hang, `TestByTest` finishes each test before it starts the next. Other first runs
-        // might hang too, and use up the time that passing tests need to earn their points.
+        // Once a test has hung, `TestByTest` no longer starts with one run of every test. It
+        // finishes each test before it starts the next. The first runs of other tests might hang
+        // too, and use up the time that passing tests need to earn their points.
         let has_hung_test = (0..next.len()).any(|test| priority(test) != Priority::Normal);
         let round = |test: usize| match self.order {
             RunOrder::RoundRobin => next[test],

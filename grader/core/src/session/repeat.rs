@@ -5,22 +5,24 @@
 //! decides how often the seed is retried. The cause is derived from wait statuses and from the
 //! grader's own limits, never from the submission's output.
 //!
-//! - **A failed check, or a panic in Rust,** counts as a failure. The first such seed of a
-//!   test is retried only to detect a nondeterministic submission. The exception is a Go test that
-//!   starts programs. For such a test, two passes with the same trace replace the failure.
+//! - **A failed check, or a panic in Rust,** counts as a failure. Only the first such seed of a
+//!   test is retried, to detect a nondeterministic submission. If a Go test starts programs, and
+//!   two retries pass with the same trace, the run counts as passed.
 //! - **A crash or an exit** counts as a failure, unless the seed passes [`PASSES_TO_REPLACE_CRASH`]
 //!   times with the same trace before it has failed [`MAX_CRASHES`] times.
 //! - **An exceeded limit** on wall-clock time, memory or disk counts as a failure if the retry also
 //!   exceeds a limit.
-//! - **A run that was killed from outside, or was refused a process,** counts as a failure if the
-//!   same happens in each of up to five attempts. On the real clock, only this kind of failure is
-//!   retried.
+//! - **A run that was killed from outside, or could not start a process,** counts as a failure if
+//!   the same happens in each of up to five attempts. On the real clock, only this kind of failure
+//!   is retried.
 //!
 //! The result of a run is undetermined in these cases:
 //!
 //! - The machine fails its [check](check_machine) in every attempt, or once on the real clock.
-//! - The run was killed or refused a process, its seed cannot reproduce it, and its retry passes.
-//! - The retry passes, but the test has used up its replacements (see [`BASE_REPLACEMENT_LIMIT`]).
+//! - The run was killed or could not start a process, and its retry passes, but the seed does not
+//!   determine the run.
+//! - The retry passes, but retries have already replaced too many results of the test (see
+//!   [`BASE_REPLACEMENT_LIMIT`]).
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::thread;
@@ -36,17 +38,18 @@ use super::control::check_machine;
 const RETRY_DELAYS: [Duration; 3] =
     [Duration::from_millis(20), Duration::from_millis(100), Duration::from_millis(500)];
 
-/// Wall-clock seconds after which a run has outlasted any temporary resource shortage. If such a
-/// retry was refused a resource, it is not retried again.
+/// If the system refuses a resource to a retry that takes more than this many wall-clock seconds,
+/// the run is not retried again. A temporary shortage would have ended within that time.
 const LONG_RUN_S: f64 = 10.0;
 
-/// A retry may replace at most this many runs of a test, plus a tenth of the test's runs. Beyond
-/// that limit the result is undetermined, because the submission may be the cause.
+/// Retries may replace the results of at most this many runs of a test, plus a tenth of the test's
+/// runs. Beyond that limit, a failed run whose retry passes is undetermined, because the submission
+/// may have caused the failures.
 const BASE_REPLACEMENT_LIMIT: u64 = 5;
 
-/// A crash is replaced by a pass if the seed passes this many times, with the same trace, before it
-/// has crashed [`MAX_CRASHES`] times. A submission that crashes at random in a third of its runs
-/// achieves this once in 25 times.
+/// Number of passing retries that are needed to count a crashed run as passed. The retries must
+/// have the same trace, and must pass before the seed has crashed [`MAX_CRASHES`] times. If a
+/// submission crashes at random in a third of its runs, about one crash in 25 is counted as a pass.
 const PASSES_TO_REPLACE_CRASH: usize = 12;
 /// Number of crashes with the same seed after which the crash counts as a failure.
 const MAX_CRASHES: usize = 3;
@@ -61,11 +64,11 @@ pub struct RetryState {
     max_replacements: u64,
     /// Whether the test spawns programs. The judge cannot see when such a program is killed.
     pub(super) starts_programs: bool,
-    /// Whether a failure without a [`Cause`] has been confirmed. Later failures of this kind are
-    /// then not retried.
+    /// Whether a failure without a [`Cause`] was retried and still counted as a failure. Later
+    /// failures of this kind are then not retried.
     has_confirmed_failure: AtomicBool,
-    /// Whether a crash has been confirmed. Later crashes are then confirmed as soon as they repeat
-    /// once.
+    /// Whether a crash was retried and still counted as a failure. A later crash then counts as a
+    /// failure as soon as it happens a second time.
     has_confirmed_crash: AtomicBool,
     /// Whether a run was still killed or refused a resource after all [`RETRY_DELAYS`]. Later runs
     /// then get no delayed retries.
@@ -168,8 +171,9 @@ impl RetryState {
 
     /// Returns the final result of a failed run that shows no sign of a machine fault.
     ///
-    /// The failure is kept, with one exception. If the test spawns programs, one of them may have
-    /// been killed unnoticed, so two retries that pass with the same trace replace the failure.
+    /// The failure is kept, with one exception. If the test spawns programs, one of these programs
+    /// may have been killed unnoticed. In such a test, the run counts as passed if two retries pass
+    /// with the same trace.
     fn resolve_ordinary_failure(
         &self,
         mut first: RunResult,
@@ -215,16 +219,17 @@ impl RetryState {
         result
     }
 
-    /// Returns `second` in place of `first`. If `second` passed but the test has used up its
-    /// replacements, returns `first` marked as undetermined.
+    /// Returns the retry's result `second` in place of `first`. If `second` passed but the test has
+    /// reached `max_replacements`, returns `first` marked as undetermined.
     fn replace_result(&self, first: RunResult, second: RunResult) -> RunResult {
         let is_over_limit = self.disturbed_runs.fetch_add(1, Relaxed) >= self.max_replacements;
         if is_over_limit && second.passed() { mark_undetermined(first) } else { second }
     }
 }
 
-/// Returns the final result of a run that is not retried, because no points are awarded. A run that
-/// was refused a process becomes undetermined if the machine lacks resources.
+/// Returns the final result of a run that is not used for a grade, and therefore is not retried. If
+/// the run could not start a process and the machine lacks resources, the result becomes
+/// undetermined.
 pub(super) fn result_without_retry(result: RunResult) -> RunResult {
     if result.cause != Some(Cause::Refused) {
         return result;
@@ -246,8 +251,8 @@ enum FailureClass {
 }
 
 impl FailureClass {
-    /// Classifies the failure of a run. Returns `None` if the run passed, or if its clock or suite
-    /// cannot judge it.
+    /// Classifies the failure of a run. Returns `None` if the run passed, needs the real clock, or
+    /// is already undetermined.
     fn from_result(result: &RunResult) -> Option<Self> {
         let kind = result.failure()?.kind;
         Some(match result.cause {

@@ -4,9 +4,9 @@
 //! The command is built only here and is stored in the report. Each report format shows it either
 //! in full or without this machine's paths ([`reports::replay`]).
 //!
-//! The command includes every setting that the run depends on, even if the value came from a
-//! settings file. A replay therefore needs only the build settings. Most flags with default values
-//! are omitted. The date is not omitted, because its default changes over time.
+//! The command includes the settings of the run, even if a value came from a settings file. A
+//! replay therefore needs the settings file only for the build. Most flags are omitted if they have
+//! their default values. `--date` is not omitted, because its default changes over time.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -37,8 +37,8 @@ pub struct RunOrigin {
     is_sandbox_off: bool,
     /// The start date of the simulated clock, if that clock has a date.
     date: Option<StartDate>,
-    /// The isolation mode for the runs of an exploration. `None` if this kind of submission offers
-    /// no choice.
+    /// Whether each server runs in a separate process during `grader explore`. `None` if the
+    /// submission's backend does not have this option.
     pub exploration_isolation: Option<Isolation>,
 }
 
@@ -98,7 +98,8 @@ pub struct ReplayLine<'a> {
     pub clock: Clock,
     /// Scheduler policy of the run.
     pub policy: Policy,
-    /// The isolation mode of the run. `None` if this kind of submission offers no choice.
+    /// Whether each server runs in a separate process. `None` if the submission's backend does not
+    /// have this option.
     pub isolation: Option<Isolation>,
     /// Limits that override the test's default limits.
     pub limits: Limits,

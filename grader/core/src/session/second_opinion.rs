@@ -46,14 +46,14 @@ pub struct RealClockBudget {
 }
 
 impl RealClockBudget {
-    /// Creates a budget of a few runs per test within `time`. This is enough if a person reviews
-    /// the result.
+    /// Creates a budget that allows `INITIAL_RUNS` runs per test and `time` in total. These few
+    /// runs are enough if a person reviews the result.
     pub fn for_review(time: Duration) -> Self {
         Self { time, max_runs: INITIAL_RUNS }
     }
 
-    /// Creates a budget of as many runs as fit into `time`, for a grading platform that awards the
-    /// points immediately.
+    /// Creates a budget that allows as many runs as fit into `time`, up to `MAX_RUNS` per test. Use
+    /// it for a grading platform that awards the points immediately.
     pub fn for_platform(time: Duration) -> Self {
         Self { time, max_runs: MAX_RUNS }
     }
@@ -63,8 +63,7 @@ impl RealClockBudget {
 #[derive(Clone, Copy)]
 pub struct RealClockRunner<'a> {
     pub session: &'a Session,
-    /// The submission's share of the machine. The holder also measures how much time the submission
-    /// has used.
+    /// Holds the submission's share of the CPU, and measures how much time the submission has used.
     pub holder: &'a Holder<'a>,
     /// Stops the real-clock runs before the budget is used up.
     pub cancel: &'a CancelToken,
@@ -73,8 +72,9 @@ pub struct RealClockRunner<'a> {
 }
 
 impl RealClockRunner<'_> {
-    /// Keeps the simulated failures in `report`, or checks them on the real clock and marks them as
-    /// disputed, depending on the `disputes` setting.
+    /// Handles the runs in `report` that failed in simulation. With `Disputes::Simulated`, the
+    /// failures count as they are. Otherwise, tests are rerun on the real clock if there is a
+    /// `budget`. A pass that replaces a simulated failure is marked as disputed.
     pub fn resolve_disputes(
         self,
         report: &mut Report,

@@ -47,8 +47,8 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
             |error: Error| errors.push(format!("no timeline of {}: {error:#}", test.id));
         let mut saved = 0;
         // Skip runs that hang, because each repetition takes seconds and shows nothing that the
-        // failure does not already report. The same applies to servers in other languages that
-        // busy-wait on a timer.
+        // failure does not already report. For the same reason, skip runs in which a server that is
+        // not written in Rust busy-waits on a timer.
         let has_command = session.program_for_run(index, 0).command.is_some();
         let is_slow = |kind| is_hang(kind) || (has_command && kind == FailureKind::BusyWait);
         let needs_timeline =

@@ -25,8 +25,8 @@ impl MissingRuns<'_> {
         0..self.session.tests.len()
     }
 
-    /// Marks the tests in `report` that have missing runs because they were abandoned after
-    /// hanging.
+    /// Sets `given_up` in `report` for each test that has missing runs because the session
+    /// abandoned the test after hangs.
     pub(crate) fn mark_given_up(&self, report: &mut Report) {
         let is_given_up = |test: &usize| {
             let has_missing_runs =

@@ -1,5 +1,5 @@
 //! Reads the `[download]` settings, which specify where a course hosts the release archives of
-//! `grader`. Starters then do not need to include a copy.
+//! `grader`. With these settings, a starter package does not need to include a copy of `grader`.
 
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
@@ -39,9 +39,9 @@ impl DownloadSettings {
         self.archives().any(|(architecture, _)| architecture == processor)
     }
 
-    /// Returns an error if a URL refers to another `grader` version or another architecture, as an
-    /// old URL does after an update. Without this check, the mistake would first appear on a
-    /// student's machine.
+    /// Returns an error if a URL contains the archive name of another `grader` version or another
+    /// architecture. This happens, for example, if the course updates `grader` but keeps the old
+    /// URL. Without this check, the mistake would first appear on a student's machine.
     pub fn check(&self) -> Result<(), String> {
         let archive_pattern =
             regex_lite::Regex::new(r"grader-[\d.]+-\w+-linux").expect("an expression");

@@ -49,8 +49,9 @@ fn has_only_scenarios(file: &Table) -> bool {
     tests.is_some_and(|tests| tests.values().all(|test| test.as_table().is_some_and(is_scenario)))
 }
 
-/// Returns whether `file` is inside a submission and contains nothing except the author's own
-/// tests. Such a file does not hide the course's settings file in a parent folder.
+/// Returns whether `file` is inside a submission and contains nothing except tests that the
+/// submission's author defined. The course's settings file in a parent folder still applies in that
+/// case.
 pub(super) fn has_only_author_tests(file: &Path) -> bool {
     let table =
         super::read_text(file, Links::Refused).ok().and_then(|text| text.parse::<Table>().ok());
@@ -60,8 +61,8 @@ pub(super) fn has_only_author_tests(file: &Path) -> bool {
 }
 
 impl Settings {
-    /// Returns the tests that the author defined in the settings file of the submission in
-    /// `folder`, by test ID.
+    /// Returns the tests that the submission's author defined in the submission's settings file,
+    /// keyed by test ID. The submission is in `folder`.
     pub(crate) fn author_tests(&self, folder: &Path) -> Result<BTreeMap<String, TestChange>> {
         let explicit_file = self.file.as_ref().filter(|file| file.is_explicit);
         let file = super::files_above(folder).next().filter(|file| {
@@ -94,8 +95,8 @@ impl Settings {
 pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Result<()> {
     // Invalid TOML is ignored here, because it is reported when the settings are parsed.
     let Ok(table) = text.parse::<Table>() else { return Ok(()) };
-    // The file may set `isolation` only to `full`, and only if it has no profile that could lower
-    // the isolation again.
+    // The file may set `isolation` only to `full`. Even `full` is refused if the file has a
+    // profile, because a profile could lower the isolation again.
     let is_full_isolation = table.get("isolation").and_then(Value::as_str) == Some("full")
         && !table.contains_key(profile::PROFILE_KEY);
     let is_allowed = |key: &&String| {

@@ -18,9 +18,9 @@ const FORBIDDEN_KEYS: &[&str] = &["build", "labs", PROFILE_KEY];
 /// Keys in the table of a suite or test that a profile may not set.
 const FORBIDDEN_NESTED_KEYS: &[&str] = &["limits", "scenario"];
 
-/// Applies the profile `name` to the settings in `text`. Returns the merged settings, both parsed
-/// and as TOML text without the profile tables. The caller has already parsed `text` as
-/// [`Settings`], so its values are valid.
+/// Applies the profile `name` to the settings in `text`. Returns the merged settings in two forms:
+/// parsed, and as TOML text without the profile tables. The caller has already parsed `text` as
+/// [`Settings`], so the values in `text` are valid.
 ///
 /// # Errors
 /// Returns an error that mentions `file` if the profile does not exist or sets a forbidden key.

@@ -136,7 +136,8 @@ pub struct LateSettings {
     /// How to read an ambiguous date such as `12/1/2026`: `month-first` or `day-first`.
     #[serde(deserialize_with = "word")]
     pub date_order: Option<DateOrder>,
-    /// Maximum number of late days. A submission that is later gets no points.
+    /// Maximum number of days that a submission may be late. After that, the submission gets no
+    /// points.
     pub days: Option<u64>,
     /// Percentage of the points that is deducted per late day. A partial day counts as a full day.
     pub penalty: Option<Percent>,
@@ -211,9 +212,11 @@ pub struct ResultSettings {
     pub output: Option<TestOutput>,
     /// Rank submissions by CPU time and number of RPCs.
     pub(crate) leaderboard: bool,
-    /// Regular expressions for tests whose results students see only after uploads close.
+    /// Regular expressions that select tests. Students see the results of these tests only after
+    /// uploads close.
     pub(crate) after_due_date: Vec<String>,
-    /// Regular expressions for tests whose results students see only after you publish the grades.
+    /// Regular expressions that select tests. Students see the results of these tests only after
+    /// you publish the grades.
     pub(crate) after_published: Vec<String>,
 }
 
@@ -275,8 +278,9 @@ pub struct ClassSettings {
     /// The branch or tag to grade, in each repository where it exists. Default: the checked-out
     /// branch.
     pub branch: Option<String>,
-    /// The e-mail addresses or names that your staff use in commits. A staff commit gets the time
-    /// of the work that it changes, so it does not make that work late.
+    /// The e-mail addresses or names that your staff use in commits. A staff commit is treated as
+    /// if it was made at the same time as the student's work that it changes. It therefore does not
+    /// make that work late.
     pub staff: Vec<String>,
     /// See `--earlier`. If the list includes this lab's own folder, only the folders before that
     /// entry are used.

@@ -35,8 +35,8 @@ fn reword_unknown_key(message: &str) -> Option<String> {
     Some(format!("there is no key `{short_key}{ellipsis}` here{suggestion}"))
 }
 
-/// Keys that belong in the `[limits]` table, although each has a command-line flag of the same
-/// name.
+/// Keys that belong in the `[limits]` table. A user may expect them at the top level, because each
+/// key is also the name of a command-line flag.
 const LIMIT_KEYS: &[&str] = &["time-limit", "rpc-limit", "byte-limit", "busy-limit"];
 
 /// Maximum number of characters of an unknown key that an error message shows.

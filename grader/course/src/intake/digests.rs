@@ -14,7 +14,8 @@ use grader_intake::facts::{Facts, FormerDigests};
 use crate::build;
 use crate::plan::submission::Source;
 
-/// Names of the files whose presence shows that a folder already contains a class.
+/// Names of the files whose presence shows that a folder already contains the grading records of a
+/// class.
 const CLASS_MARKER_FILES: [&str; 2] = ["journal.jsonl", "answers.json"];
 
 /// Computes the submission digests of one class, and stores the digests from older toolkit
@@ -22,8 +23,8 @@ const CLASS_MARKER_FILES: [&str; 2] = ["journal.jsonl", "answers.json"];
 #[derive(Debug, Default)]
 pub struct Digests {
     legacy: Mutex<FormerDigests>,
-    /// The time at which an older toolkit version last wrote to the class. This is `Some` only the
-    /// first time that a newer version opens the class.
+    /// The time at which an older toolkit version last wrote the grading records of the class. This
+    /// is `Some` only the first time that a newer version opens these records.
     pub legacy_write_time: Option<SystemTime>,
 }
 
@@ -82,8 +83,8 @@ impl Digests {
     }
 }
 
-/// Returns whether a file of `source` was modified after `time` although the legacy digest cannot
-/// show the change. This happens if the legacy digest hashes a read error instead of the files.
+/// Returns whether a file of `source` was modified after `time` in a way that the legacy digest
+/// cannot show. The legacy digest shows no changes if it hashes a read error instead of the files.
 fn has_undetected_change(source: &Source, time: SystemTime) -> bool {
     source.servers().is_some_and(|servers| {
         let is_new = |file: &PathBuf| modified_time(servers.folder.join(file)) > Some(time);

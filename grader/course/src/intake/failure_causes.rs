@@ -24,9 +24,9 @@ type CauseAndRemedy = (String, &'static str);
 
 const INSTALL_REMEDY: &str = "install what it needs, or correct the node.toml";
 
-/// Returns a review question for the course staff about the submission `source`, which does not
-/// build or start. Returns `None` if nothing suggests that the submission works on the student's
-/// machine.
+/// Returns a question for the course staff about the submission `source`, which does not build or
+/// start. The question names a possible cause, such as an unreadable file, a missing program or a
+/// missing import. Returns `None` if no such cause is found.
 pub fn question_about_failure(source: &Source, sandbox: &Sandbox) -> Option<String> {
     let server_cause = source.servers().and_then(|servers| {
         let files = servers.files();
@@ -55,8 +55,8 @@ fn find_missing_program(
         let cause = match resolve_command(command, &servers.folder, true, sandbox)
             .map(|resolution| resolution.replaced_program)
         {
-            // Do not report a substitute for `python` or `py`, because these names mean any
-            // installed version of Python.
+            // Do not report that another program was run in place of `python` or `py`. These names
+            // mean any installed version of Python.
             Ok(Some(requested)) if requested != "python" && requested != "py" && !is_in_folder => {
                 Some(format!(
                     "this machine's `{}` stood in for `{requested}`",
@@ -138,9 +138,9 @@ fn find_unreadable_file(source: &Source) -> Option<CauseAndRemedy> {
     let files = source.servers().map_or_else(read, ServerSpec::files_as_saved);
     let (path, reason) = files.left_out.iter().find(|(path, reason)| match reason {
         LeftOut::Unreadable(Unreadable::Refused(_)) => true,
-        // Report reasons other than I/O errors only for the source files of servers that a command
-        // starts. For Rust packages and Go labs, the student's own test run rejects such files,
-        // too.
+        // A file can also be skipped for a reason other than an I/O error. Report such a file only
+        // if it is a source file, and the submission's servers are started by a command. In Rust
+        // packages and Go labs, the student's own test run rejects such files too.
         _ => source.servers().is_some() && Syntax::for_file(path).is_some(),
     })?;
     let cause = format!("`{}` {}", path.display(), reason.to_string().split(';').next()?);

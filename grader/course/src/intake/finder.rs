@@ -87,9 +87,10 @@ impl finder::Finder for Finder {
             );
         }
         // Skip a server package that is nested in another server package. As with Rust packages,
-        // the nested package is a backup or an editor's copy of the manifest. Keep the nested
-        // package if an older toolkit version created the class, because the class may have a
-        // result row or a stored review answer for that package.
+        // the nested package is a backup or an editor's copy of the manifest.
+        //
+        // Keep the nested package if an older toolkit version first graded the class. The class's
+        // grades may then contain a row or an instructor's answer for that package.
         let is_server =
             |candidate: &&Found<Source>| matches!(&candidate.package, Ok(Source::Command(_)));
         let server_folders: Vec<PathBuf> =

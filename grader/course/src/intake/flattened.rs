@@ -79,8 +79,8 @@ pub(super) fn restore_folders(
     let copies: Vec<_> = data_files.filter_map(copy_beside_source).collect();
     let copied: Vec<PathBuf> = copies.iter().map(|(path, _)| path.clone()).collect();
     files.extend(copies);
-    // If one source file is expected in a folder such as `src`, move all source files into that
-    // folder. Do not move them if any source file is already at an expected path.
+    // If a source file is missing from its expected folder, such as `src`, move all source files
+    // into that folder. Do not move them if any source file is already at an expected path.
     let is_in_place = files.keys().any(|path| Syntax::for_file(path).is_some() && is_named(path));
     let mut missing_paths =
         named_paths.iter().filter(|target| !is_in_place && !files.contains_key(**target));
@@ -163,8 +163,8 @@ fn implied_paths(files: &PackageFiles) -> BTreeMap<PathBuf, PathBuf> {
     folders.into_iter().map(|(path, folder)| (path.clone(), folder.join(path))).collect()
 }
 
-/// Returns the folder of the Python package from which one of `imports` imports the module `stem`.
-/// `texts` contains the student's files.
+/// Finds a line in `imports` that imports the module `stem` from a Python package, and returns the
+/// folder of that package. `texts` contains the student's files.
 fn python_package_folder(stem: &str, imports: &[&str], texts: &TextFiles) -> Option<PathBuf> {
     let package = |line: &str| {
         let (from, names) = match line.strip_prefix("from ") {

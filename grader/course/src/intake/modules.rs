@@ -1,5 +1,5 @@
-//! Combines a student's loose Rust files with a starter. The `mod` declarations determine the path
-//! of each file.
+//! Combines a student's Rust files with a starter package, if the files do not form a complete
+//! package. The `mod` declarations determine the path of each file.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ use crate::scaffold::draft::PackageSpec;
 
 const LIBRARY_ROOT: &str = "src/lib.rs";
 
-/// Maximum number of loose files that are read from one upload.
+/// Maximum number of Rust files that are read from one upload to be combined with a starter.
 const MAX_FILES: usize = 200;
 
 static MOD_DECLARATION: LazyLock<Regex> = LazyLock::new(|| {
@@ -35,8 +35,8 @@ pub(super) fn is_untouched(package: &Package, starters: &Starters) -> bool {
         sources.all(|(file, text)| is_file_unchanged(&package.path.join(file), text))
     };
     let is_toolkit_starter = |labs: Labs| {
-        // Compare the plain starter files first, so that the templates are rendered only if those
-        // files match.
+        // Compare the starter files that need no template first. The templates are then rendered
+        // only if these files match.
         let mut files = labs.iter().flat_map(Lab::starter_files);
         let plain_files_match =
             files.all(|(path, text)| is_file_unchanged(&package.path.join(path), text));
@@ -137,8 +137,9 @@ struct ModuleTree<'a> {
 }
 
 impl ModuleTree<'_> {
-    /// Removes one of the student's unplaced files and returns its text. Among the files that
-    /// satisfy `fits`, chooses the file whose folder is most similar to the folder of `target`.
+    /// Takes one file out of `self.unplaced` and returns the file's text. The file must satisfy
+    /// `fits`. If several files do, the file whose folder is most similar to the folder of `target`
+    /// is taken.
     fn take_best_match(&mut self, fits: impl Fn(&Path) -> bool, target: &Path) -> Option<String> {
         let folder = target.parent().unwrap_or(target);
         let similarity = |file: &&PathBuf| {

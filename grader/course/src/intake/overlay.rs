@@ -24,8 +24,8 @@ use crate::plan::submission::GoPackage;
 
 const GO_MOD_FILE: &str = "go.mod";
 
-/// Completes the package of `servers` with the starter files that it refers to but lacks, and
-/// corrects the paths of misplaced files. Returns `None` if no starter fits, or if the package
+/// Completes the package of `servers`. Adds the missing starter files that the package refers to,
+/// and corrects the paths of misplaced files. Returns `None` if no starter fits, or if the package
 /// needs no change.
 pub(super) fn complete_servers(servers: &ServerSpec, starters: &Starters) -> Option<Overlay> {
     let student_files = servers.files_as_saved().taken;
@@ -54,8 +54,8 @@ pub(super) fn complete_servers(servers: &ServerSpec, starters: &Starters) -> Opt
         });
     package.add_missing(|path, package| {
         let is_module = path == Path::new(GO_MOD_FILE) && servers.build.is_some();
-        // Add a Python file even if the student has a copy in another folder. That copy may be part
-        // of a backup, where the student's code cannot import it.
+        // Add a Python file even if the student has a copy in another folder. That folder may be a
+        // backup, from which the student's code cannot import the copy.
         let is_python = path.extension() == Some("py".as_ref());
         let is_present =
             |copy: &PathBuf| reached_alone.contains(copy) || (copy.ends_with(path) && !is_python);
@@ -121,8 +121,8 @@ pub(super) fn combine_with_starter(
         .filter(|(starter_path, stub)| is_version_of((first, file), (starter_path, stub)));
     let starter_paths: Vec<&Path> =
         starter_paths.map(|(starter_path, _)| &**starter_path).collect();
-    // If the file's path ends with its path in the starter, the package root is the part before
-    // that suffix. Otherwise, the root is the file's folder.
+    // Find the package root. If the uploaded path ends with the file's path in the starter, remove
+    // that suffix to get the root. Otherwise, the root is the folder that contains the file.
     let depth = starter_paths
         .iter()
         .filter(|suffix| first.ends_with(suffix))
@@ -156,9 +156,11 @@ pub(super) fn combine_with_starter(
     Some(Overlay { files, toolkit_files, note: format!("combined with {}: {used}", starter.name) })
 }
 
-/// Gives the only Python server in `files` the name of the starter file that it is based on, and
-/// returns the renamed file. Returns `None` if a file already has the name of a starter's server,
-/// if there is not exactly one server, or if the server resembles no starter file.
+/// Renames the student's only Python server in `files` after the starter file that it resembles
+/// most. A server is a file that imports `lab_server`. Returns the renamed file.
+///
+/// Returns `None` if a file already has the name of a server in a starter, if `files` does not
+/// contain exactly one server, or if the server resembles no starter file.
 fn rename_lone_server(files: &mut PackageFiles, starters: &[Starter]) -> Option<File> {
     let is_server = |(path, file): &(&PathBuf, &File)| {
         let imports = |line: &str| {
@@ -191,7 +193,7 @@ fn rename_lone_server(files: &mut PackageFiles, starters: &[Starter]) -> Option<
     Some(file)
 }
 
-/// Completes the Go lab `submission` with the files that it lacks from the course's `starter`.
+/// Copies the files that are missing in the Go lab `submission` from the course's `starter`.
 /// Returns `None` if no file is missing. Files that students must not change are skipped, because
 /// the course's test folder provides them.
 pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Option<Overlay> {
@@ -235,8 +237,8 @@ pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Opti
     Some(Overlay { files: package.files, toolkit_files: Vec::new(), note })
 }
 
-/// Returns `contents` together with the Python packages that it imports from a virtual environment
-/// of `servers`. The rest of the virtual environment is treated as clutter and is not copied.
+/// Returns the files in `contents`, plus the Python packages that these files import from a virtual
+/// environment of `servers`. The rest of the virtual environment is not copied.
 fn with_venv_packages(contents: PackageFiles, servers: Option<&ServerSpec>) -> PackageFiles {
     let mut files = Files::default();
     files.taken = contents;
@@ -287,8 +289,8 @@ impl<'a> PackageBuilder<'a> {
     }
 
     /// Returns whether the student's own code replaces the file `starter_path`. This is assumed if
-    /// the student has a module of that name in another form or folder, or if `starter_path` is the
-    /// Raft stub that students must implement.
+    /// any file or folder of the student has the same name, ignoring the extension. It is also
+    /// assumed if `starter_path` is the Raft stub that students must implement.
     fn has_replaced(&self, starter_path: &Path) -> bool {
         let mut parts = self.files.keys().flat_map(|path| path.iter().map(Path::new));
         language::all().iter().any(|language| starter_path == Path::new(language.raft_file))
@@ -327,9 +329,10 @@ impl<'a> PackageBuilder<'a> {
         changed.map(|(text, _)| text).collect()
     }
 
-    /// Returns whether adding the file `starter_path` would conflict with the student's files. It
-    /// conflicts if both declare the same name, or if the student has a different version of a
-    /// library whose files are compiled together.
+    /// Returns whether adding the file `starter_path` would conflict with the student's files.
+    /// There is a conflict if the file declares a name that a new or changed file of the student
+    /// also declares. In a language that compiles whole folders, a library file also conflicts if
+    /// the student has changed that library.
     fn has_conflict(&self, starter_path: &Path) -> bool {
         let Some(syntax) = Syntax::for_file(starter_path) else { return false };
         let (starter_text, siblings) =

@@ -83,8 +83,8 @@ pub fn resolve_source_with_notes(
         (_, Some(Ok(direct))) if opened.notes.is_empty() && opened.folder == real_path => {
             return Ok(direct);
         }
-        // Keep the error of `base.find_source`, because this search gives a better result only for
-        // servers and for loose files.
+        // Keep the error of `base.find_source`. The search by `reader` gives a better result only
+        // if it finds a server program or files that are not in a package.
         ([Found { package: Ok(source), .. }], Some(Err(stop)))
             if opened.notes.is_empty()
                 && opened.folder == real_path

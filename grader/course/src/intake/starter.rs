@@ -159,9 +159,9 @@ impl Starters {
 }
 
 impl Overlay {
-    /// Writes the package to `workspace`, and returns its folder and the note. If the package was
-    /// written before and the student's files are unchanged, it keeps its old copies of the
-    /// toolkit's files. Otherwise a toolkit update would make the package look like a new
+    /// Writes the package to `workspace`, and returns its folder and `self.note`. If the package
+    /// was written before and the student's files are unchanged, the old copies of the toolkit's
+    /// files are kept. Otherwise a toolkit update would make the package look like a new
     /// submission.
     pub(super) fn write(self, workspace: &Workspace) -> grader_intake::Result<(PathBuf, String)> {
         let package = workspace.part("package");

@@ -125,8 +125,8 @@ fn server_files(servers: &ServerSpec) -> Vec<PathBuf> {
     let program = shlex::split(&servers.command).and_then(|words| words.into_iter().next());
     let is_python = program.is_some_and(|name| standard_tool_name(&name) == Some("python3"));
     // Imports can be followed only in supported languages. If no source file in such a language is
-    // reachable, treat all files as tested. If the command runs Python, treat no file as tested
-    // instead.
+    // reachable, treat all files as tested. The exception is a command that runs Python, for which
+    // no file then counts as tested.
     if sources().next().is_none() {
         return all_files.into_keys().filter(|_| !is_python).collect();
     }

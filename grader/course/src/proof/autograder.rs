@@ -42,8 +42,9 @@ pub fn check_settings(
     Ok(tests)
 }
 
-/// Checks whether the build error `stop` of `source` is the course's fault. If the starter of the
-/// course's lab does not build either, returns the starter's error. Otherwise returns `stop`.
+/// Decides whether the course is at fault for `stop`, the error from building `source`. If the
+/// starter of the course's lab does not build either, returns the starter's error. Otherwise
+/// returns `stop`.
 ///
 /// If a student uploads source files without a package, the files are combined with that starter. A
 /// broken starter would therefore fail all such submissions.

@@ -75,8 +75,9 @@ pub(super) fn find(
         }
     }
 
-    // Skip the `starter` setting if the course has no reference and no lab of its own. Such a
-    // course uses the starter only to complete uploads that contain source files without a package.
+    // Skip the `starter` setting if the course has no reference solution and defines no lab. Such a
+    // course needs the starter only to build a package around an upload that contains just source
+    // files.
     let is_needed = !controls.is_empty() || !course_labs.is_empty();
     let starter = settings.starter.as_ref().filter(|_| is_needed);
     if let Some(folder) = settings.proof.starter.as_ref().or(starter) {

@@ -6,9 +6,9 @@
 //! select tests ─► find references and starters ─► grade, unless cached ─► cache result
 //! ```
 //!
-//! Tests that the setting `excused` lists are skipped. Nothing is run for a course that has no lab
-//! of its own and specifies no reference or starter. The toolkit's test suite already covers the
-//! toolkit's own labs, tests and limits.
+//! Tests that are listed in the `excused` setting are skipped. Nothing is run for a course that has
+//! no lab of its own and specifies no reference or starter. The toolkit's test suite already covers
+//! the toolkit's own labs, tests and limits.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -101,8 +101,8 @@ impl Proof<'_> {
         file.map_or_else(|| FILE_NAME.to_owned(), |file| test_origin::display_path(&file.path))
     }
 
-    /// Returns the selected suites, without the tests that the setting `excused` lists. The suite
-    /// that only reads source code is omitted, because a course cannot change it.
+    /// Returns the selected suites, without the tests that are listed in the `excused` setting.
+    /// Omits the suite that only reads source code, because a course cannot change that suite.
     fn suites_to_check(&self) -> Result<Vec<SuiteInfo>> {
         let excused = &self.settings().proof.excused;
         let all_suites = &self.catalogue.suites;
@@ -291,8 +291,9 @@ impl Proof<'_> {
         self.scheme.tests.get(&test.id).map_or(is_weighed, |points| *points > 0.0)
     }
 
-    /// Builds the reference or starter `control` like a submission. The toolkit's own reference
-    /// solutions are an exception, and are built without the shared builder.
+    /// Builds `control` (a reference solution or a starter) in the same way as a submission. The
+    /// toolkit's own reference solutions are an exception. They do not use the `Builder` that all
+    /// submissions share.
     fn build(&self, control: &Control, suites: &[SuiteInfo]) -> Result<Harness> {
         let Environment { base, interrupt, .. } = self.environment;
         let ids = |_: &Catalogue| suites.iter().map(|suite| suite.id.clone()).collect();

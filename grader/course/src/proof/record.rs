@@ -41,8 +41,8 @@ pub(super) struct ResultCache {
 
 #[derive(Default, Serialize, Deserialize)]
 struct CachedResults {
-    /// The highest number of runs per test with which the check has passed, keyed by the hash of
-    /// the tests, points and time limit.
+    /// The highest number of runs per test with which the references and starters have passed their
+    /// check. The key is the hash of the tests, points and time limit.
     proven: BTreeMap<String, u64>,
     /// The seed and run count of each failed check, keyed by test ID. The key includes nothing
     /// else, so that a change of the points or of the test selection does not give a flaky
@@ -86,7 +86,8 @@ impl ResultCache {
         Ok(Self { file, conditions_hash: conditions, test_ids: tests.collect() })
     }
 
-    /// Returns whether the check has already passed with at least `count` runs of each test.
+    /// Returns whether the references and starters have already passed their check with at least
+    /// `count` runs of each test.
     pub(super) fn is_proven(&self, count: u64) -> bool {
         self.read().proven.get(&self.conditions_hash).is_some_and(|proven| *proven >= count)
     }
@@ -98,8 +99,8 @@ impl ResultCache {
         self.test_ids.iter().filter_map(|test| failed.get(test).copied()).collect()
     }
 
-    /// Records that the check passed with `runs`. Recorded failures with another seed or run count
-    /// are retained.
+    /// Records that the check of the references and starters passed with `runs`. Recorded failures
+    /// with another seed or run count are retained.
     pub(super) fn record_success(&self, runs: RunParams) {
         let mut results = self.read();
         results.failed.retain(|test, failed| *failed != runs || !self.test_ids.contains(test));
@@ -108,7 +109,7 @@ impl ResultCache {
         self.write(&results);
     }
 
-    /// Records that the check failed with `runs`.
+    /// Records that the check of the references and starters failed with `runs`.
     pub(super) fn record_failure(&self, runs: RunParams) {
         let mut results = self.read();
         for test in &self.test_ids {

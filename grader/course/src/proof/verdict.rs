@@ -50,8 +50,7 @@ impl Proof<'_> {
         }
     }
 
-    /// Returns the error for a `reference` whose report [`is_unfinished`] because it ran out of
-    /// time.
+    /// Returns the error for a `reference` solution that ran out of time. See [`is_unfinished`].
     pub(super) fn timeout_error(&self, reference: &Control) -> Stop {
         proof_failure(&format!(
             "its reference in {} has not finished the tests after {}; lower `count`, or raise the \
@@ -62,8 +61,9 @@ impl Proof<'_> {
         ))
     }
 
-    /// Returns an error if one of `suites` has a reference in `controls`, but no reference
-    /// implements that suite. `passed` contains the IDs of the suites that a reference has passed.
+    /// Returns an error if a reference solution in `controls` should pass one of `suites`, but no
+    /// reference solution implements that suite. `passed` contains the IDs of the suites that a
+    /// reference solution has passed.
     pub(super) fn check_coverage(
         &self,
         controls: &[Control],
@@ -93,7 +93,8 @@ impl Proof<'_> {
     }
 }
 
-/// Returns whether the scored `report` ran out of time before any failure cost points.
+/// Returns whether the tests stopped before all runs had finished, and no failure had cost points
+/// until then. `report` must already be scored.
 pub(super) fn is_unfinished(report: &Report) -> bool {
     report.interrupted && report.tests().all(|test| is_passed(test) || test.failures.is_empty())
 }
@@ -162,9 +163,9 @@ pub(super) fn build_error(control: &Control, stop: Stop) -> Stop {
     proof_failure(&message).with_details(stop.details)
 }
 
-/// Returns an error if the `starter` of a course-defined lab implements none of that lab's suites,
-/// according to its `catalogue`. A student's correct files would earn no points when combined with
-/// such a starter.
+/// Returns an error if `starter` belongs to a lab that the course defines, but implements none of
+/// that lab's suites according to `catalogue`. A student's correct files would earn no points when
+/// combined with such a starter.
 pub(super) fn check_starter_implements_lab(starter: &Control, catalogue: &Catalogue) -> Result<()> {
     let Some((lab, folder)) = starter.lab.and_then(|lab| Some((lab, lab.folder.as_ref()?))) else {
         return Ok(());

@@ -70,8 +70,8 @@ pub(super) fn install_files(installer: &Installer<'_>, script: &str) -> [File; 2
     ]
 }
 
-/// Returns the files that an autograder grades with, which are its settings file and the course's
-/// own labs.
+/// Returns the files that an autograder needs for grading: its settings file and the labs that the
+/// course defines itself.
 pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>> {
     course::autograder_files(default_settings(project), settings)
 }

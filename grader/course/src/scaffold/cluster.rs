@@ -83,8 +83,8 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 /// File name of the toolkit archive from which the container image is built.
 const ARCHIVE_FILE: &str = "grader.tar.gz";
 
-/// Path of the script that installs the grader on GitHub and GitLab. The name differs from a
-/// package's own install script, which may be in the same folder.
+/// Path of the script that installs the grader on GitHub and GitLab. A package may have its own
+/// install script in the same folder, so this script has a different name.
 const INSTALL_SCRIPT_PATH: &str = "ci/install-grader-all.sh";
 
 /// Describes how the shards of a command write their partial results, and where the merged results

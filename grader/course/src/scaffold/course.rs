@@ -81,8 +81,8 @@ const GRADING_KEYS: &str = "build clock count explore hidden late limits points 
                        seed session-time suite suite-time-limit suites test tests";
 
 /// Returns the entries of the course's settings that are copied to an autograder, or `None` if
-/// there is nothing to copy. A settings file that was only discovered inside a package is ignored,
-/// because it belongs to a student.
+/// there is nothing to copy. A settings file inside a submission belongs to a student, so it is
+/// ignored unless the user specified it explicitly.
 pub(super) fn grading_settings(settings: &Settings) -> Result<Option<Table>> {
     let is_course_file = |file: &&settings::File| {
         file.is_explicit || file.path.parent().and_then(enclosing_submission).is_none()
@@ -130,8 +130,8 @@ pub(super) fn workflow_files(
     )
 }
 
-/// Returns copies of the folders `labs`, and a settings file that contains `table` and refers to
-/// the copies.
+/// Returns copies of the files in the folders `labs`, together with a settings file. The settings
+/// file contains `table` and refers to the copied labs.
 fn settings_with_labs<'a>(
     mut table: Table,
     labs: impl Iterator<Item = &'a PathBuf>,
@@ -193,8 +193,8 @@ pub(super) fn with_starter(grading_files: &[File], settings: &Settings) -> Vec<F
         table.insert("starter".to_owned(), "starter".into());
         file.contents = table.to_string().into_bytes();
     }
-    // Skip the generated files, because the starter's folder may also be the folder that the
-    // autograder is written to.
+    // Skip the generated files, because the autograder may have been written into the starter's
+    // folder.
     let generated = ["ci", "classroom50", "autograder.zip", "autograder.zip.new"];
     let starter_files = Files::read(folder, Rules::default()).taken.into_iter();
     let starter_files =

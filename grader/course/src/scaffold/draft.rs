@@ -107,8 +107,8 @@ impl PackageSpec<'_> {
         files.extend(self.has_raft().then(|| File::new(settings::FILE_NAME, own_tests)));
         for lab in self.labs.with_bases() {
             for (path, text) in lab.starter_files() {
-                // If the file is added to the module of another lab, declare it in that module's
-                // `mod.rs`, which has no `mod` line for it.
+                // A lab may add a file to the module of another lab. The `mod.rs` of that module
+                // does not declare the file, so append a `mod` line.
                 if !path.starts_with(&format!("src/{}/", lab.module_name()))
                     && let Some((folder, name)) = path.trim_end_matches(".rs").rsplit_once('/')
                     && let Some(root) =

@@ -60,7 +60,8 @@ const PLUGIN_CHECK_FILES: [(&str, &str); 3] = [
 /// the autograder uses.
 pub(super) fn autograder_zip(installer: &Installer<'_>, grading_files: &[File]) -> Vec<u8> {
     let Installer { project, settings, .. } = installer;
-    // Build the `grader new` arguments for a starter with which the setup script tests the machine.
+    // The setup script tests the machine with a starter project. Build the `grader new` arguments
+    // that create this project.
     let starter = match project.kind {
         ProjectKind::Rust(labs) => Some(labs.name().to_owned()),
         ProjectKind::Servers(labs, lang) => {

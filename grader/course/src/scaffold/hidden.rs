@@ -81,8 +81,8 @@ impl HiddenTests {
         Ok(())
     }
 
-    /// Adds the remaining hidden tests. Also adds each suite that would not exist without the
-    /// course's hidden tests and crates.
+    /// Adds the hidden tests that `add_crates` did not add. Also hides a whole suite if
+    /// `add_crates` has hidden all its Rust tests, or if the suite contains only hidden scenarios.
     fn add_tests(&mut self, catalogue: &Catalogue, base: &BaseConfig) -> Result<()> {
         let is_scenario = |id: &&String| {
             base.settings.build.scenarios().any(|(scenario_id, _)| scenario_id == *id)
@@ -123,8 +123,8 @@ impl HiddenTests {
         self.folders.contains_key(folder)
     }
 
-    /// Returns the hidden test that prevents students from getting the `suite/` folder of `labs`,
-    /// or `None` if students may get that folder.
+    /// Returns the ID of a hidden test that a folder of `labs` contains or depends on. In that
+    /// case, students must not get the `suite/` folder. Returns `None` if there is no such test.
     pub fn hidden_test_in(&self, labs: Labs) -> Option<&str> {
         labs.iter().find_map(|lab| self.folders.get(lab.folder.as_deref()?)).map(String::as_str)
     }
@@ -191,9 +191,9 @@ impl HiddenTests {
         (!self.ids.is_empty()).then_some(note)
     }
 
-    /// Searches the starter in `folder` for a copied course file that mentions a hidden test.
-    /// Returns the file's path and the test ID. Such a copy may have been made before the test was
-    /// hidden.
+    /// Searches the starter code in `folder` for a copy of a course file that mentions a hidden
+    /// test. Returns the file's path and the test ID. Such a copy may have been made before the
+    /// test was hidden.
     pub fn find_leak(&self, folder: &Path) -> Option<(PathBuf, &str)> {
         let copies = ["ci/course", "suite"].into_iter().flat_map(|top| {
             let files = Files::read(&folder.join(top), Rules::default()).taken;

@@ -118,9 +118,11 @@ impl<'a> Installer<'a> {
         File::new(path, self.archive.get_or_init(pack).clone())
     }
 
-    /// Returns the install script as a file at `path`. `overrides` must set the template variable
-    /// `archive` to the archive's file name. It may also set `optimized` to request an optimized
-    /// build, and `copy` to the checksum of a copy of the archive in the student's repository.
+    /// Returns the install script as a file at `path`. `overrides` sets these template variables:
+    ///
+    /// - `archive` (required): the file name of the toolkit archive.
+    /// - `optimized`: whether to make an optimized build.
+    /// - `copy`: the checksum of a copy of the archive in the student's repository.
     pub(super) fn script(&self, path: &str, overrides: Value) -> File {
         let downloads = self.downloads().archives().map(|(processor, download)| {
             context! {

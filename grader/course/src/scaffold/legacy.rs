@@ -1,8 +1,8 @@
 //! Recognizes the files that toolkit version 1.1 or earlier generated. Those versions did not
 //! record which files they wrote.
 //!
-//! They did write a toolkit archive, which contains their templates. A file is unmodified if one of
-//! these templates renders to the same content.
+//! However, those versions wrote a toolkit archive, which contains their templates. A file counts
+//! as unmodified if rendering one of these templates gives the same content.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Cursor, Read};

@@ -99,8 +99,8 @@ pub fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
     Ok(replacements)
 }
 
-/// Returns the new path of the crate `name` if `old` points into a toolkit in which that crate has
-/// moved. Both paths are relative to `package`.
+/// Returns the new path of the toolkit's crate `name`, if the crate is no longer at the path `old`.
+/// Both paths are relative to `package`.
 fn new_crate_path(package: &Path, old: &str, name: &str) -> Option<String> {
     let has_crate = |folder: &Path| package.join(folder).join(Manifest::FILE).is_file();
     if has_crate(Path::new(old)) {

@@ -11,8 +11,8 @@ const RESERVED_WORDS: &str = "abstract alloc as async await become box break con
                      std struct super test trait true try type typeof unsafe unsized use virtual \
                      where while yield";
 
-/// Names of the crates that a submission is linked with, and the submission's own crate name in
-/// that build.
+/// Names that a new package must not have: the crates that a submission is linked with, and the
+/// crate name under which the grader builds a submission.
 const RESERVED_CRATE_NAMES: &str = "bank_api bank_suite confine contracts grader harness inputs \
                       json_lines kv_api kv_suite labapi labkit labrpc labrt linearizability \
                       mapreduce_api mapreduce_suite node protocol raft_api raft_checkers \

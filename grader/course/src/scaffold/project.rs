@@ -101,8 +101,8 @@ impl Project {
     pub(super) fn suites(&self) -> Vec<&'static str> {
         let Some(labs) = self.labs() else { return Vec::new() };
         let is_rust = self.is_in_rust();
-        // Skip the suites of the base labs for a course-defined lab in a language other than Rust,
-        // because its starter does not include those labs.
+        // A course's own lab can build on other labs (its bases). Skip the suites of those bases if
+        // the project is not in Rust, because the starter then does not include the bases.
         let has_bases = is_rust || labs.iter().all(|lab| lab.folder.is_none());
         let labs = labs.with_bases().filter(|lab| has_bases || lab.folder.is_some());
         let suites = labs.flat_map(|Lab { starter, .. }| {
@@ -122,9 +122,11 @@ fn smallest_starter_with(implements_lab: &dyn Fn(&Lab) -> bool) -> Option<Labs> 
     Labs::single_labs().chain([Labs::built_in()]).find(has_all).filter(|_| !found.is_empty())
 }
 
-/// Returns whether the crate whose `lib.rs` has the text `root` implements `lab`. A built-in lab is
-/// detected by its registration method, because students may rename modules. A course-defined lab
-/// is detected by its module name, because all such labs share one method.
+/// Returns whether a crate implements `lab`. `root` is the text of the crate's `lib.rs`.
+///
+/// A built-in lab is detected by the method that registers it, because students may rename modules.
+/// A course-defined lab is detected by its module name, because all such labs are registered with
+/// the same method.
 fn is_implemented_in_crate(lab: &Lab, root: &str) -> bool {
     let code = root.lines().map(|line| line.split("//").next().unwrap_or_default());
     let code: String = code.flat_map(str::split_whitespace).collect();

@@ -106,7 +106,7 @@ impl GeneratedFiles {
     /// Returns whether `folder` contains the generated files for `service`.
     pub fn has_service(&self, service: CiService, folder: &Path) -> bool {
         let Some(contents) = read(folder, service.entry_file()) else { return false };
-        // If the file is not in the record, recognize it as generated if it mentions the toolkit
+        // A file that is not in the record still counts as generated if it mentions the toolkit
         // archive or the install function.
         let mentions =
             |file: &str| contents.windows(file.len()).any(|window| window == file.as_bytes());
@@ -151,9 +151,10 @@ impl GeneratedFiles {
         Ok(changes)
     }
 
-    /// Removes the copies of tests that the course has deleted or renamed, because they would still
-    /// be compiled. A copy that the user has modified is renamed instead. Returns the path of each
-    /// stale copy, and its new path if it was renamed.
+    /// Removes stale copies of tests, which cargo would otherwise still compile. A copy is stale if
+    /// the course has deleted or renamed the test. If the user has modified a stale copy, the copy
+    /// is renamed instead of removed. Returns the path of each stale copy, and its new path if it
+    /// was renamed.
     pub fn remove_stale(&self, folder: &Path, new: &Self) -> Result<Vec<(&str, Option<String>)>> {
         let is_stale = |path: &str| {
             let is_regenerated =

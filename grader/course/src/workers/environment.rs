@@ -85,9 +85,9 @@ impl Environment<'_> {
         logs: PathBuf,
         task: TaskContext<'_>,
     ) -> Result<Report> {
-        // Do not count the build against the submission's time limit. Its duration depends on what
-        // the machine has compiled before, such as Go's standard library. Builds have their own
-        // time limits.
+        // Do not count the build against the submission's time limit. The build time depends on
+        // what the machine has compiled before, such as Go's standard library. Builds have their
+        // own time limits.
         let core = task.holder.take_untimed(Load::Core);
         let harness = self.build(
             source,

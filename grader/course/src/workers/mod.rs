@@ -49,9 +49,9 @@ pub struct TaskContext<'a> {
     pub holder: &'a Holder<'a>,
 }
 
-/// Returns how many submissions are processed concurrently. Even a single core gets two, so that
-/// one submission is built while another runs. `--jobs` caps the number, because the flag would not
-/// limit the builds otherwise.
+/// Returns how many submissions are processed concurrently. Even a machine with one core processes
+/// two submissions, so that one is built while the other runs. `--jobs` caps the number, because
+/// otherwise that flag would not limit the number of builds.
 pub fn concurrency(jobs: Jobs) -> usize {
     runner::shares::cores().max(2).min(jobs.total_shares())
 }

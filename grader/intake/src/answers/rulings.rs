@@ -28,11 +28,11 @@ impl Answers {
         !self.stored_records.is_empty() || !self.typed_choices.is_empty()
     }
 
-    /// Returns the instructor's answer to `doubt`. The answer may have been given under any ID with
-    /// which the question was shown.
+    /// Returns the instructor's answer to `doubt`. A question may have been shown under several
+    /// IDs, and the answer may use any of these IDs.
     ///
-    /// `shown_as` is the ID of the open question that currently covers `doubt`. If `shown_as` is
-    /// `None`, `all=accept` does not apply.
+    /// `shown_as` is the ID of the unanswered question that currently covers `doubt`. If `shown_as`
+    /// is `None`, `all=accept` does not apply.
     pub fn ruling(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
         let question = doubt.question();
         let answered_ids =
@@ -58,8 +58,8 @@ impl Answers {
         choice
     }
 
-    /// Records the open combined questions. `shared` maps the ID of each such question to the IDs
-    /// of the `Doubt`s that it covers.
+    /// Records the unanswered questions that combine several `Doubt`s. `shared` maps the ID of each
+    /// such question to the IDs of its `Doubt`s.
     pub fn note_shared(&self, shared: BTreeMap<String, BTreeSet<String>>) {
         self.lock_log().open_parts.extend(shared);
     }

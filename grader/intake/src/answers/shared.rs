@@ -2,8 +2,8 @@
 //! separately for each student.
 //!
 //! Each student has a *part*, which is a question that depends only on the facts about that
-//! student. The instructor sees one combined question for all open parts. A later upload by one
-//! student therefore does not reopen the question for the other students.
+//! student. The instructor sees one combined question for all unanswered parts. A later upload by
+//! one student therefore does not invalidate the answers for the other students.
 
 use reports::class::Question;
 

@@ -183,8 +183,8 @@ pub(crate) fn owner_id(name: &str) -> Option<String> {
         .or_else(|| Some(platforms::parse_name(name).or_else(by_preset)?.user_id))
 }
 
-/// Returns the submission number in `name`, if a platform's index file would describe a folder with
-/// that name.
+/// Returns the submission number in the folder name `name`. Only platforms whose downloads have an
+/// index file are considered. Returns `None` if none of them uses such a folder name.
 pub(crate) fn indexed_folder_number(name: &str) -> Option<&str> {
     let mut indexes = platforms::ALL.iter().filter_map(|platform| platform.index_file.as_ref());
     indexes.find_map(|index| (index.folder_number)(name))
@@ -223,7 +223,8 @@ pub(crate) fn is_download(path: &Path, is_alone: bool) -> bool {
     is_only_archive || owners.len() > 1 || names.iter().any(|name| platforms::is_index_file(name))
 }
 
-/// Returns the first or second component of `path`, if a platform generated that name.
+/// Returns the first component of `path` whose name a platform has generated. Only the first two
+/// components are checked.
 fn platform_component(path: &Path) -> Option<String> {
     let names = path.iter().take(2).map(|name| name.to_string_lossy().into_owned());
     names.into_iter().find(|name| is_named_by_a_platform(name))

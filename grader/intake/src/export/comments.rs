@@ -1,8 +1,9 @@
 //! Fills in the comment column of a platform's grading worksheet.
 //!
-//! An import replaces the comment in every line, even with an empty cell. A downloaded list does
-//! not reproduce comments exactly, so they cannot be written back unchanged. A worksheet with
-//! comments therefore omits students who have a comment from someone else.
+//! When the platform imports a worksheet, it replaces the comment of every listed student, even if
+//! the new cell is empty. A downloaded list does not reproduce comments exactly, so the grader
+//! cannot write existing comments back unchanged. A worksheet with comments therefore omits each
+//! student who has a comment that a person wrote.
 //!
 //! Each generated comment ends with a hash of its text. Any later invocation can recognize the
 //! comment by that hash, in any output folder. A generated comment that a person has edited is

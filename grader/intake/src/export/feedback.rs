@@ -5,9 +5,11 @@
 //! group, whose members all receive the file. A group receives the [group report](is_shared), but
 //! only if all its members are in the export.
 //!
-//! The group report is also used if members are graded individually, and for any upload that may be
-//! a group's upload under one member's ID. On a platform with separate IDs for groups, a group gets
-//! no file if a student outside the group has the same ID, because that student might receive the
+//! A student also gets the group report if the members of the group are graded individually, or if
+//! the student's upload may belong to a group.
+//!
+//! Some platforms number groups and students separately, so a group can have the same ID as a
+//! student outside the group. Such a group gets no file, because that student might receive the
 //! file.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,8 +44,9 @@ pub struct Feedback {
     pub readers: u64,
     /// The students who have an exported grade but receive no report, grouped by reason.
     pub left_out: BTreeMap<&'static str, Vec<String>>,
-    /// A second worksheet that includes the generated comments. It is only created if the main
-    /// grade file cannot include the comments.
+    /// A second worksheet, with the grades and comments of the students who get a generated
+    /// comment. It is created only if other students are in `kept_comments`. If `kept_comments` is
+    /// empty, the main grade file contains the generated comments.
     pub worksheet: Option<String>,
     /// The students whose comment on the platform was written by someone else and is not replaced.
     pub kept_comments: Vec<String>,
@@ -79,7 +82,8 @@ fn group_ids(row: &Row) -> GroupIds {
     platforms::for_upload(&row.handed_in).map_or(GroupIds::None, |platform| platform.group_ids)
 }
 
-/// The student lines of an exported grade file, with the table layout and the platform's importer.
+/// The students' lines of an exported grade file, together with the file's layout and the importer
+/// for its platform.
 pub(crate) struct ExportedLines<'a> {
     pub(crate) importer: &'a Importer,
     pub(crate) sheet: &'a Sheet,
@@ -162,7 +166,8 @@ struct FeedbackRouter<'a> {
     rows_by_upload: BTreeMap<u64, Vec<&'a Row>>,
 }
 
-/// The file name prefix for a set of recipients in the zip file, and the report that they receive.
+/// Describes one feedback file in the zip file: the report to send, and the file name prefix that
+/// identifies the recipients.
 struct Delivery<'a> {
     prefix: String,
     row: &'a Row,

@@ -2,9 +2,10 @@
 //! only grades that the grader exported earlier. Any other grade may have been entered by hand, or
 //! may belong to another assignment.
 //!
-//! A newer class list shows which export was imported. After that, a grade from an older export is
-//! treated as if it had been entered by hand. If a student submitted nothing and has such a grade,
-//! the export omits the student without asking.
+//! A newer class list shows the grades on the platform, and so reveals which export the instructor
+//! imported. From then on, a grade from an older export counts as entered by hand. If a student
+//! submitted nothing and has a grade that counts as entered by hand, the export omits the student
+//! without asking.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +42,8 @@ pub(crate) struct CheckedChanges {
     pub(crate) lowered: Vec<String>,
     /// The students who get 0 points and do not yet have a 0 on the platform.
     pub(crate) new_zeros: Vec<String>,
-    /// The open questions about existing grades, keyed by the ID of the summary row.
+    /// The unanswered questions for the instructor about existing grades, keyed by the ID of the
+    /// summary row.
     pub(crate) questions: BTreeMap<String, Question>,
     pub(crate) history: ExportHistory,
 }
@@ -221,11 +223,11 @@ impl ExportHistory {
         is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
     }
 
-    /// Returns the instructor's choice, or the open question, for each of the `foreign` changes.
-    /// The result is keyed by student ID.
+    /// Returns the instructor's choice for each of the `foreign` changes, or a question if the
+    /// instructor has not chosen yet. The result is keyed by student ID.
     ///
     /// A foreign change would overwrite a grade that the grader did not export. If most of the
-    /// `wanted` changes have an open question, a single combined question is asked.
+    /// `wanted` changes need an answer, they all get the same combined question.
     fn resolve_conflicts<'a>(
         &self,
         sheet: &Sheet,
@@ -282,8 +284,8 @@ fn is_same_grade(first: &str, second: &str) -> bool {
         .is_some_and(|(first, second)| (first - second).abs() < 0.006)
 }
 
-/// Reads the grades for the column of `sheet` from the previously exported file. Version 1.0 stored
-/// no other record of its exports.
+/// Reads the grades for the column of `sheet` from the previously exported file. For an export by
+/// version 1.0 of the grader, that file is the only record.
 fn grades_in_exported_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> GradesById {
     let file = Some(facts.out_folder.join(importer.file())).filter(|_| facts.out_folder.is_dir());
     let bytes = file.and_then(|file| files::bytes(&file, MAX_LIST_BYTES, Links::Followed).ok());

@@ -8,8 +8,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::repository::Repository;
 
-/// Maximum number of bytes of diff output that are read. A branch that needs more is treated as not
-/// merged.
+/// Maximum number of bytes that are read from the output of one git command. If the merge cannot be
+/// confirmed within this limit, the branch is treated as not merged.
 const MAX_DIFF_BYTES: u64 = 8 << 20;
 
 /// The git arguments for producing a diff. Markdown and text files are excluded, because notes are

@@ -100,8 +100,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         assumed
     }
 
-    /// Returns `true` if there is a stored answer to an older question about `options`. Only
-    /// version 1.1 of the toolkit asked the instructor that question.
+    /// Returns `true` if the instructor has already answered the question that version 1.1 of the
+    /// toolkit asked about `options`. The current version does not show that question.
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
         let mut doubt = self.choice_doubt("", options).or_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
@@ -159,8 +159,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         candidates.iter().map(to_option).collect()
     }
 
-    /// Returns `true` if the instructor already chose among `candidates` in version 1.1. That
-    /// version also asked about single files that were uploaded next to a package.
+    /// Returns `true` if the instructor already chose among `candidates` with version 1.1 of the
+    /// toolkit. That version also asked about single files that were uploaded next to a package.
     pub(crate) fn was_chosen_before(&mut self, candidates: &[Candidate<F::Package>]) -> bool {
         self.has_former_answer(&self.grading_options(candidates))
     }
@@ -194,12 +194,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         Some(best.clone())
     }
 
-    /// Reports a `Doubt` about the untested `all_files` that were uploaded next to `best`. If the
-    /// assumed answer selects some of those files to replace tested files, returns that selection.
+    /// Reports a `Doubt` about `all_files`, which were uploaded next to the graded candidate `best`
+    /// but are not tested. The answer in `assumptions` may select some of these files to replace
+    /// tested files. In that case, returns the selection.
     ///
-    /// If there are no such files and `best` contains no student work, the question is instead
-    /// about archive entries that were not unpacked (`has_left_out`), or about earlier attempts
-    /// that the platform's download omits.
+    /// If there are no untested files and `best` contains no student work, the question has a
+    /// different subject. It asks about archive entries that were not unpacked (`has_left_out`), or
+    /// about earlier attempts that the platform's download omits.
     pub(crate) fn report_untested<'b>(
         &mut self,
         all_files: &'b [Untested],
@@ -241,8 +242,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             ),
             (None, true) => return None,
         };
-        // Identify the question by the tested code and the untested files only. A commit and its
-        // working tree then share one question, although other files, such as logs, differ.
+        // Compute the question's ID only from the tested code and the untested files. A git commit
+        // and its working tree then get the same question, even if other files, such as logs,
+        // differ.
         let tested = if best.finds.has_any() { best.digest(self.finder) } else { String::new() };
         let facts = |files: &[&Untested]| {
             let hashes: BTreeSet<String> = files.iter().map(|file| file.hash.to_string()).collect();
@@ -295,8 +297,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         }
     }
 
-    /// Returns a `Doubt` about which of the packages `found` in `folder` should be graded. Returns
-    /// `None` if there are no two different packages.
+    /// Returns a `Doubt` that asks which of the packages `found` in `folder` should be graded.
+    /// Returns `None` unless at least two of the packages differ.
     ///
     /// If all packages except one look like backups, moves the remaining package to the front and
     /// sets `have_row_each` to false. This step is skipped if the instructor has already answered

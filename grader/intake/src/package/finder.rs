@@ -59,7 +59,9 @@ pub trait Finder: Sync {
         false
     }
 
-    /// Builds a package in `workspace` by copying the single files in `folder` over the starter.
+    /// Builds a package in `workspace` from the starter and the loose files in `folder`, which a
+    /// student uploaded without a package around them. The loose files replace the starter's files.
+    ///
     /// `finds` is the result of searching `folder`. Returns `None` if no package is built, for
     /// example because none of the files belongs in the starter.
     fn laid_over_starter(

@@ -15,12 +15,12 @@ use crate::unpack::workspace::Workspace;
 use crate::upload::{Attempt, Part, Upload};
 use crate::{Result, names};
 
-/// Reads uploads with a given `Finder` and a given set of assumed answers.
+/// Reads uploads, and uses a `Finder` to find the packages in them.
 #[derive(Debug)]
 pub struct Reader<'a, F> {
     pub finder: &'a F,
-    /// The answers to assume for uncertain facts. If a fact has no assumed answer, its most likely
-    /// value is used.
+    /// The answers to assume when an upload is ambiguous, for example about which package to grade.
+    /// If a question has no assumed answer, the most likely answer is used.
     pub assumptions: &'a Assumptions,
     /// Whether an upload gets a single row in the summary, even if it contains several packages.
     pub has_one_row: bool,
@@ -45,8 +45,8 @@ pub struct UploadContents<S> {
     /// Notes that tell the user which files were added and which were skipped.
     pub notes: Vec<String>,
     pub doubts: Vec<Doubt>,
-    /// The open question about which package should be graded, if the upload has different
-    /// packages.
+    /// A question for the instructor about which package to grade. It is asked if the upload
+    /// contains packages that differ.
     pub which_package: Option<Doubt>,
     /// Whether each package gets a separate row in the summary, because there is no reason to
     /// prefer the first package.
@@ -87,8 +87,8 @@ impl<F: Finder> Reader<'_, F> {
                     || !versions::matches_tested_file(candidate, &first, self.finder)
             });
         }
-        // If no student work was found, use an unchanged starter. If there is none, use the
-        // innermost folder, whose error message explains why no package was found.
+        // If no student work was found, use an unchanged starter. If there is no starter either,
+        // use the innermost folder. That folder's error message explains why no package was found.
         let mut best =
             doubts.choose_candidate(&search.with_work, latest, &mut notes).or_else(|| {
                 search
@@ -157,12 +157,13 @@ impl<S> UploadContents<S> {
     }
 }
 
-/// Returns the files and folders of an upload that are not superseded by `best`, the candidate that
-/// is graded.
+/// Returns the files and folders of an upload that may contain untested work. `best` is the
+/// candidate that is graded.
 ///
-/// `best` supersedes earlier `attempts`. It also supersedes the other candidates, because a
-/// separate question asks the instructor about them. If `best` consists of single files, it
-/// supersedes an earlier file only if that file has the same name as a later file.
+/// The result omits the other candidates with student work, because a separate question asks the
+/// instructor about them. If `best` contains student work, the result also omits earlier
+/// `attempts`. However, if `best` consists of single files, the result may include earlier files
+/// whose names no later file has.
 fn remaining_roots<F: Finder>(
     best: &Candidate<F::Package>,
     search: &Search<'_, F>,

@@ -46,8 +46,7 @@ pub(crate) struct Location {
     /// The name of the uploaded file or folder that this location comes from.
     pub(crate) name: String,
     pub(crate) attempt: Attempt,
-    /// Whether the folder contains single source files, instead of a package that the student
-    /// packed.
+    /// Whether the submission consists of loose source files, instead of a complete package.
     pub(crate) has_single_files: bool,
     rank: u64,
     /// The number of archives in which this folder is nested.
@@ -175,8 +174,9 @@ impl<'a, F: Finder> Search<'a, F> {
         Ok(extraction.refusal.is_none().then_some(folder))
     }
 
-    /// Returns a workspace for another folder of the given `kind`. The first folder of each kind
-    /// uses the upload's workspace directly, so that paths in messages are easier to read.
+    /// Returns the workspace in which to create the next folder of the given `kind`, such as
+    /// `files`. The first folder of each kind uses the upload's workspace directly, so that paths
+    /// in messages are easier to read.
     fn next_workspace(&mut self, kind: &'static str) -> Workspace {
         let count = self.folder_counts.entry(kind).or_default();
         *count += 1;
@@ -186,8 +186,8 @@ impl<'a, F: Finder> Search<'a, F> {
         }
     }
 
-    /// Copies the single `files` of an upload into one folder, under the names that the student
-    /// gave them.
+    /// Copies the loose `files` of an upload into one folder, under the names that the student gave
+    /// them.
     fn gather_single_files(&mut self, files: &[Part]) -> Result<Option<Location>> {
         let Some(last) = files.iter().max_by_key(|file| file.rank) else { return Ok(None) };
         let stamp: String = files.iter().map(|file| workspace::stamp(&file.path)).collect();
@@ -229,8 +229,8 @@ impl<'a, F: Finder> Search<'a, F> {
             number => format!("{number} {}", part.name),
         };
         // Unpack on a separate thread. The decompressor's aligned buffers leave small free blocks
-        // in the allocator's cache until their thread exits. If the rows of the class were later
-        // allocated in those blocks, they would fragment the heap.
+        // in the allocator's cache until their thread exits. If the same thread later stored the
+        // class's results in those blocks, the heap would become fragmented.
         let usage = self.usage;
         let unpack = |to: &Path| {
             let result = thread::scope(|scope| {
@@ -241,8 +241,8 @@ impl<'a, F: Finder> Search<'a, F> {
         self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)
     }
 
-    /// Records the result of the `extraction` that filled `location`. Returns the location, or
-    /// `None` if the extraction was rejected.
+    /// Records the result of the `extraction` that unpacked an archive into `location`. Returns the
+    /// location, or `None` if the archive was rejected.
     fn record_extraction(
         &mut self,
         location: Location,
@@ -348,9 +348,9 @@ impl Location {
     }
 }
 
-/// Returns `true` if `candidate` is from the same attempt as `existing` and duplicates it. A
-/// duplicate has the same submissions, or consists only of single files that `existing` also
-/// contains.
+/// Returns `true` if `candidate` is a duplicate of `existing` from the same upload attempt. A
+/// duplicate has the same submissions as `existing`, or consists only of loose files that
+/// `existing` also contains.
 fn is_copy<S: Gradable>(
     candidate: &Candidate<S>,
     existing: &Candidate<S>,

@@ -5,10 +5,10 @@
 //! student, or cannot be part of a solution. If the upload contains no submission, every file
 //! except documents is reported.
 //!
-//! Tests, hidden folders and starter files are not reported, unless a file such as `raft_test.py`
-//! resembles the tested `raft.py`. A script that uses neither the toolkit's libraries nor its
-//! protocol is not reported either, such as a script that plots a log. A patch is reported
-//! regardless of the submission's language.
+//! Tests, hidden folders and starter files are not reported. The exception is a file that is only
+//! named like a test, such as a `raft_test.py` that resembles the tested `raft.py`. A script that
+//! uses neither the toolkit's libraries nor its protocol, such as a script that plots a log, is
+//! marked as unrelated. A patch is reported regardless of the submission's language.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ pub(crate) struct Untested {
     pub(crate) hash: u64,
     pub(crate) is_source: bool,
     pub(crate) path: PathBuf,
-    /// The tested file of which this file is an alternative version, if there is one.
+    /// The tested file that this file seems to be another version of, if there is one.
     pub(crate) version_of: Option<PathBuf>,
     /// Whether the file is irrelevant for grading. Either a later attempt replaced the file, or the
     /// file has nothing in common with a solution, like a script that plots a log.

@@ -8,8 +8,9 @@
 //! - The file is named after the tested file and may be a solution.
 //!
 //! An alternative version is tested in a copy of the package, where it replaces the tested file.
-//! Files that were set aside in the same way, such as all files in `old/`, are tested together. A
-//! single file that is uploaded next to an archive is treated as an alternative version too.
+//! Files that the student moved or renamed in the same way, such as all files in `old/`, are tested
+//! together. A single file that is uploaded next to an archive is treated as an alternative version
+//! too.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -37,12 +38,12 @@ pub(crate) fn matches_tested_file<F: Finder>(
     files_below(&single_files.location.folder).iter().filter(|file| is_source(file)).any(is_tested)
 }
 
-/// Untested files that the student set aside together. Each file is paired with the tested file
-/// that it would replace.
+/// Untested files that the student moved or renamed in the same way, such as all files in `old/`.
+/// Each file is paired with the tested file that it would replace.
 pub(crate) type AlternativeVersion<'a> = Vec<(&'a Untested, &'a Path)>;
 
 /// Groups the `untested` files that are versions of a tested file. Files form a group if they were
-/// moved to the same folder and their names have the same addition, such as `_old`.
+/// moved to the same folder and the same text, such as `_old`, was added to their names.
 pub(crate) fn group_files<'a>(untested: &[&'a Untested]) -> Vec<AlternativeVersion<'a>> {
     let mut versions = BTreeMap::<(PathBuf, String), AlternativeVersion<'a>>::new();
     for file in untested {
@@ -107,8 +108,8 @@ pub(crate) fn copy_with_version<F: Finder>(
     let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let (package, upload_folder) =
         (canonical(&best.finds.found[0].path), canonical(&best.location.folder));
-    // If single files were copied over the starter, the package is outside the upload's folder, so
-    // copy the package itself.
+    // If the upload consists of single files that were copied over the starter, the package is
+    // outside the upload's folder. In that case, copy the package instead of the upload's folder.
     let root = if package.starts_with(&upload_folder) { &upload_folder } else { &package };
     let hashes = version.iter().map(|(file, _)| file.hash.to_string());
     let stamp: String = hashes.chain([best.digest(search.finder), describe(version)]).collect();

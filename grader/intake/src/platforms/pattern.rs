@@ -17,8 +17,9 @@ pub(super) static PLATFORM: Platform = Platform::PLAIN;
 /// The platforms that are recognized without configuration, each with the patterns of its file
 /// names.
 ///
-/// An Autolab name consists of the attempt number and the file name, joined by `_`. Autolab inserts
-/// the email address before the last two `_`-separated parts, as in `1_raft_ann@x.edu_lab_in.tar`.
+/// Autolab first joins the attempt number and the file name with `_`, as in `1_raft_lab_in.tar`. It
+/// then inserts the email address before the last two `_`-separated parts, which gives
+/// `1_raft_ann@x.edu_lab_in.tar`.
 const PRESETS: [(&str, &[&str]); 3] = [
     (
         "Blackboard",
@@ -122,8 +123,8 @@ pub(crate) fn presets() -> &'static [NamePattern] {
 }
 
 fn compile(pattern: &str) -> Result<Regex> {
-    // Make the `{file}` part optional if it directly follows the time. The name of a folder or of
-    // the platform's receipt ends with the time.
+    // Make the `{file}` part optional if it directly follows the timestamp. Folder names and the
+    // names of the platform's receipt files end with the timestamp, and have no `{file}` part.
     let head =
         pattern.strip_suffix("{file}").map(|prefix| prefix.trim_end_matches([' ', '-', '_', '.']));
     let head = head.filter(|head| head.chars().nth_back(1) == Some('%'));
@@ -179,8 +180,9 @@ impl NamePattern {
 /// title. The split is ambiguous because a login may also contain those characters, as in
 /// `Lab_3_ann_lee` with the title `Lab_3_`.
 ///
-/// Chooses the title that leaves the most logins that are in `listed`. On a tie, chooses the
-/// longest title that most names share.
+/// Tries each possible title, and counts how many of the resulting logins are in the class list
+/// `listed`. The title with the highest count wins. On a tie, the title that is shared by more file
+/// names wins, and then the longer title.
 fn guess_assignment_title<'a>(matches: &[&Captures<'a>], listed: &BTreeSet<String>) -> &'a str {
     let spans = || {
         matches.iter().flat_map(|captures| {
@@ -212,8 +214,9 @@ fn guess_assignment_title<'a>(matches: &[&Captures<'a>], listed: &BTreeSet<Strin
         .unwrap_or_default()
 }
 
-/// If `field` directly follows the assignment title, returns the longest possible title, and the
-/// title together with the field. Otherwise returns `None`.
+/// Returns two slices of the matched file name: the longest possible assignment title, and that
+/// title followed by the value of `field`. Returns `None` unless `field` directly follows the
+/// title.
 fn title_and_field<'a>(captures: &Captures<'a>, field: &str) -> Option<(&'a str, &'a str)> {
     let (whole, title, part) =
         (captures.get(0)?.as_str(), captures.name("assignment")?, captures.name(field)?);

@@ -60,8 +60,8 @@ pub(super) fn enrol_with_list(uploads: &[Upload], list: &List, answers: &Answers
         let accounts: Vec<String> = accounts.cloned().collect();
         for &line in &lines {
             let member = &mut class.members[line];
-            // If the team has exactly one upload, a member without that upload was excluded by the
-            // instructor. Do not add the upload for that member.
+            // If the team has exactly one upload, its members have already received that upload,
+            // unless the instructor excluded them. Do not give the upload to an excluded member.
             if member.accounts.is_empty() && accounts.iter().all(|other| *other == accounts[0]) {
                 continue;
             }

@@ -16,7 +16,8 @@ use crate::upload::Upload;
 use crate::{Result, names};
 
 /// Enrols the students on `list`, with the submissions at the paths that the list specifies. An
-/// unlisted upload is added only while it may still belong to a student without a submission.
+/// upload that is not on the list is added only if it may belong to a student who has no
+/// submission.
 pub(super) fn enrol_with_list(
     download: &Download,
     list: &List,
@@ -68,9 +69,9 @@ pub(super) fn enrol_with_list(
         let source = match (target, found) {
             (_, Some(found)) => Some((others[found.author()].upload.clone(), folder.clone())),
             (Some((path, is_inside)), None) => {
-                // Allow a path outside the class folder only if the path is written that way in the
-                // class list, because the instructor wrote the list. A symlink that leads outside
-                // may come from a student.
+                // Allow a path outside the class folder only if the class list itself specifies an
+                // outside path, such as `../late`. The instructor wrote the list, but a symlink
+                // that leads outside may come from a student.
                 let real = path.canonicalize().ok().filter(|_| !is_inside);
                 let mut upload = match (indices.get(path), &real) {
                     (Some(at), None) => uploads[*at].clone(),

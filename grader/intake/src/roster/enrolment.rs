@@ -55,8 +55,8 @@ pub(super) struct Enrolment {
 }
 
 impl Enrolment {
-    /// Registers `upload` and returns the name of its account. If a different upload already has a
-    /// name that displays the same, the account name gets an apostrophe appended.
+    /// Registers `upload` and returns the name of its account. If a different upload already uses
+    /// that account name, an apostrophe is appended to the name.
     pub(super) fn register_account(&mut self, upload: &Upload, root: Option<PathBuf>) -> String {
         let first_path = |upload: &Upload| upload.parts.first().map(|part| part.path.clone());
         let mut name = names::of_path(&upload.name);

@@ -97,8 +97,8 @@ impl ListChange<'_> {
         let is_gone =
             |aliases: &BTreeSet<String>| !aliases.iter().any(|alias| new_keys.contains(alias));
         left.retain(|_, leaver| is_gone(&leaver.aliases));
-        // A different name proves that a newcomer is a different person only if both lists have the
-        // same format.
+        // A newly listed student without an upload may be a removed student under a new ID.
+        // Different names rule this out only if both lists have the same format.
         let is_same_kind = new_list.headings.first() == old_list.headings.first();
         let mut absent = newcomers.iter().filter(|member| member.accounts.is_empty());
         let may_be_renamed = absent.any(|member| !is_same_kind || member.name.is_none());
@@ -118,8 +118,8 @@ impl ListChange<'_> {
     /// Returns the IDs of the uploads of the student `id`, who has left the class and has the given
     /// `aliases`.
     ///
-    /// The result is empty if the owner of an upload was uncertain, or if a remaining partner would
-    /// be left without a submission.
+    /// The result is empty if it was uncertain who owns an upload, or if a group partner who is
+    /// still in the class would be left without a submission.
     fn leaver_uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
         let (rows, members) = (&self.last_summary.submissions, &self.roster.members);
         let leaver_rows: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();

@@ -1,4 +1,5 @@
-//! Matches each upload with a row of a class list that has no paths.
+//! Matches each upload with a row of the class list. This module handles class lists that do not
+//! give the path of each student's upload.
 //!
 //! Names are compared as described in [`lookup`](crate::lookup). If matches are equally close, the
 //! column with the most matches has priority. This makes it less likely that a number in the wrong
@@ -16,7 +17,7 @@ use crate::{lookup, names, platforms};
 /// An upload, paired with one of the students that the platform lists as its owners.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Author<'a> {
-    /// The index of the upload in the download.
+    /// The index of this upload among all uploads that were downloaded from the platform.
     pub(crate) upload_index: usize,
     pub(crate) upload: &'a Upload,
     pub(crate) person: Option<&'a Person>,
@@ -125,8 +126,9 @@ impl Matches {
         let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
         let mut folders = folder_names(authors);
         for names in &mut folders {
-            // If the whole folder name is a listed group or name, do not try its parts. For
-            // example, `team-1` is that group and not the student with the ID 1.
+            // If the whole folder name is the name of a group or a student on the class list, do
+            // not try parts of the name. For example, `team-1` then means the group `team-1` and
+            // not the student with the ID 1.
             let whole = names.first().map(|name| letters_key(name));
             if whole.is_some_and(|whole| groups.contains_key(&whole) || listed.contains(&whole)) {
                 names.truncate(1);
@@ -143,8 +145,8 @@ impl Matches {
         }
         let queries_for = |identity, name: &dyn Fn(&Person) -> Option<Name>| -> Vec<Vec<Name>> {
             let to_query = |(author, names): (&Author<'_>, &Vec<&str>)| {
-                // If the platform has separate IDs for groups, a group and a student may have the
-                // same ID.
+                // Some platforms number groups and students independently, so a group and a student
+                // may have the same ID.
                 let is_shared = author.person.is_some_and(|person| id_counts[&*person.id] > 1);
                 let is_group = |name: &&str| {
                     let name = letters_key(name);
@@ -189,9 +191,9 @@ impl Matches {
             Name::from_id,
             &numbers,
         ));
-        // Treat the part before the `@` as a login only for addresses at the school's domain. If
-        // student IDs have already produced matches, use such a login only for authors who have no
-        // student ID.
+        // Try the part of an email address before the `@` as a login, but only for addresses at the
+        // school's domain. If student IDs have already produced matches, skip the authors who have
+        // a student ID.
         let (has_numbers, school) =
             (result.used_authors.len() > count_before, most_common_domain(authors));
         let mailboxes = queries_for(Identity::Email, &|person| {
@@ -199,9 +201,9 @@ impl Matches {
             email.filter(|_| !has_numbers || person.school_id.is_none()).map(Name::from_mailbox)
         });
         result.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
-        // If the platform's IDs have produced matches, assume that these IDs match every listed
-        // student. An author who is still unmatched has then dropped the course, and must not be
-        // matched by name.
+        // If the platform's IDs have produced any match, assume that they have matched every author
+        // who is on the class list. An author who is still unmatched has then dropped the course,
+        // and must not be matched by name.
         let has_ids = !result.used_authors.is_empty();
         result.match_by_mailbox_and_name(table, authors);
         let others: Vec<Vec<Name>> = authors.iter().map(pattern_ids).collect();
@@ -229,9 +231,9 @@ impl Matches {
         result
     }
 
-    /// Matches a row with an author if the login equals the part of the email address before the
-    /// `@` and the names also agree. Together, these two facts outweigh a student ID that was
-    /// entered in a different format.
+    /// Matches a row with an author if both the login and the personal name agree. The author's
+    /// login is the part of the email address before the `@`. Such a match is accepted even if the
+    /// student IDs differ, because an ID may have been entered in a different format.
     fn match_by_mailbox_and_name(&mut self, table: &Table, authors: &[Author<'_>]) {
         let author_key = |author: &Author<'_>| {
             let person = author.person?;
@@ -285,7 +287,7 @@ impl Matches {
             .flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.column_label)));
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_key(|(pair, _)| pair.distance);
-        // Reject a loose match if another column produces a conflicting match that is equally
+        // Reject an inexact match if another column produces a conflicting match that is equally
         // close.
         let (mut lines, mut authors, mut disputed) =
             (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
@@ -406,8 +408,9 @@ pub(crate) fn find_misdirected_path<'t>(
     })
 }
 
-/// Returns the IDs of an author whose file name was parsed with a pattern. This includes ID-like
-/// words in the name, because some schools add a login or a student number to the name.
+/// Returns the possible IDs of an author who is identified by the upload's file name. Words of the
+/// author's name that look like IDs are included, because some schools add a login or a student
+/// number to the name.
 fn pattern_ids(author: &Author<'_>) -> Vec<Name> {
     let is_from_pattern = author.is_identified_by(Identity::FileName);
     let Some(person) = author.person.filter(|_| is_from_pattern) else { return Vec::new() };
@@ -441,8 +444,8 @@ fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
             *ends.entry(&name[index..]).or_default() += 1;
         }
     }
-    // Strip an affix only if many names have it, because a rare affix is part of the login. For
-    // example, `ann-lee` must not become `lee` just because `ann-kim` exists.
+    // Strip a prefix or suffix only if many names have it. A rare prefix or suffix is part of the
+    // login. For example, `ann-lee` must not become `lee` just because `ann-kim` exists.
     let min_count = full_names
         .iter()
         .flatten()

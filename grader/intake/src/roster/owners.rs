@@ -36,8 +36,8 @@ pub(crate) struct OwnerResolver<'a> {
 }
 
 impl OwnerResolver<'_> {
-    /// Applies the instructor's answers to `matches`. Returns the open question for each author, if
-    /// there is one.
+    /// Applies the instructor's answers to `matches`. For each author, returns the question that
+    /// the instructor still has to answer, if there is one.
     pub(crate) fn resolve_owners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let groups = self.table.groups(letters_key);
         let mut open = vec![None; self.authors.len()];
@@ -84,8 +84,8 @@ impl OwnerResolver<'_> {
     }
 
     /// Asks who owns the upload of the author at `index`, and applies the answer to `matches`.
-    /// `matched_line` is the row that currently has the upload. Returns the question that remains
-    /// open, if any.
+    /// `matched_line` is the row that currently has the upload. Returns the question that the
+    /// instructor still has to answer, if any.
     fn ask_for_owner(
         &self,
         index: usize,
@@ -151,9 +151,9 @@ impl OwnerResolver<'_> {
         open
     }
 
-    /// Builds the question about which of two uploads is graded for the student in the row `line`.
-    /// `given` is the author that the instructor assigned, and `rival` is the author that was
-    /// matched before.
+    /// Builds the question that asks which of two uploads to grade for the student in the row
+    /// `line`. `given` and `rival` are author indices. The instructor assigned the upload of
+    /// `given` to the student, who already had the upload of `rival`.
     fn two_uploads_question(&self, line: usize, given: usize, rival: usize) -> Question {
         let (student, authors) =
             (&self.students[line], [given, rival].map(|index| self.authors[index]));
@@ -169,8 +169,9 @@ impl OwnerResolver<'_> {
         prompt
     }
 
-    /// Returns the row whose upload name is a prefix of the upload name of the author at `index`.
-    /// For example, `ann` is a prefix of `ann_v2`.
+    /// Looks for a matched upload whose name is a prefix of another upload's name, as `ann` is a
+    /// prefix of `ann_v2`. The upload with the longer name belongs to the author at `index`.
+    /// Returns the class list row of the upload with the shorter name.
     fn line_with_name_prefix(&self, index: usize, matches: &Matches) -> Option<usize> {
         let name = |index: usize| self.authors[index].upload.name.to_string_lossy();
         // Skip uploads that are named by a platform's ID, because a student cannot add a suffix to
@@ -200,8 +201,8 @@ impl OwnerResolver<'_> {
         })
     }
 
-    /// Returns the rows without an upload whose IDs or names are most similar to the label of the
-    /// author at `index`.
+    /// Returns the rows to suggest as owners for the author at `index`. These rows have no upload
+    /// yet, and their IDs or names are the most similar to the author's label.
     fn most_similar_lines(&self, index: usize, matches: &Matches) -> Vec<usize> {
         let author_key = letters_key(&self.authors[index].label());
         let similarity = |line: usize| {
@@ -248,11 +249,10 @@ impl OwnerResolver<'_> {
         is_whole || (shared_words >= needed && !is_group_name(&name))
     }
 
-    /// Gives each student without an upload the upload of the student's team, if the team has
-    /// exactly one upload.
+    /// If a team has exactly one upload, assigns that upload to the team members who have none.
     ///
-    /// The instructor is asked only if the class list spells the team's name in several ways.
-    /// Returns the open question for each row, if there is one.
+    /// The instructor is asked only if the class list spells the team's name in several ways. For
+    /// each row, returns the question that the instructor still has to answer, if there is one.
     pub(crate) fn resolve_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let mut open = vec![None; self.students.len()];
         let exact: BTreeSet<Vec<usize>> = self.table.groups(names::plain).into_values().collect();
@@ -311,9 +311,9 @@ fn is_group_name(letters: &str) -> bool {
     rest.is_some_and(|rest| rest.chars().count() < 2 || rest.contains(|c: char| c.is_ascii_digit()))
 }
 
-/// Returns the open question about the owner of an upload in a class that has no class list. The
-/// instructor is asked if the upload comes from a platform, and either names no student or looks
-/// like the upload of a group.
+/// Returns the unanswered question about the owner of an upload, for a class that has no class
+/// list. The instructor is asked if the upload comes from a platform, and either names no student
+/// or looks like the upload of a group.
 pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
     author.platform()?;
     let shown = author.label();

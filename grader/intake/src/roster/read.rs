@@ -1,4 +1,5 @@
-//! Reads a download and matches its uploads with the students on the class list.
+//! Reads a download (the folder or archive with the uploads of a class), and matches the uploads
+//! with the students on the class list.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -88,8 +89,8 @@ impl<F: Finder> RosterReader<'_, F> {
         })
     }
 
-    /// Asks about each student without an upload whose name or ID occurs in the name of a skipped
-    /// file.
+    /// Looks for students who have no upload, but whose name or ID occurs in the name of a skipped
+    /// file. Adds a question for the instructor about each such student.
     fn ask_about_skipped_files(&self, download: &Download, members: &mut [Member]) {
         for file in &download.skipped_files {
             let stem = file.rsplit_once('.').map_or(&**file, |(stem, _)| stem);
@@ -114,11 +115,12 @@ impl<F: Finder> RosterReader<'_, F> {
         }
     }
 
-    /// Rejects a download folder that is itself a submission or is the output folder.
+    /// Returns an error if the folder with the class's uploads is itself a single submission, or is
+    /// also the output folder.
     fn check_folder(&self, download: &Download) -> Result<()> {
         let folder = &*download.folder;
-        // A platform's download may look like one submission, because a platform puts the single Go
-        // files of all students into one folder.
+        // A download from a platform such as Canvas may look like one submission. If each student
+        // uploads a single Go file, the platform puts all these files into one folder.
         let has_platform =
             download.uploads.iter().any(|upload| upload.handed_in.platform.is_some());
         let is_archive = self.path.is_file();

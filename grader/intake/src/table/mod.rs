@@ -121,8 +121,8 @@ impl Table {
             if row.cells[0].eq_ignore_ascii_case("Points Possible") {
                 self.points_possible = row.cells;
             } else if row.cells.iter().all(|cell| is_canvas_remark(cell)) {
-                // Skip the line in which Canvas shows how each assignment is posted, because that
-                // line describes no student.
+                // Skip the line in which Canvas shows the grade posting policy of each assignment,
+                // because that line describes no student.
             } else if is_comment
                 || is_sum
                 || row.cells == headings
@@ -172,7 +172,8 @@ impl Table {
                 .all(|index| is_word(&row.cells[index]) || is_number(&row.cells[index]))
     }
 
-    /// Returns `true` if `row` has a value in a column that can change a grade.
+    /// Returns `true` if `row` has a submission time, a due date, points or a bonus. These values
+    /// can change a grade.
     fn has_grade_values(&self, row: &Row) -> bool {
         let changes = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
         changes

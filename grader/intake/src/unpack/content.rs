@@ -1,5 +1,5 @@
-//! Hashes the content of uploads. Stored answers depend on these hashes, so a hash must be the same
-//! on every machine.
+//! Hashes the content of uploads. The instructor's saved answers to questions about uploads depend
+//! on these hashes, so a hash must be the same on every machine.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -29,8 +29,8 @@ pub fn hash(path: &Path) -> String {
     format!("{:016x}", hash.digest())
 }
 
-/// Returns `true` if `entry` is excluded from the hash. Do not exclude more entries, because stored
-/// answers depend on the resulting hashes.
+/// Returns `true` if `entry` is excluded from the hash. Do not exclude more entries, because the
+/// instructor's saved answers to questions about uploads depend on the resulting hashes.
 fn is_skipped(entry: &Entry) -> bool {
     let is_tool_output = entry.name() == "target" || entry.name() == "node_modules";
     is_metadata(entry.name()) || (entry.kind.is_dir() && is_tool_output)

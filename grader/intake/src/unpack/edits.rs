@@ -46,8 +46,8 @@ pub struct Edit {
     pub changed: Vec<String>,
     /// The stamp (version identifier) of the source from which the folder was unpacked.
     stamp: String,
-    /// The hashes of the folder's files before the edit, if an inventory of the folder was
-    /// recorded.
+    /// The hashes of the folder's files before the edit. `None` if no hashes were recorded for the
+    /// folder.
     before: Option<Hashes>,
 }
 
@@ -171,10 +171,11 @@ impl Edit {
         fs::rename(&self.kept, target)
     }
 
-    /// Compares the folder `today` with the subpath `inside` of the edited folder. Returns `true`
-    /// if the two had the same files before the edit was made.
+    /// Returns whether the subfolder `inside` of the edited folder had, before the edit, the same
+    /// files as the folder `today` has now.
     ///
-    /// If no inventory was recorded, returns `true` only if the stamp of the source is unchanged.
+    /// If no hashes were recorded before the edit, returns `true` only if `today` is the path of
+    /// that subfolder and the stamp (version identifier) of the source is unchanged.
     pub fn began_as(&self, inside: &Path, today: &Path) -> bool {
         let Some(before) = &self.before else {
             let has_same_source =
@@ -190,7 +191,8 @@ impl Edit {
     /// Marks the edit as processed. The saved copy of the folder is removed, unless `changed` still
     /// lists a path.
     pub fn close(self) {
-        // Ignore errors, because an edit that cannot be removed is only processed again later.
+        // Ignore errors. If the edit's file cannot be removed, the edit is just processed again
+        // later.
         let _ = fs::remove_file(self.kept.with_extension("json"));
         if self.changed.is_empty() {
             let _ = fs::remove_dir_all(&self.kept);
@@ -199,8 +201,8 @@ impl Edit {
     }
 }
 
-/// Appends an inventory to the record file of `folder`, if the record has no inventory and the
-/// folder was not edited.
+/// Appends an `Inventory` (the hashes of the files) to the record file of `folder`. Does nothing if
+/// the record already has an inventory, or if the folder was edited.
 pub(crate) fn take_inventory(folder: &Path) {
     if matches!(read_record(folder), Some((_, None))) && Edit::detect(folder).is_none() {
         let bytes = serde_json::to_vec(&build_inventory(folder, &Inventory::new()));

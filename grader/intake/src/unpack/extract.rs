@@ -28,7 +28,7 @@ const MAX_ENTRIES: u64 = 200_000;
 
 /// Maximum number of skipped entries whose names are stored for messages.
 const MAX_LISTED_NAMES: usize = 3;
-/// Maximum number of characters that are stored of the name of a skipped entry.
+/// Maximum stored length of the name of a skipped entry, in characters.
 const MAX_NAME_CHARS: usize = 100;
 
 /// The bytes and files that have been counted so far against the unpacking limits.
@@ -64,8 +64,8 @@ impl Usage {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Extraction {
     pub(crate) usage: Usage,
-    /// The reason why the archive was rejected and nothing was unpacked. The string completes a
-    /// sentence about the archive.
+    /// The reason why the archive was rejected and nothing was unpacked. The text is a sentence
+    /// without its subject, such as "unpacks to more than …".
     pub(crate) refusal: Option<String>,
     /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,

@@ -113,9 +113,9 @@ impl FileKind {
 }
 
 impl Language {
-    /// Returns `true` if the source `text` may be part of a solution. For example, the code may be
-    /// in a Go package other than `main`, use a toolkit library, or contain the keywords of the
-    /// protocol for other languages.
+    /// Returns `true` if the source `text` may be part of a solution. Examples are code in a Go
+    /// package other than `main`, code that uses a toolkit library, and code that contains the
+    /// message types `init`, `reply` and `done` of the JSON lines protocol.
     pub(crate) fn may_be_solution(&self, text: &str) -> bool {
         let marks: &[&str] = match self {
             Self::Rust => &["contracts", "labrt", "labrpc", "crate::", "super::"],

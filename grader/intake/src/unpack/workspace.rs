@@ -15,8 +15,9 @@ use crate::{Error, Result, lookup, stored};
 use confine::walk::{self, Walk};
 use runner::parallel;
 
-/// A version number that is included in every stamp. Increase it if an archive unpacks to different
-/// files than before, so that existing folders are unpacked again.
+/// A version number that is added to every stamp (see [`Workspace::fill`]). Increase the number if
+/// a code change makes an archive unpack to different files, so that existing folders are unpacked
+/// again.
 const STAMP_VERSION: u32 = 2;
 
 /// A folder for unpacked files. The folder is created when it is first filled.
@@ -92,7 +93,8 @@ impl Workspace {
             lock.lock()?;
         }
         let stamp = format!("{STAMP_VERSION} {stamp}");
-        // Parse only the first JSON value of the record file, because an inventory may follow it.
+        // Parse only the first JSON value of the record file, because the hashes of the unpacked
+        // files may follow that value.
         let bytes = fs::read(&record)?;
         let previous =
             <(String, T)>::deserialize(&mut serde_json::Deserializer::from_slice(&bytes));
@@ -130,7 +132,8 @@ pub(crate) fn stamp(file: &Path) -> String {
 }
 
 impl Workspace {
-    /// Returns all edited folders in this workspace, without moving them.
+    /// Returns the unpacked folders in this workspace whose files were edited manually. Does not
+    /// move these folders.
     pub fn edits(&self) -> Vec<Edit> {
         parallel::map(&self.filled_folders(), |folder| Edit::detect(folder))
             .into_iter()
@@ -177,7 +180,7 @@ impl Workspace {
         notes.map(read).collect()
     }
 
-    /// Returns the folders in this workspace that have been filled.
+    /// Returns the folders in this workspace into which files were [unpacked](Self::fill).
     fn filled_folders(&self) -> Vec<PathBuf> {
         let is_filled = |entry: &walk::Entry| record_path(&entry.path).is_file();
         let entries = Walk::new(self.path(), Links::Refused).entering(|entry| !is_filled(entry));
@@ -188,8 +191,8 @@ impl Workspace {
 
 /// The information about a student's upload that is needed to match an [`Edit`] with the upload.
 ///
-/// `S` is the type parameter of `classroom`'s `Entry`, which callers of [`Edit::is_of_upload`] may
-/// specify.
+/// The trait does not use `S`. The parameter exists because callers of [`Edit::is_of_upload`] may
+/// specify the type parameter of `classroom`'s `Entry`.
 #[doc(hidden)]
 pub trait UploadPlace<S = ()> {
     /// Returns the folder of the upload's package.

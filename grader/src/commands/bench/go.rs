@@ -108,7 +108,7 @@ impl<'a> BuiltLab<'a> {
         Ok(Self { harness: build::harness(source, base, interrupt)?, source, base, interrupt })
     }
 
-    /// Benchmarks all tests of the lab. Two runs execute at a time on every machine, so that
+    /// Benchmarks all tests of the lab. The number of parallel runs is fixed at two, so that
     /// results from different machines can be compared.
     fn sample_all_tests(&self) -> Result<BenchmarkSample> {
         let sample = self.sample_tests(None, Jobs::Fixed(2))?;

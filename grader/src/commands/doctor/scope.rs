@@ -11,7 +11,8 @@ use crate::package;
 use crate::scaffold::project::{Project, ProjectKind};
 use crate::settings::Settings;
 
-/// A kind of submission. `grader doctor` has a separate trial build for each kind.
+/// A kind of submission. `grader doctor` checks each kind by building a sample submission of that
+/// kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SubmissionKind {
     /// A Rust package.
@@ -25,7 +26,8 @@ pub(super) enum SubmissionKind {
 /// Specifies whether this machine must be able to grade one kind of submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Requirement {
-    /// This kind of submission must work, so its trial may start a long build.
+    /// This kind of submission must work. `grader doctor` builds a sample submission even if the
+    /// build takes a long time.
     Required,
     /// This kind of submission is tried only if no long build is needed. A failed trial is not
     /// fatal, except for the trial of a Rust package.
@@ -34,7 +36,7 @@ pub(super) enum Requirement {
     Unused,
 }
 
-/// The kinds of submission that are known to be graded on this machine.
+/// The kinds of submission that this machine must be able to grade.
 pub(super) struct CheckScope {
     required: Vec<SubmissionKind>,
     /// True if no language was specified or detected, so that any kind of submission may be graded.
@@ -94,8 +96,9 @@ impl CheckScope {
     }
 }
 
-/// Detects the kinds of submission that the settings mention. Also detects the kind of project in
-/// the configured submission or starter, or otherwise in the current folder.
+/// Returns the kinds of submission that the settings mention, and the kind of the project in one
+/// folder. That folder is the configured submission or starter code. If neither is configured, the
+/// search starts in the current folder.
 fn detect_kinds(settings: &Settings) -> Vec<SubmissionKind> {
     let current_dir = std::env::current_dir().unwrap_or_default();
     let configured_folder = settings.submission.as_deref().or(settings.starter.as_deref());

@@ -1,5 +1,5 @@
-//! Makes sure that a replay runs the submission that the user intends, when the path comes from a
-//! report or from another machine.
+//! Makes sure that a replay runs the submission that the user intends. This matters if the
+//! submission's path comes from a report or from another machine.
 
 use std::path::{Path, PathBuf};
 
@@ -12,8 +12,8 @@ use crate::package;
 use crate::plan::submission::Source;
 use crate::terminal;
 
-/// Prints the folder of the submission that a report selected, unless the current folder is inside
-/// that folder.
+/// Prints the folder of `source`, the submission whose path was read from a report. Prints nothing
+/// if the current folder is inside the submission's folder.
 pub(super) fn print_source_folder(source: &Source) -> Result<()> {
     let current_dir = current_folder()?;
     if !current_dir.starts_with(source.path()) {

@@ -67,8 +67,8 @@ impl<'a> LogView<'a> {
             None if to_screen => Screen::Stdout.width(),
             None => terminal::WIDTH,
         };
-        // Always use colors for standard output, because printing removes the escape codes if the
-        // terminal does not want them.
+        // Always use colors for standard output. The printing code removes the escape codes later
+        // if colors are disabled for the terminal.
         let color = to_screen || terminal::always_colors();
         let options = Options { width, color };
         let text = render(trace, &self.selection(), options);

@@ -26,8 +26,9 @@ pub(super) struct RecordedFailure {
     pub(super) failure: FailureGroup,
 }
 
-/// Finds the failure that `args` selects in a report, and parses its replay command. Returns the
-/// parsed arguments and the recorded failure. Options in `args` override the recorded options.
+/// Finds the failure that `args` selects in a report, and parses the failure's replay command.
+/// Returns the parsed arguments and the recorded failure. Options in `args` override the recorded
+/// options.
 pub(super) fn find_failure(
     args: &ReplayArgs,
     base: &BaseConfig,

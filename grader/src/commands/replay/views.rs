@@ -107,7 +107,7 @@ impl<'a> TraceViews<'a> {
         Self { trace: None, log: None, html_writer: None, ..self }
     }
 
-    /// Returns the stream for all other messages to the user. This is stderr if the HTML page goes
+    /// Returns the stream for ordinary messages to the user. This is stderr if the HTML page goes
     /// to stdout.
     pub(super) fn screen(&self) -> Screen {
         Screen::beside(self.html_writer.as_ref())

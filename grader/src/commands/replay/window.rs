@@ -1,6 +1,8 @@
-//! Chooses which part of a long log is shown by default. The candidates are the client operations
-//! around the failure, the time at which progress stopped, and a violation after which the test
-//! continued.
+//! Chooses which part of a long log is shown by default. The excerpt shows one of these:
+//!
+//! - the client operations around the failure
+//! - the time at which progress stopped
+//! - the time before a violation, if the test kept running after the violation
 
 use reports::Trace;
 use reports::trace::model::{EventKind, Operation};

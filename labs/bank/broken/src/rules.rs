@@ -27,8 +27,8 @@ pub(crate) struct Rules {
     pub(crate) lock_order: fn(from: usize, to: usize) -> [usize; 2],
     /// Whether a transfer between two accounts in the same shard locks that shard only once.
     pub(crate) locks_once: bool,
-    /// Whether a transfer reads the receiver's balance after charging the sender, which may be the
-    /// same account.
+    /// Whether a transfer reads the receiver's balance after it has debited the sender. The order
+    /// matters if the sender and the receiver are the same account.
     pub(crate) reads_after_debit: bool,
     /// Whether a transfer checks that it can credit the receiver before it debits the sender.
     pub(crate) checks_before_debit: bool,

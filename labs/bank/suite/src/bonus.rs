@@ -33,8 +33,8 @@ struct Workload {
     accounts: AccountId,
     /// Number of rounds. Each round performs one operation on each initial account.
     rounds: AccountId,
-    /// The first round that creates accounts. The IDs of the new accounts start at the round
-    /// number.
+    /// The first round that creates accounts. In each such round, the first new account gets the
+    /// round number as its ID.
     first_creation: AccountId,
     /// Number of rounds from one group of new accounts to the next.
     creation_interval: AccountId,

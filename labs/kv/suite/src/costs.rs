@@ -71,8 +71,8 @@ fn bounded_memory(service: &Service) -> Result {
         0 => Call::Put("x".into(), format!("{:0>8}", service.unique_value())),
         _ => Call::Get("x".into()),
     };
-    // Measure each server's stored bytes directly after a snapshot, by taking the minimum over
-    // several calls.
+    // A server stores the fewest bytes directly after a snapshot. To find that size, measure after
+    // each of several calls and take the minimum.
     let min_stored_bytes = || {
         let mut min_sizes = vec![usize::MAX; cluster.size()];
         for number in 0..20 {

@@ -87,8 +87,8 @@ fn run_scenario(ctx: &Context, scenario: &Scenario) -> Result {
 /// Translates the client actions of a scenario into calls of the key/value service.
 struct KvWorkload<'a> {
     service: &'a Service,
-    /// The size in bytes of the values that are appended to the last key, to make snapshots large.
-    /// 0 means that all values are short.
+    /// The size in bytes of the values that are appended to the last of the `KEYS`, to make
+    /// snapshots large. 0 means that all values are short.
     large_value_bytes: usize,
     /// The latest batch of calls of each client.
     batches: BTreeMap<ServerId, CallBatch>,
@@ -97,8 +97,8 @@ struct KvWorkload<'a> {
 impl KvWorkload<'_> {
     /// Generates a random read or write for `client`.
     ///
-    /// Most calls use the same key, so that any read can reveal any write. Only the last key has
-    /// long values, which keeps most violation reports readable.
+    /// Most calls use the same key, so that a read is likely to show the effect of earlier writes.
+    /// Only the last of the `KEYS` has long values, which keeps most violation reports readable.
     fn random_call(&self, client: ServerId, access: Access) -> Call {
         let ([main_key, rare_key, large_key], client_key) = (KEYS, key_for_client(client));
         let key = match labrt::rand::rng().random_range(0..10) {

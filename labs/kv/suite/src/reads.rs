@@ -46,8 +46,7 @@ struct PartitionPlan<'a> {
     writers: [ServerId; 2],
 }
 
-/// The moment at which a test acts on the old leader, relative to the read that is sent to that
-/// leader.
+/// Specifies whether a test runs its action before or during the read from the old leader.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ActionTiming {
     BeforeRead,

@@ -30,7 +30,8 @@ pub(crate) enum IdleBehaviour {
 /// does the whole job.
 pub(crate) type FakeWork = fn(&dyn Application, &[&str]) -> Result<(), Error>;
 
-/// The decisions that a coordinator or a worker can get wrong.
+/// The decisions that a coordinator or a worker makes. A deliberate bug replaces a correct decision
+/// with a wrong decision.
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct Rules {
     /// Decides whether to reassign a running task, given the time since the task was assigned.

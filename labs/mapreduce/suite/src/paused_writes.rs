@@ -202,9 +202,9 @@ fn run_shared_task_test(
 }
 
 impl TestJob<'_> {
-    /// Waits until a worker is paused at the first stop of the plan with index `plan`, and returns
-    /// the worker's process ID. Returns `None` if the workers write their files in a way that the
-    /// test cannot pause.
+    /// Waits until a worker is paused at the first stop in `hold.plans[plan]`, and returns the
+    /// worker's process ID. A plan lists the points (stops) at which one worker is paused. Returns
+    /// `None` if the test cannot pause the workers because of the way they write their files.
     fn wait_for_pause(&mut self, hold: &Hold, plan: usize) -> Result<Option<u32>, Failure> {
         let expectation = format!("a worker to write the results for {}", hold.after);
         self.wait_for(&expectation, JOB_TIMEOUT.time(), |job| {

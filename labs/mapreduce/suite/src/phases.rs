@@ -19,8 +19,8 @@ const BLOCK_DURATION: Duration = Duration::from_secs(3);
 /// at least one of the processes would run if the machine had no other load.
 pub(super) const MAX_IDLE_CPU_SHARE: Limit =
     Limit::new("idle-share", 0.2, "part of a core that idlers may want");
-/// Minimum CPU usage, as a fraction of one core, at which processes can be considered to busy-wait.
-/// Processes that use less pass the check, regardless of `MAX_IDLE_CPU_SHARE`.
+/// Minimum CPU usage that can count as busy-waiting, as a fraction of one core. Processes that
+/// together use less pass the check, regardless of `MAX_IDLE_CPU_SHARE`.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
 /// Number of measurements that must all show too much CPU usage before the test fails.
 const MAX_CPU_MEASUREMENTS: u32 = 2;

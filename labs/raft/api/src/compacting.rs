@@ -19,7 +19,8 @@ use crate::{Command, Config, LogIndex, ServerId, Snapshot, Snapshots, Update, Up
 /// A function that creates a Raft server with snapshot support.
 pub type Make = Arc<dyn Fn(Config<Updates>) -> Arc<dyn Snapshots> + Send + Sync>;
 
-/// The contract between a test and one incarnation of a Raft server with snapshot support.
+/// The interface between a test and a Raft server with snapshot support. It covers one incarnation
+/// of the server, from its start until it crashes or is killed.
 #[derive(Debug)]
 pub struct Compacting;
 
@@ -41,8 +42,9 @@ impl Contract for Compacting {
 pub struct Compaction {
     /// Number of commands between two snapshots.
     pub every: u64,
-    /// Whether the state machine passes the new snapshot and the previous snapshot to Raft a second
-    /// time, after each new snapshot. This imitates a slow thread in a service.
+    /// Whether the state machine repeats its snapshot calls. After each new snapshot except the
+    /// first, it passes the new snapshot to Raft again, and then the previous snapshot. This
+    /// imitates a slow thread in a service.
     pub repeats: bool,
 }
 

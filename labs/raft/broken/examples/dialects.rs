@@ -1,5 +1,5 @@
 //! Counts the bugs that the suites still detect when a faulty Raft uses custom RPC messages (a
-//! `Dialect`) instead of the contract's messages.
+//! `Dialect`) instead of the lab's standard messages.
 //!
 //! ```text
 //! cargo run -p broken-raft --example dialects [RUNS]
@@ -46,8 +46,9 @@ fn main() {
     }
 }
 
-/// Prints `+` if the tests detect `bug` and `-` if they do not, first for the contract's messages
-/// and then for each dialect. Skips the dialects if the first result is `-`.
+/// Prints `+` if the tests detect `bug`, and `-` if they do not. The first result is for the lab's
+/// standard messages, and one result follows for each dialect. Skips the dialects if the first
+/// result is `-`.
 fn print_row(bug: &str, runs: u64) {
     let bug_info = BugInfo::load(bug);
     let mut tests: Vec<SuiteTest> = bug_info.tests.iter().copied().chain(cluster_tests()).collect();

@@ -17,7 +17,7 @@ use labrt::time::Duration;
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
-/// A way in which a student's RPC messages may differ from the messages of the contract.
+/// A way in which a student's RPC messages may differ from the lab's standard messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
     /// At startup, each server calls a harmless custom method on every other server.
@@ -113,8 +113,8 @@ impl From<HintedReply> for AppendEntriesReply {
     }
 }
 
-/// AppendEntries arguments with an extra field and a different field order than the contract's
-/// type.
+/// AppendEntries arguments that differ from the lab's standard type. They have an extra field and a
+/// different field order.
 #[derive(Serialize, Deserialize)]
 struct OwnArgs {
     leader_id: ServerId,
@@ -163,8 +163,8 @@ impl From<OwnArgs> for AppendEntriesArgs {
     }
 }
 
-/// Converts a server's outgoing requests to a dialect, and converts the replies back to the
-/// contract's types.
+/// Converts a server's outgoing requests to a dialect, and converts the replies back to the lab's
+/// standard message types.
 struct DialectTranslator {
     dialect: Dialect,
     end: ClientEnd,

@@ -52,8 +52,8 @@ impl RaftInternals for Server {
     fn state(&self) -> raft::State {
         let state = self.state.lock();
         let to_api_follower = |follower: &Follower| {
-            // A server that is not the leader reports the indices that it would start with as
-            // leader.
+            // If the server is not the leader, report the initial `next_index` and `match_index` of
+            // a new leader.
             let (next_index, match_index) = if state.is_leader() {
                 (follower.next_index, follower.match_index)
             } else {

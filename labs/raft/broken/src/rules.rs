@@ -189,7 +189,8 @@ pub(crate) enum TimerEvent {
 pub(crate) enum SaveTiming {
     /// The change is saved immediately, before any other server or client can see it.
     Now,
-    /// The change is saved by the next step that saves.
+    /// The change stays marked as unsaved. It is saved together with the next step whose timing is
+    /// `Now`.
     Later,
     /// The state is marked as unchanged without being saved. The change is persisted only if a
     /// later change causes a save.

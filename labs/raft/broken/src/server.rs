@@ -67,9 +67,9 @@ impl Server {
         thread::Builder::new().name(name).spawn(move || body(&server));
     }
 
-    /// Runs `action` while holding the server's lock. With the correct rules, all changes are saved
-    /// before the lock is released. Afterwards, wakes the sender and applier threads if they have
-    /// new work.
+    /// Runs `action` while holding the server's lock. Unless a bug in the server's `Rules` prevents
+    /// it, all changes are saved before the lock is released. Afterwards, wakes the sender and
+    /// applier threads if they have new work.
     pub(crate) fn with_state<T>(&self, action: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
         (state.step, state.commit_changed) = (StepKind::Local, false);

@@ -23,8 +23,8 @@ pub struct AppliedLog<C> {
     /// For each server, the last index that the server has applied or skipped to since it started.
     /// The index is 0 at the start.
     last_applied: Vec<LogIndex>,
-    /// For each server, the highest index that the server had applied before any call of `skip_to`,
-    /// for example before a restart.
+    /// For each server, the highest value that `last_applied` had before `skip_to` replaced it.
+    /// This shows how far the server had come before a restart.
     max_applied: Vec<LogIndex>,
 }
 
@@ -73,8 +73,9 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
         let expected = self.last_applied[server].saturating_add(1);
         if index != expected {
             let gap = gap_violation(server, index, expected, command);
-            // A state machine that survives a restart of its server continues at the next index.
-            // That is safe, and breaks only a course rule.
+            // If a state machine survives a restart of its server, the server may continue after
+            // the last applied index instead of at index 1. That is safe, and breaks only a course
+            // rule.
             let may_continue = expected == 1 && self.max_applied[server] > 0;
             return Err(match index {
                 0 if expected == 1 => gap.of_rule(CourseRule::Numbering),

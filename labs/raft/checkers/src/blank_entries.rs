@@ -29,9 +29,9 @@ impl Checkers {
         self.sees_submissions && !self.submitted_commands.contains(&command)
     }
 
-    /// Returns whether the committable entry at `index` is blank (not submitted by a client).
-    /// Returns `false` if the implementation leaves blank entries out of the indices that it
-    /// applies.
+    /// Returns whether the entry at `index` is blank (not submitted by a client). The entry must be
+    /// *committable*, as defined in the module `commits`. Returns `false` if the implementation
+    /// does not count blank entries in the indices that clients see.
     pub fn is_blank_at(&self, index: LogIndex) -> bool {
         let command = self.commits.command_at(index).filter(|_| !self.blanks.hides_blanks);
         command.is_some_and(|command| self.is_blank(command))
@@ -89,11 +89,12 @@ impl Checkers {
         Ok(())
     }
 
-    /// Returns the log index of the entry that a server applies as `command` at `index`.
+    /// Finds the log index of an applied command. A server has applied `command` at `index`, but
+    /// the log index is higher if the implementation does not count blank entries.
     ///
-    /// If several committable entries contain `command`, returns the index of the first one. If
-    /// none does, returns `index` if the entry there may contain `command` wrapped in a custom
-    /// type. Otherwise returns `None`.
+    /// The function searches the *committable* entries (see the module `commits`), and returns the
+    /// first match. If no entry matches, the implementation may wrap commands in a custom type.
+    /// Returns `index` if the entry at `index` may be such a wrapped command, and `None` otherwise.
     pub(crate) fn find_applied_entry(&mut self, index: LogIndex, command: u64) -> Option<LogIndex> {
         let commits = &self.commits;
         let is_in_reach = |log_index: &LogIndex| {

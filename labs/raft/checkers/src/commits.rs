@@ -6,11 +6,12 @@
 //! leader is assumed to have the entries that it has sent. If all servers have an entry, its term
 //! does not matter.
 //!
-//! A committable entry is *committed* once a server declares it committed, and that server can know
-//! this from its messages. The leader declares a commit with its commit index, and any server does
-//! so by applying the entry. The two states differ because a leader may send an entry before
-//! storing it. A majority that includes the leader therefore does not prove that the entry is
-//! committed.
+//! A committable entry is *committed* once a server declares it committed, provided that the
+//! server's messages justify the declaration. The leader declares a commit with its commit index.
+//! Any server also declares a commit by applying the entry.
+//!
+//! Committable and committed differ because a leader may send an entry before storing it. A
+//! majority that includes the leader therefore does not prove that the entry is committed.
 
 use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
@@ -38,7 +39,7 @@ pub(crate) struct Commits {
     /// The entries that enough servers have acknowledged to commit them. The first element has log
     /// index 1.
     committable: Vec<CommittableEntry>,
-    /// The term of the leader to which the last committable entry was acknowledged.
+    /// The term of the leader that received the acknowledgements for the last committable entry.
     acknowledged_term: Term,
     /// The majorities that have the committable entries, sorted by their last index.
     majorities: Vec<Majority>,
@@ -46,11 +47,11 @@ pub(crate) struct Commits {
     commit_terms: Vec<Term>,
 }
 
-/// A majority of servers that has a range of the committable entries.
+/// A majority of servers, all of which store the same range of committable entries.
 #[derive(Debug)]
 struct Majority {
-    /// The last log index of the range that this majority has. The range starts after the range of
-    /// the previous majority.
+    /// The last log index of the entries that this majority stores. These entries start after the
+    /// `last_index` of the previous element of `Commits::majorities`.
     last_index: LogIndex,
     /// One event for each server in the majority. The event is the acknowledgement of a follower,
     /// or the moment when the leader's own log was observed.
@@ -101,13 +102,13 @@ impl Commits {
         self.committable.get(index.checked_sub(1)? as usize).copied()
     }
 
-    /// Returns whether a majority that has the log up to `end` would change the known committable
-    /// entries. `end` must be an entry of the leader's own term.
+    /// Returns whether the known committable entries would change if a majority had the log up to
+    /// `end`. `end` must be an entry of the leader's own term.
     ///
-    /// Terms are compared first, because a later leader has all entries that were committed before
-    /// its term (§5.4). A committable entry that the later leader lacks was never committed,
-    /// however long its log was. Likewise, an entry that only an older leader could commit will
-    /// never be committed, unless it is already in the known entries.
+    /// Terms are compared before indices, because a later leader has all entries that were
+    /// committed before its term (§5.4). So if the later leader lacks a committable entry, that
+    /// entry was never committed, even if it was part of a longer log. Likewise, acknowledgements
+    /// to an older leader cannot commit an entry that is not already known to be committable.
     fn is_new_commit(&self, end: Position) -> bool {
         (end.term, end.index) > (self.acknowledged_term, self.last_committable())
     }
@@ -214,10 +215,13 @@ impl Checkers {
         match_indices.sort_unstable();
         let index = match_indices[match_indices.len() - majority];
         let end = Position { index, term };
-        // Look up only the entry at `index` that has the leader's term. Terms never decrease along
-        // a log, so an older term at `index` means that no entry of the leader's term is on a
-        // majority. Only this leader creates entries of its term, so the lookup does not need the
-        // later entries of its log, which may not have been sent yet.
+        // Check only whether the entry at `index` has the leader's term. If that entry has an older
+        // term, no majority stores an entry of the leader's term, because terms never decrease
+        // along a log.
+        //
+        // The index and the term identify the entry, because only this leader creates entries of
+        // its term. The lookup therefore does not need the leader's later entries, which the leader
+        // may not have sent yet.
         if self.entry_tree.command_at(end).is_some() && self.commits.is_new_commit(end) {
             let holder_events = leader.holder_events(term, index);
             self.mark_committable(term, end, holder_events);
@@ -252,8 +256,8 @@ impl Checkers {
             entries.push((entry, self.may_be_blank(command)));
             position = previous;
         }
-        // Entries that are committable but not yet committed may be overwritten. Their majority may
-        // include the leader, which may have lost its copy in a crash.
+        // Entries that are committable but not yet committed may be overwritten. The leader may
+        // have been part of the majority that had these entries, and may have lost them in a crash.
         if position.index >= self.commits.commit_terms.len() as LogIndex {
             self.commits.replace_suffix(position.index, entries, holder_events);
             self.commits.acknowledged_term = term;

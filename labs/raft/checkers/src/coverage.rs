@@ -32,8 +32,8 @@ pub(crate) struct Coverage {
     hidden_votes_reason: Option<String>,
     /// The reason why log entries cannot be observed. It may include advice on how to fix that.
     hidden_entries_reason: Option<String>,
-    /// Whether the servers are free to use other message types than the contract's types. If so,
-    /// the reason for a disabled check does not advise using the contract's types.
+    /// Whether the servers may use their own message types instead of the lab's standard message
+    /// types. If so, the explanation of a disabled check does not advise using the standard types.
     pub(crate) has_no_contract: bool,
 }
 

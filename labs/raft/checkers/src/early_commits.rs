@@ -43,9 +43,10 @@ impl Checkers {
         has_command
     }
 
-    /// Returns the end of the longest log that `server` may have received from a leader. The log
-    /// must end with an entry of that leader's term, and all its entries must have been observed.
-    /// Returns `None` if there is no such log, or if a majority is not two servers.
+    /// Returns the position of the last entry of the longest log that `server` may have received
+    /// from a leader. That entry must be from the leader's own term, and the checkers must have
+    /// observed all entries of the log. Returns `None` if there is no such log, or if the size of a
+    /// majority is not 2.
     fn early_commit_end(&self, server: ServerId) -> Option<Position> {
         let newest_entry = self.servers[server].newest_from_leader;
         let max_index = newest_entry.index.min(self.entry_tree.entry_count() as LogIndex);
@@ -55,8 +56,8 @@ impl Checkers {
     }
 
     /// Records that `server` has concluded by itself that the log up to `end` is committed, and
-    /// issues a warning. If `is_new_ack` is true, this also counts as an acknowledgement of that
-    /// log.
+    /// issues a warning. If `is_new_ack` is true, also records that `server` has acknowledged the
+    /// log up to `end`.
     fn record_early_commit(
         &mut self,
         server: ServerId,

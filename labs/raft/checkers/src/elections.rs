@@ -187,8 +187,9 @@ impl Checkers {
                  {server} in term {term}. Look at how it counts the replies to RequestVote"
             ));
         }
-        // Ignore refusals by other candidates of the same term. A candidate has voted for itself,
-        // but that vote is observed only when the candidate sends its own requests.
+        // Ignore refusals by other candidates of the same term. Such a candidate has already voted
+        // for itself, but the checkers see that vote only when the candidate sends its own
+        // requests.
         if let Some((often, (voter, server, term))) =
             elections.find_frequent(4, |election, server, candidacy| {
                 let is_no_candidate =

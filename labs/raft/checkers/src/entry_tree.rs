@@ -21,8 +21,8 @@ struct EntryNode {
     command: u64,
     /// The first server in whose log this entry was observed.
     first_server: ServerId,
-    /// The lowest known index from which all entries up to this entry have the same term. It lets a
-    /// search skip a whole term, because a log may have thousands of entries but has few terms.
+    /// The lowest known index at which this entry's term starts in its log. A search uses this
+    /// index to skip a whole term, because a log may have thousands of entries but has few terms.
     term_start: LogIndex,
 }
 
@@ -100,7 +100,8 @@ impl EntryTree {
                 self.other_entries.insert((index, older.term), older);
             }
             None if slot == end => self.latest_entries.push(node),
-            // The message starts after the last known index, so the entries before it are unknown.
+            // `index` is past the end of `latest_entries`, and storing the entry there would leave
+            // a gap.
             None => {
                 self.other_entries.insert((index, node.term), node);
             }

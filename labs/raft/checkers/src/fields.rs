@@ -58,8 +58,8 @@ pub enum Part {
 }
 
 impl Part {
-    /// Returns the field names that this role can have. The contract's name comes first, followed
-    /// by alternative names.
+    /// Returns the names that a field with this role can have. The first name comes from the lab's
+    /// standard message types, and the others are alternatives.
     pub fn names(self) -> &'static [&'static str] {
         match self {
             Self::Term => &["term", "current_term"],
@@ -198,9 +198,10 @@ impl<'a> Fields<'a> {
 
     /// Returns the index of the field whose name best matches the role `part`.
     ///
-    /// If several fields have the same name, the outermost field wins. At the same depth, a field
-    /// wins if its struct also has a field such as `success` or `leader_id`. This is needed because
-    /// a nested conflict hint may also have a `term` field.
+    /// If several fields have the same name, the outermost field wins. At the same depth, the
+    /// function prefers a field in the main struct, which is the struct with a field such as
+    /// `success` or `leader_id`. For example, a reply may have a second `term` field in a nested
+    /// struct that describes a log conflict.
     pub(crate) fn find_by_role(&self, part: Part) -> Option<usize> {
         let parent_len = |field: &Field<'_>| field.path.rfind('.').map_or(0, |dot| dot + 1);
         let is_outside_main_struct = |field: &Field<'_>| {

@@ -1,7 +1,8 @@
 //! Checks how followers accept and refuse AppendEntries requests (§5.3).
 //!
-//! A follower claims to have a log only if it accepts a request that contains entries. A refusal
-//! may have any reason, and many implementations answer a heartbeat without checking their log.
+//! The checks conclude that a follower has stored entries only if it accepts a request that
+//! contains entries. Other replies prove nothing: a follower may refuse for any reason, and many
+//! implementations accept a heartbeat without checking their log.
 
 use crate::{AppendEntriesReply, LogIndex, ServerId, Term};
 use raft_trace::Property::{
@@ -168,9 +169,11 @@ impl Checkers {
         Ok(())
     }
 
-    /// Returns the entry before the `next_index` of a successful reply, if the reply claims more
-    /// entries than `append` contains. The extra entries may come from another request that has not
-    /// been answered yet. Returns `None` if `server` cannot have that entry.
+    /// Handles a successful `reply` whose `next_index` acknowledges more entries than `append`
+    /// contains. The extra entries may come from another request that has not been answered yet.
+    ///
+    /// Returns the position of the entry at `next_index - 1`. Returns `None` if the reply
+    /// acknowledges no extra entries, or if `server` cannot have that entry.
     fn claimed_end_beyond_request(
         &self,
         server: ServerId,
@@ -324,8 +327,8 @@ fn last_stored_entry(append: &Append, reply: &AppendEntriesReply) -> Position {
     }
 }
 
-/// Returns the end of the log prefix that certainly remains after a server handles `append`. `held`
-/// is the end of the server's log. Returns `None` if `append` cannot truncate that log.
+/// Returns the position up to which a server's log certainly survives the request `append`. `held`
+/// is the end of that log before the request. Returns `None` if `append` cannot truncate the log.
 fn safe_prefix_after(tree: &EntryTree, held: Position, append: &Append) -> Option<Position> {
     if held.index == 0 || tree.logs_agree(held, append.last()) == Some(true) {
         return None;

@@ -25,9 +25,9 @@ pub(crate) struct HeldLog {
     pub(crate) shortest_append: Option<Position>,
     /// The last index of the latest snapshot that arrived after the server acknowledged this log.
     pub(crate) snapshot_index: Option<LogIndex>,
-    /// The `prev` entry of the latest request that the server refused, although it had acknowledged
-    /// that entry. Cleared when the server accepts a request that covers the whole acknowledged
-    /// log.
+    /// The previous entry (`prev`) of the latest AppendEntries request that the server refused,
+    /// although the server had acknowledged that entry. Cleared when the server accepts a request
+    /// that covers the whole acknowledged log.
     pub(crate) refused_prev: Option<Position>,
 }
 
@@ -63,10 +63,11 @@ impl HeldLog {
 }
 
 impl Checkers {
-    /// Returns the end of the longest prefix of the log up to `end` that can still be committed.
+    /// Returns the end of the longest log prefix that can still be committed. `end` is the last
+    /// entry of the log.
     ///
-    /// An entry that a leader of a later term lacks was not committed, so a server may drop that
-    /// entry.
+    /// If the leader of a later term lacks an entry, that entry was not committed. A server may
+    /// therefore drop it.
     pub(crate) fn committable_prefix(&self, mut end: Position) -> Position {
         for (term, leader) in self.leaders.iter().rev() {
             if *term <= end.term {

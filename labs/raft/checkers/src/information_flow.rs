@@ -26,7 +26,8 @@ impl Checkers {
         }
     }
 
-    /// Records that `to`, the leader of `term`, learns that `follower` has its log up to `index`.
+    /// Records that `to`, the leader of `term`, learns that the log of `follower` matches the
+    /// leader's log up to `index`.
     pub(crate) fn record_ack_received(
         &mut self,
         to: Incarnation,
@@ -94,9 +95,10 @@ impl Checkers {
         })
     }
 
-    /// Checks that `server` can have the entry at `position`. Either another server sent the entry,
-    /// or `server` created it as leader of the entry's term. Being a candidate of that term is
-    /// enough, because its win may not have been observed yet.
+    /// Checks that `server` has a valid source for the entry at `position`. Either another server
+    /// sent the entry, or `server` created the entry as leader of the entry's term. A candidate of
+    /// that term also counts as its leader, because the checkers may not have observed the election
+    /// result yet.
     ///
     /// `describe_action` describes the action which shows that `server` has the entry.
     pub(crate) fn check_entry_origin(

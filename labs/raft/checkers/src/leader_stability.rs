@@ -76,8 +76,8 @@ impl Checkers {
         self.leaders.values_mut().next_back().filter(|leader| leader.server == server)
     }
 
-    /// Returns a diagnosis (`Stall`) that explains frequent leader changes. Several leaders must
-    /// have been deposed within `scope`, and most of them for the same reason.
+    /// Returns a diagnosis (`Stall`) that explains frequent leader changes. A diagnosis requires
+    /// that several leaders were deposed within `scope`, most of them for the same reason.
     pub(crate) fn leader_churn_stall(&self, scope: Scope<'_>) -> Option<Stall> {
         let find_challenge = |(term, leader): (&Term, _)| {
             let next = term.checked_add(1)?;
@@ -179,8 +179,9 @@ impl Checkers {
         ))
     }
 
-    /// Returns whether there is a current leader that has sent `follower` no AppendEntries for a
-    /// long time, or none at all.
+    /// Returns whether the current leader has sent `follower` no AppendEntries for too long. The
+    /// limit is `REACTION_GRACE_PERIOD` for the first AppendEntries, and `MAX_HEARTBEAT_GAP` for
+    /// later ones. Returns `false` if there is no current leader.
     pub(crate) fn is_neglected(&self, follower: ServerId) -> bool {
         self.latest_winner().is_some_and(|(_, term)| {
             let sent = &self.leaders[&term].sent_to[follower];

@@ -80,7 +80,7 @@ impl Checkers {
     }
 
     /// Describes the latest term in which `server` was a candidate, such as "server 2 leads term
-    /// 1". This explains a wrong claim to lead `term`.
+    /// 1". The text helps to explain a violation in which `server` wrongly claims to lead `term`.
     ///
     /// Returns `None` if `server` was a candidate in `term`, or has never been a candidate.
     fn describe_actual_term(&self, server: ServerId, term: Term) -> Option<String> {
@@ -130,8 +130,8 @@ impl Checkers {
             None => violation,
         })?;
         self.has_seen_appends = true;
-        // Skip the log checks if some entries cannot be observed, because the indices may then have
-        // a different meaning than in the contract.
+        // Skip the log checks if some entries cannot be observed. The indices in the messages may
+        // then differ from the log indices that the lab's API defines.
         if !self.coverage.sees_entries() {
             return Ok(());
         }
@@ -226,9 +226,10 @@ impl Checkers {
 
     /// Checks that a leader does not overwrite an entry when it puts a new command at `position`.
     ///
-    /// The indices that an implementation returns might count only client commands, and so differ
-    /// from its log indices. `position` is not compared with the observed log if that is possible,
-    /// for example because the messages cannot be parsed.
+    /// Some implementations count only client commands in the indices that they return, so those
+    /// indices differ from their log indices. If the checkers cannot rule this out, they do not
+    /// compare `position` with the observed log. This happens, for example, if the messages cannot
+    /// be parsed.
     fn check_append_only(
         &mut self,
         server: ServerId,
@@ -300,8 +301,8 @@ impl Checkers {
     }
 }
 
-/// Checks that `command`, which a log contains at `position`, is the command that the leader of
-/// that term accepted from a client for that position.
+/// Checks a `command` that a log contains at `position`. It must equal the client command that the
+/// leader of that term accepted for the same position.
 pub(crate) fn check_promise(
     promises: &BTreeMap<(LogIndex, Term), (ServerId, u64)>,
     position: Position,

@@ -1,8 +1,8 @@
 //! Parses the messages between servers. The same rules apply to every language and message type:
 //!
-//! - The contract's fields are found by name. Their order does not matter, and a message may have
-//!   extra fields. If an implementation does not use the contract, a [`Reading`] specifies the
-//!   fields.
+//! - The fields of the lab's standard message types (the *contract*) are found by name. Their order
+//!   does not matter, and a message may have extra fields. If an implementation has its own field
+//!   names, a [`Reading`] maps its fields to the standard fields.
 //! - Extra numeric fields may transmit anything that the sender knows, but they do not change the
 //!   meaning of a known field.
 //! - A message that does not fit these rules is *opaque*, which means that it may carry any votes
@@ -29,8 +29,8 @@ use crate::{LogIndex, ServerId, Term, hashes};
 /// A serialized message between two servers.
 #[derive(Clone, Copy, Debug)]
 pub struct Encoded<'a> {
-    /// The raw bytes of the message. If `json` is `None`, they encode one of the contract's types
-    /// in the postcard format.
+    /// The raw bytes of the message. If `json` is `None`, the bytes encode one of the lab's
+    /// standard message types in the postcard format.
     pub bytes: &'a [u8],
     /// The message as JSON, which includes the field names.
     pub json: Option<&'a [u8]>,
@@ -43,21 +43,22 @@ pub enum Unread {
     Nothing,
     /// The message has extra fields, such as numbers, booleans or strings.
     Fields,
-    /// The message may carry anything, including votes and entries. The value is the hash of the
-    /// message.
+    /// The checkers cannot interpret the message, so it may carry any votes and entries. The value
+    /// is the hash of the message.
     Opaque(u64),
-    /// A field of the contract is missing or invalid. The value is the reason, such as "has no
-    /// field `term`".
+    /// A required field is missing or invalid. The value is the reason, such as "has no field
+    /// `term`".
     Unreadable(String),
 }
 
-/// Specifies how to parse the requests or the replies of one RPC method, for an implementation that
-/// does not use the contract's types.
+/// Specifies how to parse the requests or the replies of one RPC method. It is needed if an
+/// implementation does not use the lab's standard message types.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Reading {
-    /// The [path](crate::Field::path) of the field that has each role, or `None` if no field has
-    /// that role. A role that is not in the map is looked up by its usual field names.
+    /// Maps a Raft role, such as the commit index, to the [path](crate::Field::path) of the field
+    /// with that role. `None` means that no field has the role. If a role is not in the map, its
+    /// field is found by the usual field names.
     pub paths: BTreeMap<Part, Option<String>>,
     /// The value to add to the log indices in a request, except for the commit index. It is 1 if
     /// the implementation numbers its entries from 0.
@@ -79,7 +80,7 @@ impl<'a> Request<'a> {
     }
 
     /// Parses a JSON request from `sender`, with the field mapping in `reading`. `method` must be
-    /// the name that the contract uses for the RPC.
+    /// the lab's standard name for the RPC.
     pub fn read_as(
         method: &'a str,
         json: &[u8],
@@ -173,7 +174,8 @@ pub fn opaque(message: Encoded<'_>) -> Unread {
 #[derive(Clone, Copy)]
 struct MessageSource<'a> {
     message: Encoded<'a>,
-    /// The field mapping for the message, or `None` if the message must use the contract's fields.
+    /// The field mapping for the message, or `None` if the message must have the fields of the
+    /// lab's standard message type.
     reading: Option<&'a Reading>,
     /// The ID of the sender, or `None` if the ID must be read from the message.
     sender: Option<ServerId>,
@@ -215,8 +217,9 @@ struct ExtraFields {
     has_any: bool,
     has_list: bool,
     has_false: bool,
-    /// Whether an extra field may mark the request as a different kind of request. Any extra flag
-    /// that is `true` counts, such as `pre_vote: true`. So does a name such as `kind: "PreVote"`.
+    /// Whether an extra field may turn the request into another kind of request, such as a
+    /// pre-vote. Any extra flag that is `true` counts, such as `pre_vote: true`. A name such as
+    /// `kind: "PreVote"` also counts.
     marks_other_kind: bool,
     /// Whether the field that [`Reading::real_vote`] specifies marks the request as a pre-vote.
     is_pre_vote: bool,
@@ -290,8 +293,8 @@ impl<'a> FieldReader<'a> {
         Ok(&self.fields.0[index].value)
     }
 
-    /// Returns the number in the field that has the role `part`, converted to the contract's
-    /// numbering.
+    /// Returns the number in the field that has the role `part`. Log indices are converted to the
+    /// lab's standard numbering, in which the first entry has index 1.
     fn number<T: TryFrom<i128>>(&mut self, part: Part) -> Result<T, String> {
         let number = self.value(part)?.number();
         let number = number.map(|number| match (self.source.reading, part) {
@@ -319,8 +322,8 @@ impl<'a> FieldReader<'a> {
         self.source.sender.map_or(id_in_message, Ok)
     }
 
-    /// Returns the term in a reply. An implementation that does not use the contract may omit the
-    /// term. The result is then 0, which means unknown.
+    /// Returns the term in a reply. A reply that is parsed with a field mapping ([`Reading`]) may
+    /// omit the term. The result is then 0, which means unknown.
     fn reply_term(&mut self) -> Result<Term, String> {
         self.number(Part::Term).or_else(|reason| self.source.reading.map(|_| 0).ok_or(reason))
     }
@@ -413,8 +416,8 @@ impl<'a> FieldReader<'a> {
         let field = &self.fields.0[self.fields.find_by_role(Part::MatchIndex)?];
         match field.value.number()? {
             ..0 => Some(1),
-            // Ignore the field if the implementation does not use the contract, because it may use
-            // any numbering, or leave the field 0.
+            // Ignore the field if the implementation does not use the lab's standard message types.
+            // Such an implementation may use any numbering, or leave the field 0.
             _ if self.source.reading.is_some() => None,
             index => LogIndex::try_from(index).ok()?.checked_add(1),
         }
@@ -445,8 +448,8 @@ struct InstallSnapshotArgs<'a> {
     last_included_index: LogIndex,
     last_included_term: Term,
     _data: &'a [u8],
-    /// The position of this chunk in the snapshot. It is skipped in deserialization, because the
-    /// contract's type has no such field.
+    /// The position of this chunk in the snapshot. Deserialization skips this field, because the
+    /// lab's standard InstallSnapshot type does not have it.
     #[serde(skip)]
     chunk: Option<Chunk>,
 }

@@ -36,7 +36,8 @@ impl Checkers {
         self.history.add(incarnation.server, EventKind::Starts { incarnation: incarnation.number });
     }
 
-    /// Records that an incarnation of a server crashes. Call this before its storage is copied.
+    /// Records that an incarnation of a server crashes. Call this before the server's storage is
+    /// copied for the next incarnation.
     pub fn crashes(&mut self, incarnation: Incarnation) {
         if self.lives(incarnation) {
             self.servers[incarnation.server].is_alive = false;
@@ -125,8 +126,8 @@ impl Checkers {
             // Ignore a request with an out-of-range term or index here. `sent` reports it as the
             // sender's fault, unless the sender has crashed.
             _ if range::check_request(receiver.server, request).is_err() => 0,
-            // Track these requests even if the receiver has crashed. A request that arrives before
-            // the storage is copied may still be persisted.
+            // Track these requests even if the receiver has crashed. The receiver may still persist
+            // a request until its storage is copied for the next incarnation.
             Request::Append(append)
                 if self.servers[receiver.server].incarnation == receiver.number =>
             {
@@ -195,7 +196,8 @@ impl Checkers {
         }
     }
 
-    /// Records that `to` is about to receive the `reply` of the server `from` to `request`.
+    /// Records that `to` is about to receive `reply`. The server `from` sent this reply in response
+    /// to `request`.
     pub fn returned(
         &mut self,
         to: Incarnation,
@@ -220,8 +222,9 @@ impl Checkers {
                     self.servers[to.server].later_term_reply =
                         Some((reply.term, from, self.history.now));
                 }
-                // Count the acknowledgement even if the leader has crashed. Until its storage is
-                // copied, the crashed incarnation may still commit entries and take a snapshot.
+                // Count the acknowledgement even if the leader has crashed. The crashed incarnation
+                // may still commit entries and take a snapshot, until its storage is copied for the
+                // next incarnation.
                 if reply.success && self.servers[to.server].incarnation == to.number {
                     // Some leaders trust the reply's `next_index` even if it is beyond the entries
                     // that they sent.
@@ -242,7 +245,7 @@ impl Checkers {
     }
 
     /// Checks the `term` and the role that `incarnation` has reported to the test. `term_before` is
-    /// the result of `term_of` from before the call.
+    /// the result of [`term_of`](Self::term_of) from before the test asked the server.
     pub fn state(
         &mut self,
         incarnation: Incarnation,
@@ -284,8 +287,9 @@ impl Checkers {
         self.servers[server].pending_starts -= 1;
     }
 
-    /// Checks a leader that has accepted the command with this hash and returned `position` for it.
-    /// `term_before` is the result of `term_of` from before the call.
+    /// Checks a leader that has accepted a command. `command` is the command's hash, and `position`
+    /// is the log position that the leader returned. `term_before` is the result of
+    /// [`term_of`](Self::term_of) from before the command was submitted.
     pub fn accepted(
         &mut self,
         incarnation: Incarnation,

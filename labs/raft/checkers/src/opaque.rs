@@ -60,8 +60,9 @@ impl Checkers {
         receiver.opaque_input.newest_entry = receiver.opaque_input.newest_entry.max(newest);
         receiver.opaque_input.may_have_votes = true;
         let (term, index) = newest;
-        // Skip a receiver that has a later binding term (see `terms`), because that receiver
-        // acknowledges nothing to the leader of this entry's term.
+        // Skip a receiver whose `Terms::binding` is later than the entry's term. Such a receiver
+        // has already voted, led or acknowledged an entry in a later term, so it acknowledges
+        // nothing to the leader of this entry's term.
         if term >= receiver.terms.binding && index > 0 {
             let max_index =
                 &mut self.opaque_max_indices.entry(term).or_insert_with(|| vec![0; servers])[to];
@@ -85,8 +86,9 @@ impl Checkers {
         else {
             return newest_received;
         };
-        // Until an entry has been observed, allow for one unseen no-op entry of the leader (§8). If
-        // the leader sends its entries in AppendEntries, its first request reveals that entry.
+        // Until the first entry has been observed, assume that the leader may have one unseen no-op
+        // entry (§8). If the leader sends its entries in AppendEntries, its first request reveals
+        // that entry.
         let blank_count = LogIndex::from(self.entry_tree.is_empty());
         let own_term_index = if newest_received.0 == term { newest_received.1 } else { 0 };
         let unsent_count =
@@ -154,9 +156,9 @@ impl Checkers {
         )
     }
 
-    /// Returns whether a majority has acknowledged `index` in its leader's term, but earlier
-    /// entries are unknown because they may have been sent in opaque (unparsed) messages. Only
-    /// those unknown entries keep `index` from being committable.
+    /// Returns whether `index` seems uncommittable only because the checkers have not seen some
+    /// earlier entries. In that case, a majority has acknowledged `index` in its leader's term, and
+    /// the earlier entries may have been sent in opaque (unparsed) messages.
     fn has_unseen_entries(&self, index: LogIndex) -> bool {
         let has_majority = |(term, leader): (&Term, &Leader)| {
             let has_index = |log: &&ObservedLog| log.end.term == *term && log.end.index >= index;
@@ -167,9 +169,9 @@ impl Checkers {
             && self.leaders.iter().any(has_majority)
     }
 
-    /// Returns whether the whole log may have been sent only in opaque (unparsed) messages. The log
-    /// indices may then differ from the indices that clients see. If so, the checks of entries are
-    /// disabled.
+    /// Returns whether the whole log may have been sent only in opaque (unparsed) messages. In that
+    /// case, the log indices may differ from the indices that clients see, so this function
+    /// disables the checks of entries.
     pub(crate) fn opaque_explains_indices(&mut self) -> bool {
         self.disable_entry_checks_if(
             self.entry_tree.is_empty() && !self.opaque_max_indices.is_empty(),

@@ -1,5 +1,5 @@
-//! Detects violations that involve a restart, and so suggest a bug in how a server persists its
-//! state.
+//! Detects violations that involve a restart. Such a violation suggests a bug in how a server
+//! persists its state.
 
 use protocol::clue::{Clue, LOOK_AT};
 use raft_trace::Property::{

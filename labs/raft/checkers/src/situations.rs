@@ -25,8 +25,9 @@ enum EventKind {
     /// The server receives a vote. `stale` is true if the vote is for an older term.
     ReceivesVote { stale: bool },
     /// The server receives a follower's reply to entries or a snapshot. `stale` is true if the
-    /// request was from an older term. `late` is true if the reply may be out of order. Such a
-    /// reply acknowledges less than an earlier reply, or refuses after an earlier acknowledgement.
+    /// request was from an older term. `late` is true if the reply may be out of order. That is the
+    /// case if the reply acknowledges a lower index than an earlier reply, or is a refusal after an
+    /// acknowledgement.
     ReceivesAppendReply { stale: bool, accepted: bool, late: bool },
     /// The server answers a RequestVote. `term` and `log` compare the candidate's term and log with
     /// the server's own term and log.

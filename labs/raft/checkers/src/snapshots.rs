@@ -5,9 +5,9 @@
 //! committed. The other checks need no special cases for snapshots.
 //!
 //! After the request has arrived, the receiver may have that log. The receiver's reply does not
-//! prove that it has the log. In the paper, this reply cannot refuse, and some servers install a
-//! snapshot only after they have replied. No commit depends on the reply, because the entries of a
-//! snapshot are already committed.
+//! prove that it has the log. In the paper, the reply has no field to reject the snapshot, and some
+//! servers install a snapshot only after they have replied. No commit depends on the reply, because
+//! the entries of a snapshot are already committed.
 
 use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -18,8 +18,9 @@ use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Position};
 
 impl Checkers {
-    /// Converts an InstallSnapshot request to the equivalent AppendEntries request. The result goes
-    /// back only as far as the snapshot's entries were observed.
+    /// Converts an InstallSnapshot request to the equivalent AppendEntries request. The result
+    /// contains the snapshot's last entry and the entries before it, as far back as the checkers
+    /// have observed them.
     pub(crate) fn snapshot_as_append(&self, Install { term, leader, last, .. }: Install) -> Append {
         let (mut entries, mut prev) = (Vec::new(), last);
         while let Some((command, previous)) =
@@ -98,8 +99,8 @@ impl Checkers {
         Err(violation.servers([server]))
     }
 
-    /// Checks that `server` can know that `index` is committed, because its state machine restores
-    /// a snapshot at that index.
+    /// Checks the restore of a snapshot at `index` by the state machine of `server`. The server
+    /// must be able to know that `index` is committed.
     pub(crate) fn check_restore(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
         range::check_index(server, index)?;
         self.history.add(server, EventKind::Applies { index });

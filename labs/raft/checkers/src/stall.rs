@@ -22,7 +22,8 @@ const MAX_PROGRESS_DELAY: Duration = Duration::from_millis(1500);
 pub struct Stall {
     /// The elapsed time of the run when the cluster stopped making progress.
     pub since: Duration,
-    /// One or two sentences that describe the missing step and the code to look at.
+    /// One or two sentences that say which step of the protocol did not happen, and which code to
+    /// look at.
     pub cause: String,
 }
 
@@ -63,8 +64,8 @@ impl Checkers {
                 leader.accepted_commands.iter().copied().find(|(index, _)| *index > applied)
             };
             let (index, accepted_at) = next_command(leader)?;
-            // Date the stall from the first leader that accepted a command, because tests submit
-            // the same command to one leader after another.
+            // The stall starts when the first leader accepted a command, because tests submit the
+            // same command to one leader after another.
             let first_accepted_at =
                 self.leaders.values().filter_map(next_command).map(|(_, time)| time).min()?;
             let [waiting_since, stalled_since] =

@@ -11,14 +11,15 @@ use super::Checkers;
 use super::violation::{SafetyResult, Violation};
 use crate::{ServerId, Term, range};
 
-/// The highest observed term and the highest binding term of a server. Other servers rely on a
-/// binding term, so the server must not forget it.
+/// The highest observed term and the highest binding term of a server. A term is binding if other
+/// servers rely on what the server did in it, such as a vote. The server must not forget a binding
+/// term.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Terms {
     /// The highest term that was observed for the server.
     pub(crate) highest: Term,
-    /// The highest term in which the server voted for another server or was leader, or of which it
-    /// acknowledged an entry. Forgetting this term is unsafe.
+    /// The highest term that the server must not forget. The server voted for another server in
+    /// this term, was its leader, or acknowledged an entry from it.
     pub(crate) binding: Term,
 }
 

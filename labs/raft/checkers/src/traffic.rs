@@ -172,7 +172,8 @@ pub enum Reply {
     PreVote,
     /// A reply that could not be parsed.
     Other,
-    /// There is no reply, because the handler does not exist, has failed or is gone.
+    /// The RPC returned an error instead of a reply, for example because the handler does not exist
+    /// or has failed.
     Error,
 }
 
@@ -181,7 +182,8 @@ pub enum Reply {
 pub enum PendingRequest {
     /// A RequestVote request, with the candidate's term.
     Vote(Term),
-    /// An AppendEntries request, with the leader's term and the position at which the request ends.
+    /// An AppendEntries request, with the leader's term and the position of the request's last
+    /// entry (see [`Append::last`]).
     Append(Term, Position),
     /// An InstallSnapshot request, with the leader's term and the position of the snapshot's last
     /// entry.

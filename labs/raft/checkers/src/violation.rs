@@ -16,11 +16,11 @@ pub struct Violation {
     pub(crate) terms: Vec<Term>,
     /// The log index that is involved in the violation, if any.
     pub(crate) index: Option<LogIndex>,
-    /// If a server applied an index out of order, the last index that the server had applied
-    /// before.
+    /// The last index that the server had applied before the violation. This field is for a server
+    /// that applied an index out of order.
     pub applied_before: Option<LogIndex>,
-    /// The course rule that was broken, if the behaviour breaks only that rule and not Raft's
-    /// safety.
+    /// The course rule that was broken. This field is for behaviour that breaks a course rule but
+    /// does not violate Raft's safety.
     pub(crate) rule: Option<CourseRule>,
 }
 

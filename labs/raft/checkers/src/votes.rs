@@ -85,8 +85,8 @@ impl Checkers {
         self.record_departure(Violation::new(ElectionSafety, message).servers([server]));
     }
 
-    /// Checks the `reply` of a voter to a RequestVote. `terms_before` contains the voter's highest
-    /// term and binding term when the request arrived.
+    /// Checks the `reply` of a voter to a RequestVote. `terms_before` contains the voter's
+    /// [`Terms`] at the time when the request arrived.
     pub(crate) fn check_vote_reply(
         &mut self,
         incarnation: Incarnation,
@@ -158,9 +158,10 @@ impl Checkers {
         let message =
             format!("server {server} votes for {new_vote} in term {term}, but had {action}{since}");
         self.history.add(server, EventKind::Votes { term, candidate });
-        // A server may request votes after it has voted for another server in the same term. This
-        // proves that it forgot the vote only if it restarted in between. Within one incarnation,
-        // the request may be sent late, after the server has given up its candidacy.
+        // A server may request votes after it has voted for another server in the same term. Such a
+        // request proves that the server forgot its vote only if the server restarted in between.
+        // Without a restart, the request may just have been sent late, after the server gave up its
+        // candidacy.
         let has_forgotten = candidate == server && earlier.incarnation < number && !earlier.is_late;
         let is_unsafe =
             has_forgotten || self.is_unsafe_vote_change(server, term, earlier, Some(candidate));
@@ -177,8 +178,9 @@ impl Checkers {
     /// from `old_vote` to `new_vote`. `new_vote` is `None` if the server has cleared its vote, and
     /// so may vote again.
     ///
-    /// A server's vote for itself matters only if the server becomes leader, and its majority is
-    /// checked in that case. A vote for a server that has already won changes nothing.
+    /// A server's vote for itself matters only if the server becomes leader. In that case, the
+    /// checkers verify that the server had a majority. A vote for a server that has already won
+    /// changes nothing.
     pub(crate) fn is_unsafe_vote_change(
         &self,
         server: ServerId,
@@ -203,8 +205,8 @@ impl Checkers {
         vote: Vote,
     ) -> &'static str {
         match self.leaders.get(&term) {
-            // A former leader may have stepped down unobserved and persisted the cleared vote, so a
-            // restart is not blamed.
+            // Do not blame a restart if the server has led this term. The server may have stepped
+            // down without the checkers noticing, and then cleared and persisted its vote.
             Some(leader) if leader.server == server => ", before it led that term",
             _ if vote.incarnation == self.servers[server].incarnation => "",
             Some(leader) if leader.sent_to[server].has_accepted => {
@@ -214,9 +216,9 @@ impl Checkers {
         }
     }
 
-    /// Checks the election restriction for a granted vote. The voter's log is at least as up to
-    /// date as the log that the voter is known to have. A candidate whose log (ending at `last`) is
-    /// less up to date than that known log must not get the vote.
+    /// Checks the election restriction for a granted vote. The candidate's log ends at `last`. The
+    /// voter must not grant the vote if that log is less up to date than the log that the voter is
+    /// known to have. The voter's real log is at least as up to date as its known log.
     fn check_election_restriction(
         &mut self,
         voter: ServerId,

@@ -173,8 +173,9 @@ pub fn entries(cluster: &Cluster) -> Result {
     })
 }
 
-/// Changes the log of one of the two servers other than `lagging`, and crashes that server after
-/// its `nth` save. Returns the IDs of that server and of the remaining server.
+/// Changes the log of a server, and crashes that server after its `nth` save. The cluster has three
+/// servers, and `lagging` is never the crashed server. Returns the IDs of the crashed server and of
+/// the third server.
 fn crash_on_log_change(
     cluster: &Cluster,
     lagging: ServerId,
@@ -202,7 +203,8 @@ fn crash_on_log_change(
 }
 
 /// Runs `round` for each combination of a cause and a save number from 1 to `MAX_SAVES`. `round`
-/// returns whether it reached the intended situation. If no round did, a few more rounds are run.
+/// returns whether it produced the situation that is needed to check `property`. If no round
+/// produced that situation, a few more rounds are run.
 fn run_crash_rounds<C: Copy>(
     cluster: &Cluster,
     property: &'static str,

@@ -22,8 +22,8 @@ pub(crate) fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy:
     CourseRule::NoBlankEntries.broken(failure)
 }
 
-/// Extends the message of the violation `gap` to report a possible cause. The server has skipped
-/// the entry at `index`, which may be a blank entry.
+/// Adds a possible cause to the message of `gap`. The violation `gap` reports that a server did not
+/// apply the entry at `index`. That entry may be a blank (no-op) entry.
 pub(super) fn explain_skipped_blank(mut gap: Violation, index: LogIndex) -> Violation {
     gap.message = format!(
         "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count \

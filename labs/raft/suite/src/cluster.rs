@@ -184,9 +184,9 @@ impl Cluster {
         self.lab().observers.situation_ids()
     }
 
-    /// Waits for the next server that performs the action `trigger`, and returns its ID. Returns
-    /// `None` if `timeout` expires or if the cluster does not track situations (see
-    /// `Setup::situations`).
+    /// Waits until a server performs the action `trigger`, and returns the ID of that server.
+    /// Returns `None` if `timeout` expires, or if the cluster does not track the events at its
+    /// servers (see `Setup::situations`).
     pub fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
         self.lab().observers.register_trigger(trigger)?.wait_timeout(timeout)
     }
@@ -247,8 +247,9 @@ impl Cluster {
         Ok(self.attach_rpc_server(incarnation, instance, Some(inspector)))
     }
 
-    /// Creates the RPC server that handles requests to `instance`, and returns it together with the
-    /// instance. The observers see the requests if they need the traffic.
+    /// Creates the RPC server that handles requests to `instance`, and returns both the instance
+    /// and the RPC server. If the observers check network traffic, they also receive each incoming
+    /// request.
     fn attach_rpc_server(
         &self,
         incarnation: Incarnation,

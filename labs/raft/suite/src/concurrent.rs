@@ -59,7 +59,7 @@ pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
 }
 
 /// Returns the term in which `leader` is the leader, or `None` if that server is no longer the
-/// leader.
+/// leader. With `Prelude::OneCommand`, this function submits a command to find out.
 fn leading_term(cluster: &Cluster, leader: ServerId, prelude: Prelude) -> Option<Term> {
     match prelude {
         Prelude::OneCommand => Some(cluster.submit(leader, &Command::Int(1))?.term),

@@ -10,8 +10,8 @@ use super::{Cluster, election_time};
 /// Specifies whether a test expects the leader and its term to stay the same while nothing fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderStability {
-    /// The leader and its term must stay the same (COMP385). The exception is when a disconnected
-    /// former leader steps down and then reconnects.
+    /// The leader and its term must stay the same (COMP385). They may change only if a former
+    /// leader steps down while it is disconnected, and then reconnects.
     Lasting,
     /// Any server may be the leader. A term change only causes a warning (CS350).
     Any,

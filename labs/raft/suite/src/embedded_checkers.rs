@@ -117,8 +117,9 @@ impl RaftCheckers {
     }
 }
 
-/// Relaxes the result of a property check for a lab that only builds on Raft. Undecodable messages
-/// cost no points in such a lab, and the servers do not have to report their Raft updates.
+/// Relaxes the result of a property check for a lab that uses Raft to implement another service. In
+/// such a lab, messages that the checkers cannot decode cost no points. The servers also do not
+/// have to report the updates that Raft delivers to them.
 fn relax_property_check(mut check: PropertyCheck) -> PropertyCheck {
     let update_properties = [Property::NoGaps, Property::StateMachineSafety].map(Property::name);
     if check.checks == 0 && update_properties.contains(&check.property) {
@@ -127,7 +128,7 @@ fn relax_property_check(mut check: PropertyCheck) -> PropertyCheck {
     PropertyCheck { avoidable: false, ..check }
 }
 
-/// Forwards the events of another lab's cluster to the Raft checkers.
+/// Forwards a cluster's events to the Raft checkers, in a lab that builds on Raft.
 struct CheckerObserver<E> {
     checkers: RaftCheckers,
     get_update: fn(&E) -> Option<&Update>,

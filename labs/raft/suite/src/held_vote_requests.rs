@@ -1,8 +1,9 @@
 //! Holds back the vote requests of a candidate, so that a test can deliver them later.
 //!
-//! With pre-votes, a server that joins an election late never requests a real vote. However, the
-//! network can delay a real vote request in any design. The candidate never receives the reply to a
-//! delayed request, so only the checkers can verify that reply.
+//! A test cannot rely on a server that joins an election late, because with pre-votes such a server
+//! never requests a real vote. However, the network can delay a real vote request in any design.
+//! The candidate never receives the reply to a delayed request, so only the checkers can verify
+//! that reply.
 
 use labkit::Result;
 use labkit::cluster::{Messages, Sent};
@@ -118,9 +119,10 @@ impl Cluster {
     /// crashed and missed an election. Returns the term of the request, or `None` if no request was
     /// sent.
     ///
-    /// If `held` contains captured requests, the voter receives the request addressed to it.
-    /// Otherwise, the late servers restart and begin their own election. Until the voter answers
-    /// one of their requests, it is restarted repeatedly, so that its election timer never expires.
+    /// If `held` contains captured requests, the voter receives the captured request that is
+    /// addressed to it. Otherwise, the late servers restart and begin their own election. This
+    /// function then restarts the voter repeatedly until the voter answers a request, so that the
+    /// voter's election timer never expires.
     pub(crate) fn request_vote_again(
         &self,
         voter: ServerId,

@@ -89,8 +89,8 @@ fn explain_missing_leader(
     if was_leader {
         return format!("nobody was seen to lead in time{}", cluster.no_leader_reason(crash_time));
     }
-    // Another server had already replaced the crashed leader and is still leading, so the crash did
-    // not cause an election.
+    // The server had already stopped being the leader before the test crashed it. The message
+    // therefore reports the unexpected change of leader.
     format!(
         "server {leader} was elected, but no longer led {} s later, although no server and no \
          message had been lost since{}",

@@ -73,8 +73,8 @@ impl Observers {
         }
     }
 
-    /// Creates the observers for a Raft that runs inside another lab. Only the safety checkers are
-    /// enabled.
+    /// Creates the observers for a Raft cluster in a lab that builds on Raft. Only the safety
+    /// checkers are enabled.
     pub(super) fn for_embedded_raft(safety: Arc<Safety>, checks_traffic: bool) -> Self {
         Self { traces_messages: false, ..Self::new(safety, checks_traffic, None, None) }
     }
@@ -195,8 +195,9 @@ impl Observers {
         }
     }
 
-    /// Checks the `storage` that a new incarnation is about to receive. Adds a hint for the
-    /// diagnosis if a restarted server should have saved state, but its storage is empty.
+    /// Checks the `storage` that a server receives when it starts. If a restarted server should
+    /// have saved state but its storage is empty, this adds a debugging hint to the run's
+    /// diagnosis.
     pub(super) fn on_restore(&self, incarnation: Incarnation, storage: &Persister) {
         if incarnation.number > 1
             && !storage.began_with_state()

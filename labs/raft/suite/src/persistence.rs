@@ -106,8 +106,8 @@ pub const LAGGING_FOLLOWERS_STEPS: &[&str] = &[
     "10. Agree on five servers",
 ];
 
-/// Checks that five servers recover when the followers that were disconnected longest restart
-/// first.
+/// Checks that five servers recover when the two followers that lag behind are the first servers to
+/// restart.
 pub fn recovery_with_lagging_followers(cluster: &Cluster) -> Result {
     const ROUNDS: u32 = 5;
     let mut commands = 11..;

@@ -67,7 +67,7 @@ pub(crate) fn build_with_state(
     Some(Box::new(Proxy::new(submission.start::<Internals>(&name, &state, Env::default())?)))
 }
 
-/// Forwards the methods of the Raft traits to a hosted server object.
+/// Forwards the methods of the Raft traits to a server in a node process.
 struct Proxy<C> {
     server: Instance<C>,
     /// The newest log that the server has reported, with its version number. The log is cached so

@@ -8,7 +8,7 @@
 //! - The server grants or refuses a vote.
 //! - The server receives a reply with a later term.
 //!
-//! Another test crashes a server at the moment when it does something that other servers rely on.
+//! The workload [`right_after`] crashes a server right after an action that other servers rely on.
 //! The checkers in [`safety`](super::safety) compare the state that a server reports after a
 //! restart with the state that it reported before.
 
@@ -136,8 +136,8 @@ const RESTARTS: u32 = 150;
 /// One in this many restarts is the restart of a candidate. All other restarts are restarts of the
 /// voter.
 const CANDIDATE_RESTART_PERIOD: u32 = 4;
-/// Range of the random delay between two restarts, in milliseconds. It is about the time until one
-/// of the four candidates requests a vote.
+/// Range of the random delay between two restarts, in milliseconds. The delay is roughly the time
+/// until one of the four candidates requests a vote.
 const RESTART_DELAY_MS: std::ops::RangeInclusive<u64> = 10..=130;
 
 /// Descriptions of the steps of the [`many_candidates`] workload.
@@ -150,8 +150,9 @@ pub const MANY_CANDIDATES_STEPS: &[&str] = &[
     "6. Restart a voter, and let a candidate ask it whose log is shorter, or longer but older",
 ];
 
-/// Checks on five servers that a voter keeps its term and its vote across restarts. Four candidates
-/// that cannot win request votes from the fifth server, which restarts between their requests.
+/// Checks on five servers that a voter keeps its term and its vote across restarts. Four servers
+/// are candidates, but none of them can win. They ask the fifth server for its vote, and the fifth
+/// server restarts between their requests.
 pub fn many_candidates(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(1, 5)?;

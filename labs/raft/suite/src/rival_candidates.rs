@@ -51,9 +51,9 @@ pub fn restarts_in_elections(cluster: &Cluster) -> Result {
 /// Releases the held replies of the `waiting` candidates one candidate at a time, and restarts
 /// `voter` before each release. `term` is the term before the election.
 ///
-/// Returns the terms of the vote requests that the voter has answered. Omits a request if the other
-/// waiting server is already a candidate, because the voter may then have received both requests
-/// without a restart in between.
+/// Returns the terms of the vote requests that the voter has answered. A request is omitted if the
+/// other server in `waiting` is already a candidate. In that case, the voter may have received both
+/// requests without a restart in between.
 fn request_votes_in_turn(
     cluster: &Cluster,
     voter: ServerId,

@@ -21,8 +21,8 @@ pub const SLOW_STEPS: &[&str] = &[
     "5. Expect all of them applied",
 ];
 
-/// Checks on three servers that a state machine that reads the apply channel slowly does not block
-/// the rest of Raft. The leader and the term must stay the same.
+/// Checks that a slow state machine does not block the rest of Raft. The test uses three servers,
+/// whose state machines read the apply channel slowly. The leader and the term must stay the same.
 pub fn slow_state_machine(cluster: &Cluster) -> Result {
     cluster.step(1);
     let first = cluster.agree(1, 3)?;

@@ -16,8 +16,8 @@ use super::agree::random_command;
 use super::steering::{DELIVERY_TIME, wait_until};
 use super::{Cluster, election_time, filters};
 
-/// Number of commands that a partitioned leader accepts and later loses. The other servers commit
-/// fewer entries during the partition, including blank entries.
+/// Number of commands that a partitioned leader accepts and later loses. This is more than the
+/// number of entries, including blank entries, that the other servers commit during the partition.
 const LOST_ENTRIES: usize = 12;
 
 /// Descriptions of the steps of the [`late_entries`] workload.
@@ -59,8 +59,9 @@ fn deliver_late_append(cluster: &Cluster, has_entry: bool) -> Result<bool> {
     let late_request = cluster.hold(requests.to(follower).at_most(1));
     cluster.submit_any(leader, has_entry.into());
     let is_held = late_request.wait_for(1, election_time());
-    // Hold back the acknowledgements, so that the next entry is not committed yet. Many
-    // implementations reject a request that starts among entries that they know to be committed.
+    // Hold back the acknowledgements, so that the next entry is not committed yet. Otherwise, many
+    // implementations would reject the delayed request, because it starts before their commit
+    // index.
     let acknowledgements =
         cluster.hold(filters::acknowledgements(last_index.load(Ordering::Relaxed) + 1));
     let started = cluster.submit(leader, &random_command());

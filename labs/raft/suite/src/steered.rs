@@ -1,9 +1,11 @@
 //! Workloads that drive a cluster into situations in which known Raft bugs cause visible damage.
 //!
 //! The checkers detect these bugs in the messages, but only if the messages can be decoded. These
-//! workloads make the bugs visible in the applied entries or in the leadership, for any message
-//! format. The steps only check for progress, because two commands at one index or two leaders in
-//! one term fail every test automatically.
+//! workloads make the bugs visible for any message format, because they lead to wrong applied
+//! entries or wrong leaders.
+//!
+//! The workloads themselves only check that the cluster makes progress. Every test already fails
+//! automatically if two commands are applied at one index, or if two servers lead one term.
 
 use labkit::Result;
 use labrt::thread;
@@ -29,8 +31,8 @@ pub const FIGURE8_STEPS: &[&str] = &[
 ];
 
 /// Drives three servers through Figure 8 of the Raft paper. A faulty leader commits an entry of an
-/// earlier term by counting its replicas. It then applies a command that the next leader overwrites
-/// (§5.4.2).
+/// earlier term by counting the entry's replicas. That leader then applies a command that the next
+/// leader overwrites (§5.4.2).
 pub fn figure8(cluster: &Cluster) -> Result {
     cluster.run_until_reached("replicas of an earlier term's entry do not count", ROUNDS, |round| {
         cluster.step(1);
@@ -71,10 +73,10 @@ pub fn figure8(cluster: &Cluster) -> Result {
 }
 
 /// Lets `leader` win another election while it has many unreplicated entries of an earlier term.
-/// Returns whether the leader sends some of these entries before its blank entry.
+/// Returns whether the leader sends some of these entries without its no-op entry, which is the
+/// blank entry that a new leader may append.
 ///
-/// The long log is needed, because blank entries prevent the Figure 8 situation when logs are
-/// short.
+/// The log must be long, because with a short log the no-op entry prevents the Figure 8 situation.
 fn figure8_with_long_log(cluster: &Cluster, leader: ServerId) -> Result<bool> {
     cluster.disconnect_all([leader, cluster.after(leader, 1)]);
     cluster.submit_any(leader, BACKLOG_ENTRIES);
@@ -99,9 +101,10 @@ pub const DEPOSED_LEADER_STEPS: &[&str] = &[
     "6. Reconnect B, and agree on three servers",
 ];
 
-/// Checks on three servers that a deposed leader cannot commit with a follower of the new leader
-/// (§5.1). If the follower accepts the stale entries, or the deposed leader counts a rejection as a
-/// success, two different commands are committed at one index.
+/// Checks that a deposed leader cannot commit entries by replicating them to a follower of the new
+/// leader (§5.1). The test uses three servers. If the follower accepts the stale entries, or the
+/// deposed leader counts a rejection as a success, two different commands are committed at one
+/// index.
 pub fn deposed_leader(cluster: &Cluster) -> Result {
     // Run two rounds. The new leader's log is empty in the first round, and has entries in the
     // second.
@@ -115,8 +118,8 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         let term = cluster.term_of(a);
-        // Hold back entries of leader A for later delivery, because a disconnected leader may step
-        // down before it reaches a follower again.
+        // Hold back the entries that leader A sends now, and deliver them later. Once A is
+        // disconnected, it may step down before it can send anything to a follower.
         let held_entries = cluster.hold(filters::nonempty_appends().from(a));
         if round > 1 {
             cluster.submit(a, &random_command());
@@ -143,8 +146,9 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
     })
 }
 
-/// Delays the reply to a heartbeat until the logs of both the leader and the follower are longer
-/// than the prefix that the reply acknowledges. Returns whether the cluster reached this situation.
+/// Delays a follower's reply to a heartbeat. The reply acknowledges a prefix of the log. It is
+/// delivered when the logs of both the leader and the follower are longer than that prefix. Returns
+/// whether the cluster reached this situation.
 fn delay_heartbeat_reply(cluster: &Cluster) -> Result<bool> {
     cluster.step(1);
     let old_leader = cluster.one_leader()?;

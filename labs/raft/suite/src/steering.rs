@@ -14,11 +14,11 @@ pub(crate) const DELIVERY_TIME: Duration = Duration::from_millis(20);
 /// A wait that is too short to trigger an election. Any election timeout that works with ten
 /// heartbeats per second is longer.
 pub(crate) const SHORT_WAIT: Duration = Duration::from_millis(100);
-/// A number of entries that exceeds the batch size of most Raft implementations that limit the size
-/// of a request.
+/// Number of entries in a backlog. Some Raft implementations limit the size of a request, and most
+/// of them need several requests for this many entries.
 pub(crate) const BACKLOG_ENTRIES: usize = 70;
-/// Time allowed for an election that only one server can win, while other servers start elections
-/// that fail.
+/// Time allowed for an election that only one server can win. The other servers delay the winner by
+/// starting elections that fail.
 const SLOW_ELECTION_DEADLINE: Duration = Duration::from_secs(20);
 /// Maximum number of additional rounds that a test runs if no round has reached the intended
 /// situation.
@@ -37,9 +37,9 @@ pub(crate) fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool)
 }
 
 impl Cluster {
-    /// Calls `round` `rounds` times to drive the cluster into the situation that tests `property`.
-    /// If no round reaches the situation, runs up to `MAX_EXTRA_ROUNDS` more rounds. Records the
-    /// result for the report.
+    /// Calls `round` repeatedly to drive the cluster into the situation that tests `property`.
+    /// `rounds` is the normal number of calls. If no round reaches the situation, runs up to
+    /// `MAX_EXTRA_ROUNDS` more rounds. Records the result for the report.
     ///
     /// `round` receives the round number, starting at 1, and returns whether it reached the
     /// situation.

@@ -85,7 +85,8 @@ impl SendTap for OutgoingTap {
     }
 }
 
-/// Observes the requests that one incarnation receives, and its replies.
+/// Observes the requests that one incarnation of a server receives, and the replies that it sends.
+/// An incarnation lasts from a start of the server to its next crash.
 pub(super) struct IncomingTap {
     pub(super) observers: Arc<Observers>,
     pub(super) receiver: Incarnation,

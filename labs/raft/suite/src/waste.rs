@@ -38,7 +38,7 @@ const MAX_PAUSE_MS: u64 = 20;
 /// Maximum median time to apply a batch without a warning. It equals two round trips at maximum
 /// latency.
 ///
-/// Consider a leader that sends entries only with its heartbeats, ten times per second. It needs at
+/// For comparison, a leader that sends entries only with its ten heartbeats per second needs at
 /// least 50 ms plus a round trip for half of the entries.
 const MAX_MEDIAN_APPLY_TIME: Duration = Duration::from_millis(40);
 /// Interval between two checks of whether the leader has applied a command.

@@ -87,8 +87,8 @@ impl Applied {
         });
     }
 
-    /// Returns an event sink that records the commands and snapshots of an incarnation whose state
-    /// machine takes snapshots.
+    /// Returns an event sink that records the commands and snapshots of `incarnation`. Use this
+    /// sink if the server's state machine takes snapshots.
     pub(super) fn snapshot_event_sink(self: &Arc<Self>, incarnation: Incarnation) -> Events<Event> {
         let (applied, instance) = (Arc::clone(self), self.register_instance(incarnation));
         Events::new(move |event| match event {
@@ -101,8 +101,9 @@ impl Applied {
         })
     }
 
-    /// Records an update that a running server has passed to the state machine of a lab that builds
-    /// on Raft. The snapshot data of such a state machine cannot be checked.
+    /// Records an update that a running server has passed to its state machine. This method is for
+    /// labs that build on Raft. Such a lab has its own state machine, so the snapshot data cannot
+    /// be checked.
     pub(super) fn record_update(&self, incarnation: Incarnation, update: &Update) {
         let instance = self.state.lock().current_instances[incarnation.server];
         match update {
@@ -237,8 +238,9 @@ impl AppliedState {
             let stale = violation(Property::NoGaps, detail);
             return stale.map_err(|error: Violation| error.of_rule(CourseRule::IndicesOnlyRise));
         }
-        // Skip this check if there is no `data`. The state machine of another lab may apply and
-        // save entries after its server has crashed, and the checkers do not see those entries.
+        // Skip this check if there is no `data`, as in a lab that builds on Raft. The state machine
+        // of such a lab may apply and save entries after its server has crashed. The checkers do
+        // not see those entries.
         if data.is_some() && index > 0 && self.log.at(index).is_none() {
             return violation(
                 Property::CommitRule,

@@ -34,9 +34,9 @@ pub enum Property {
     /// A server keeps the entries that it has acknowledged, even across a restart, until a leader
     /// sends conflicting entries (§5.3, Figure 2).
     AcknowledgedEntriesStay,
-    /// An entry is committed and applied only after a majority has stored it, together with an
-    /// entry of the leader's current term. The entry of the current term is either the same entry
-    /// or a later entry (§5.3, §5.4.2).
+    /// An entry is committed and applied only after a majority has stored it. That majority must
+    /// also have stored an entry of the leader's current term, at the same index or a later index
+    /// (§5.3, §5.4.2).
     CommitRule,
     /// A server applies every index exactly once and in order (§5.3).
     NoGaps,

@@ -28,8 +28,9 @@ pub struct Weather;
 
 impl Contract for Weather {
     const KIND: &'static str = "weather";
-    // Let calls overlap without simulated time passing. Simultaneous calls have no defined order.
-    // The tests would also notice if the aggregator's process gained or lost any time.
+    // Let the calls of several test threads overlap, without a delay on the simulated clock.
+    // Simultaneous calls have no defined order. The tests check exact times, so they would notice
+    // any time that the aggregator's process gained or lost.
     const GATHERS_CALLS: bool = true;
     /// The solution to run, the number of stations, and the averaging period.
     type Init = (Solution, usize, Duration);

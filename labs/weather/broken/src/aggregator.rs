@@ -18,8 +18,8 @@ struct Sum {
     count: usize,
 }
 
-/// Runs an aggregator that follows the selected rules. This function implements both solutions, so
-/// that a bug appears in the tests of both.
+/// Runs an aggregator that behaves as `rules()` specifies. This function serves as both the mutex
+/// solution and the channel solution, so that a bug appears in the tests of both.
 ///
 /// If `LOCKS` is `true`, the aggregator takes a lock. The mutex solution must take a lock, and the
 /// channel solution must not.

@@ -25,7 +25,7 @@ use contracts::weather::Aggregator;
 use aggregator::aggregator;
 use rules::{Lock, rules};
 
-/// The submission name of the pair of aggregators that has no bug.
+/// The name that selects the submission without a bug.
 pub const RIGHT: &str = "plain-weather";
 
 /// Returns the names of all bugs.

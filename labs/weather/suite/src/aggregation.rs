@@ -134,11 +134,13 @@ impl<'a> Aggregation<'a> {
         }
     }
 
-    /// Receives and checks one report that has been waiting for a slow reader. The report must be
-    /// correct for a batch that ended at most one period after its first station call.
+    /// Receives and checks a report that the test reads late, so that the aggregator had to wait to
+    /// send it. The reported value must be correct for a batch that ended at most one period after
+    /// the batch's first station call.
     ///
-    /// A batch may be shorter than a period if it started late because the previous report was
-    /// waiting. Some solutions keep a fixed schedule, and others keep a fixed batch length.
+    /// A batch starts late if the aggregator had to wait to send the previous report. Such a batch
+    /// may be shorter than a period, because some solutions keep a fixed schedule. Other solutions
+    /// keep a fixed batch length.
     pub(super) fn receive_delayed_report(&mut self) -> Result<(), Failure> {
         let Some(report) = self.host.report(TOLERANCE.time()) else {
             return Err(self.ctx.overdue(format!(

@@ -147,8 +147,9 @@ pub(super) fn quit_early(ctx: &Context, solution: Solution) -> Result {
     observe_and_quit(ctx, solution, &course_setup(10, PERIOD), PERIOD / 2)
 }
 
-/// Tests a reader that lets each report wait for most of a period. Half of the stations answer in
-/// time. The others answer while the report is waiting.
+/// Tests the aggregator with a slow reader, which delays receiving each report for most of a
+/// period. Half of the stations answer in time. The other stations answer while the report is
+/// waiting to be received.
 pub(super) fn slow_reader(ctx: &Context, solution: Solution) -> Result {
     const BATCH_COUNT: u32 = 4;
     let answer = |id, _| AnswerTiming::After(if id % 2 == 0 { PERIOD / 2 } else { PERIOD * 3 / 2 });

@@ -32,8 +32,8 @@ impl Moment {
         Self { elapsed, idle: elapsed.saturating_sub(world::stepping()) }
     }
 
-    /// Returns whether all work triggered at this moment had either finished or blocked by the
-    /// moment `other`. Returns `false` if the moments are at most `slack` apart.
+    /// Returns whether all work that was triggered at `self` had either finished or blocked by the
+    /// time `other`. Returns `false` if the two moments are at most `slack` apart.
     pub(super) fn is_certainly_before(self, other: Self, slack: Duration) -> bool {
         self.idle + slack < other.idle
     }

@@ -24,8 +24,8 @@ pub(super) enum AnswerTiming {
     Never,
 }
 
-/// A function that takes a station ID and a batch number, and returns when that station answers in
-/// that batch.
+/// A function that takes a station ID and a batch number. Its result specifies how long that
+/// station takes to answer in that batch.
 pub(super) type StationBehaviour = Arc<dyn Fn(usize, usize) -> AnswerTiming + Send + Sync>;
 
 /// Returns the station behaviour of the course's tester. One call in ten is never answered. Half of
@@ -137,8 +137,9 @@ impl Stations {
         calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
     }
 
-    /// Returns the temperatures that the average of `batch` must or may include, if the batch ended
-    /// at `end`. `slack` is the tolerance for the end time.
+    /// Returns the temperatures for the average of `batch`, which ended at `end`. The average must
+    /// include each answer that certainly arrived before `end`. It may include the other answers
+    /// that arrived no later than `slack` after `end`.
     pub(super) fn expected_average(
         &self,
         batch: usize,

@@ -161,8 +161,9 @@ fn test_row(result: &TestDetection, bug: &Bug) -> TestRow {
     }
 }
 
-/// Describes the result of exploring for `bug`. If no exploration was run, returns a hint to run
-/// one, or `None` if exploring is not expected to find the bug.
+/// Describes the result of searching for `bug` with random scenarios (exploration). If no
+/// exploration was run, returns a hint to run one, or `None` if exploration is not expected to find
+/// the bug.
 fn exploration_text(bug: &Bug) -> Option<String> {
     let Some(Explored { runs, wall_s, found, message }) = &bug.explored else {
         let hint = "Exploring should find it; add --explore 60s to try.";

@@ -41,7 +41,8 @@ struct AuditPage {
     bundle: Bundle,
 }
 
-/// Template data for one lab, with the faulty and correct solutions that its suites were run on.
+/// Template data for one lab. It includes the faulty and the correct solutions on which the lab's
+/// suites were run.
 #[derive(Serialize)]
 struct LabView {
     name: String,

@@ -33,8 +33,8 @@ struct BugLink {
     name: String,
 }
 
-/// The tests of one suite whose bugs are all caught by other tests too. Each test is listed with
-/// the number of bugs that it catches.
+/// The tests of one suite that are not the only test to catch any bug. Each test is listed with the
+/// number of bugs that it catches.
 #[derive(Serialize)]
 struct SuiteCatches {
     id: String,

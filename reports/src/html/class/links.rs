@@ -12,8 +12,8 @@ use crate::class::Row;
 use crate::plain_text::sanitize_line;
 use crate::score::Score;
 
-/// Extensions of the files that a browser only displays as text or downloads. A browser might run
-/// scripts in any other kind of file.
+/// File extensions that are safe to link to, because a browser only shows such a file as text or
+/// downloads it. A browser might run scripts in any other kind of file.
 const SAFE_EXTENSIONS: [&str; 16] = [
     "7z", "csv", "diff", "go", "gz", "java", "md", "patch", "py", "rar", "rs", "tar", "tgz",
     "toml", "txt", "zip",
@@ -119,8 +119,10 @@ impl LinkBuilder {
     }
 
     /// Returns the URL of `target` for a page in `folder`. The URL is usually relative, so that the
-    /// page and the target can be moved together. It is absolute if a relative URL would need `..`,
-    /// and either `has_symlink` is set or the two paths share only the root directory.
+    /// page and the target can be moved together.
+    ///
+    /// If `target` is outside `folder`, the URL is absolute in two cases: `has_symlink` is set, or
+    /// the two paths share only the root directory.
     fn url_from_folder(&self, folder: &Path, target: &Path) -> String {
         let common_len = folder.iter().zip(target).take_while(|(a, b)| a == b).count();
         let levels_up = folder.iter().count() - common_len;

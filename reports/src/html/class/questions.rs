@@ -1,4 +1,4 @@
-//! Builds the HTML form in which an instructor answers the open grading questions of a class. The
+//! Builds the HTML form that shows an instructor the unanswered grading questions of a class. The
 //! script `answers.js` combines the selected answers into one command.
 
 use protocol::harmless;
@@ -9,8 +9,8 @@ use crate::class::{Answer, Class, Question, Row, Status, Topic};
 use crate::plain_text::sanitize_line;
 use crate::replay;
 
-/// If a review question offers this choice, it asks which of two uploads to grade. That kind of
-/// question does not accept a student ID as its answer.
+/// The choice that identifies a question about which of two uploads to grade. Such a question does
+/// not accept a student ID as its answer.
 const OTHER_UPLOAD_CHOICE: &str = "other";
 
 /// Data for the template `class-questions.html`.
@@ -23,7 +23,7 @@ pub(super) struct QuestionForm {
     students: Vec<[String; 2]>,
 }
 
-/// An open review question for the instructor, with the submissions whose grades depend on the
+/// An unanswered question for the instructor, with the submissions whose grades depend on the
 /// answer.
 #[derive(Serialize)]
 struct QuestionView {
@@ -57,7 +57,8 @@ struct Choice {
 }
 
 impl QuestionForm {
-    /// Builds the form for the open questions of `class`. Returns `None` if no question is open.
+    /// Builds the form for the unanswered questions of `class`. Returns `None` if there are no such
+    /// questions.
     pub(super) fn from_class(class: &Class, links: &LinkBuilder) -> Option<Self> {
         let has_list = class.list.is_some();
         let to_view =

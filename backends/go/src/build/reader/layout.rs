@@ -88,8 +88,9 @@ impl LabReader<'_> {
         let is_mentioned = |file: &Path| {
             let mut folders =
                 file.ancestors().skip(1).filter(|folder| !self.tested_folder.starts_with(folder));
-            // Unless `goes_up` is true, skip a mentioned folder that contains programs. The tests
-            // probably mention such a folder only to start these programs.
+            // Skip a folder that contains programs, even if the sources mention it. The tests
+            // probably mention such a folder only to start these programs. The folder is not
+            // skipped if `goes_up` is true.
             let is_data_folder = |folder: &Path| goes_up || !has_programs(folder);
             path_parts.contains(base_name(file).as_os_str())
                 || folders.any(|folder| {

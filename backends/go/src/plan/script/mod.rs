@@ -51,8 +51,9 @@ pub(crate) struct Program {
 pub(crate) struct Script {
     /// Path of the script within the lab, such as `main/test-mr.sh`.
     pub(crate) file: PathBuf,
-    /// The folder in the lab under which the script is graded. It is the folder of the package that
-    /// the script tests. If that package is unknown or has Go tests, it is the script's folder.
+    /// The folder that identifies the script's tests in the lab. This is normally the folder of the
+    /// package that the script tests. If that package is unknown or has Go tests, the script's own
+    /// folder is used.
     pub(crate) package: PathBuf,
     /// The programs and tests in the script. If the script cannot be run, this is an error with the
     /// line number and the reason.

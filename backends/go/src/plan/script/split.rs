@@ -75,8 +75,9 @@ pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
 
 /// Divides a script's statements into index ranges, first for the setup and then for each test.
 ///
-/// The setup ends with the last `go build` or `cd` before the first verdict. A test ends with the
-/// last verdict for any of its names.
+/// A *verdict* is a statement that prints the result of a test. The setup ends with the last
+/// `go build` or `cd` before the first verdict. A test ends with the last verdict for any of its
+/// names.
 fn find_sections(findings: &[StatementEffects]) -> Vec<Range<usize>> {
     let first = findings
         .iter()
@@ -104,7 +105,7 @@ fn find_sections(findings: &[StatementEffects]) -> Vec<Range<usize>> {
 /// shell.
 ///
 /// An earlier test is included completely if it changes the working directory. It is also included
-/// if it creates a variable or a file that is read later without being created again.
+/// if a later required statement reads a variable or a file that this test was the last to write.
 fn required_statements(
     findings: &[StatementEffects],
     sections: &[Range<usize>],

@@ -241,8 +241,9 @@ impl<'a> ScriptAnalyzer<'a> {
         Ok(())
     }
 
-    /// Marks the `echo` or `printf` command in `words` if it prints a line that starts with `--- `.
-    /// If the line is a verdict such as `--- NAME test: PASS`, also records the test's name.
+    /// If the `echo` or `printf` command in `words` prints a line that starts with `--- `, adds the
+    /// command to `self.marks`. If the line is a verdict such as `--- NAME test: PASS`, also
+    /// records the test's name.
     fn visit_echo(&mut self, words: &[Node], arguments: &[String]) -> ParseResult<()> {
         let is_option = |word: &&String| matches!(word.as_str(), "-e" | "-n" | "--");
         let printed: Vec<_> = arguments.iter().skip_while(is_option).map(String::as_str).collect();

@@ -54,7 +54,8 @@ pub(super) enum Connection {
 /// `Report`.
 pub(super) struct LockstepChannel {
     pipes: Pipes,
-    /// A hasher that contains the run's secret. It generates tickets that the node cannot predict.
+    /// A hasher that contains the run's secret. It generates a ticket for each `Turn`. A ticket is
+    /// a number that the node cannot predict, and must repeat in its report.
     secret_hasher: DefaultHasher,
     /// Number of `Turn` messages that have been sent to the node.
     turn_count: u64,
@@ -70,8 +71,9 @@ impl LockstepChannel {
 
     /// Sends `turn` to the node and waits for the node's report.
     fn exchange(&mut self, turn: Turn) -> Result<Report, Broken> {
-        // A stuck node has already been asked to report where it is stuck. That request came at a
-        // moment of real time, which the node must not use. So the node gets no further `Turn`.
+        // Do not send another `Turn` to a stuck node. The node has already been asked to report
+        // where it is stuck. The timing of that request depended on the real clock, and the node
+        // must not be able to use this information.
         if self.is_stuck.load(Ordering::Relaxed) {
             return Err(Broken::Unanswered);
         }
@@ -81,15 +83,16 @@ impl LockstepChannel {
         let ticket = secret.finish() as u32;
         self.pipes.send(&Turn { ticket, ..turn })?;
         let report: Report = self.pipes.receive()?;
-        // Reject a report that was written before its `Turn` arrived. A node that could report in
-        // advance could count the waiting messages to learn how long other nodes had worked.
+        // Reject a report that the node wrote before it received the `Turn`. If a node could report
+        // in advance, it could count the waiting messages, and so learn how long other nodes had
+        // worked.
         if report.ticket == ticket { Ok(report) } else { Err(Broken::Unasked) }
     }
 }
 
 impl Node {
-    /// Sends all queued events to the node, on the real clock. Events that are queued later are
-    /// sent by a later call.
+    /// Sends all queued events to the node. Used on the real clock. Events that are queued later
+    /// are sent by a later call.
     pub(super) fn flush_events(&self, sender: &Mutex<Sender<File>>) {
         let mut locked_sender = sender.lock().unwrap_or_else(PoisonError::into_inner);
         let events = std::mem::take(&mut self.inbox().events);
@@ -153,14 +156,14 @@ impl Node {
             let report = host::stand_still(|| self.exchange(turn));
             let Report { now: reported_now, wakes: requested_wake, waited, events, .. } =
                 report.unwrap_or_else(|error| self.fail_run(&error));
-            // The node can report any time, so limit the elapsed time to the granted time plus one
-            // step.
+            // The node could report a false time, so limit the elapsed time to the granted time
+            // plus `MAX_OVERRUN_NS`.
             let elapsed = reported_now.saturating_sub(now).min(until - now + MAX_OVERRUN_NS);
             let worked = elapsed.saturating_sub(waited);
             if now + elapsed > next_event && !launch.gathers_calls {
-                // Sleep, so that other threads can run during the node's time. The node models a
-                // separate machine, so other nodes must not wait for it or learn how long it
-                // worked.
+                // Sleep for the elapsed time, so that other threads can run in that period. The
+                // node models a separate machine, so other nodes must not wait for it or learn how
+                // long it worked.
                 thread::sleep(Duration::from_nanos(elapsed));
                 if self.inbox().is_stopped {
                     return;
@@ -177,7 +180,7 @@ impl Node {
     }
 
     /// Waits until the node has an event or is stopped, or until `wake_time`. If `runs_last` is
-    /// set, all other runnable threads then go first.
+    /// set, this method then lets all other runnable threads run before it returns.
     fn wait_for_work(&self, wake_time: Option<Duration>, runs_last: bool) {
         let has_work = || {
             let inbox = self.inbox();

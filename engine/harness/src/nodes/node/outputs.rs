@@ -28,9 +28,9 @@ const MAX_BUSY_THREADS: usize = 20;
 /// If an RPC fails only after this time or later, the judge assumes that the RPC ran into one of
 /// the network's random timeouts.
 const LONG_TIMEOUT: Duration = Duration::from_secs(1);
-/// Maximum time by which the failure of a timed-out RPC is delayed, so that it is delivered when
-/// the node runs anyway. Without this delay, a leader with unreachable peers would be woken
-/// needlessly once for each heartbeat.
+/// Maximum extra delay before a node is told that its RPC has timed out. The delay lets the failure
+/// wait until the node wakes up for another reason. Without the delay, a leader with unreachable
+/// peers would be woken needlessly once for each heartbeat.
 const TIMEOUT_SLACK: Duration = Duration::from_millis(100);
 
 impl Node {
@@ -112,8 +112,8 @@ impl Node {
 
     /// Spawns a thread that sends the node's RPC to `peer` and passes the reply back to the node.
     ///
-    /// `within` is the ID of the judge's call whose thread in the node sent the RPC, if there is
-    /// such a call. The new thread is marked as working for the judge's thread that made that call.
+    /// The node may send the RPC while it handles a call from the judge. `within` is then the ID of
+    /// that call, and the new thread is marked as working for the judge thread that made the call.
     fn send_rpc(
         self: &Arc<Self>,
         id: u32,
@@ -176,8 +176,9 @@ pub(super) fn protocol_violation(name: &str, reason: &str) -> Failure {
     Failure::new(FailureKind::Crash, message)
 }
 
-/// Exits this process without a record, with the same exit code or signal as a node that exited
-/// without a verdict. The parent process then sees how the node ended.
+/// Exits this process with the exit code or signal in `status`, and writes no record of the run.
+/// `status` comes from a node that exited without a verdict. The parent process then sees how the
+/// node ended.
 ///
 /// The simulation must be paused during this call.
 fn exit_like_node(status: i32) -> ! {

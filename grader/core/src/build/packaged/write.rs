@@ -13,9 +13,9 @@ use crate::build::cargo::{Artifact, BuildOutputs};
 use crate::build::prebuilt::{CONTRACTS, Prebuilt};
 use crate::plan::toolkit::Toolkit;
 
-/// Returns the bytes of this executable with the judge and the crates of `prebuilt` appended.
-/// `prebuilt` must include the judge and the suites, and not only the crates that a server is
-/// linked to.
+/// Returns the bytes of this executable, with the judge (the program that runs the tests) and the
+/// compiled crates of `prebuilt` appended. `prebuilt` must include the judge and the suites. The
+/// crates that a server links to are not enough.
 pub fn with_judge_and_crates(
     prebuilt: &Prebuilt,
     toolkit: &Toolkit,

@@ -1,8 +1,8 @@
 //! Builds a "class data sharing" archive of the classes and lambdas that a Java server uses. The
 //! JVM maps this archive into memory instead of loading, verifying and linking each class.
 //!
-//! The commands in the starters select the G1 garbage collector, because Java 17 starts fastest
-//! with it.
+//! The `java` commands in the starter code select the G1 garbage collector, because Java 17 starts
+//! fastest with G1.
 
 use std::fs;
 use std::io::{Cursor, Seek, Write};
@@ -91,8 +91,8 @@ pub(super) fn faster_arguments(
                 main,
             )
         })?;
-        // Keep the class list out of the submission's copy. The server could have written anything
-        // into the list, so no graded run may read it.
+        // Do not store the class list in the copy of the submission. The server could have written
+        // anything into the list, so no graded run may read the list.
         let list = single_file(
             CLASS_LIST_FILE,
             list_output.taken.remove(Path::new(CLASS_LIST_FILE))?.bytes,

@@ -102,8 +102,8 @@ impl ServerSpec {
         ))
     }
 
-    /// Returns the names of the modules that the servers' Python sources import and that are not
-    /// part of `files`.
+    /// Returns the names of the external modules that the servers' Python sources import. A module
+    /// is external if it is not part of `files`.
     fn external_imports(&self, files: &Files) -> BTreeSet<String> {
         let texts = text_files(&files.taken);
         let reachable_files = reach::from_commands(&texts, &self.commands().collect::<Vec<_>>());

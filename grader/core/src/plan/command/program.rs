@@ -12,8 +12,9 @@ use protocol::NodeCommand;
 
 use crate::machine::tools::Tool;
 
-/// Name of the folder that contains a version manager's shims. A shim spawns several processes to
-/// find the real program, and a server is not allowed to do that.
+/// Name of the folder that contains a version manager's shims (wrapper scripts). A shim spawns
+/// several processes to find the real program, and a server under test is not allowed to spawn
+/// them.
 const SHIMS_FOLDER: &str = "shims";
 
 /// The standard command name of the Python interpreter.
@@ -80,8 +81,9 @@ pub(crate) fn resolve_command_in(
         && program_name.contains('/')
         && standard_tool_name(&program_name).is_some()
     {
-        // A submission does not get read access to an installation by giving the path of its
-        // program. Such a program would fail to start, so remove it from the candidates.
+        // A submission may specify a tool by its path, but that does not give the submission read
+        // access to the tool's installation. The tool would then fail to start, so remove such
+        // paths from the candidates.
         let is_system_path =
             |path: &PathBuf| SYSTEM_FOLDERS.iter().any(|prefix| path.starts_with(prefix));
         let is_in_venv =
@@ -235,8 +237,8 @@ pub fn standard_tool_name(program: &str) -> Option<&'static str> {
     Tool::started_by(name).filter(|_| is_external).map(|tool| tool.name)
 }
 
-/// Entries of an installation that a program may need in addition to its `bin` folder. The last
-/// entry is a file, without which Python does not start in a virtual environment.
+/// Files and folders that an installed program may need next to its `bin` folder. Python does not
+/// start in a virtual environment without `VENV_CONFIG_FILE`.
 const INSTALLATION_ENTRIES: [&str; 7] =
     ["lib", "lib64", "libexec", "conf", "src", "pkg", VENV_CONFIG_FILE];
 

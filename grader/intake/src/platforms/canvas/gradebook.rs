@@ -65,7 +65,8 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
 /// Returns the column index of the `wanted` assignment.
 ///
 /// `wanted` may be `None` if the gradebook has only one assignment and that assignment has no
-/// grades yet. An assignment with grades may be an earlier lab.
+/// grades yet. An assignment with grades is never chosen automatically, because it may belong to an
+/// earlier lab.
 fn assignment_column(list: &List, wanted: Option<&str>) -> Result<usize> {
     // Canvas appends the ID of an assignment to its title, in parentheses.
     let title = |index: &usize| {

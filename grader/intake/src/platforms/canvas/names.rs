@@ -15,8 +15,9 @@ use crate::table::column::Column;
 use crate::table::{Row, Table};
 use crate::unpack::archive;
 
-/// Matches a Canvas file name, which has the form `lastfirst_[LATE_]USER_FILE_name.zip`. A typed
-/// text or a link has no file ID. With anonymous grading, the student's name is missing.
+/// Matches a Canvas file name, which has the form `lastfirst_[LATE_]USER_FILE_name.zip`. `USER` is
+/// the user ID, and `FILE` is the file ID. There is no file ID if the student typed a text or
+/// submitted a link instead of a file. With anonymous grading, the student's name is missing.
 static FILE_NAME_REGEX: LazyLock<Regex> = LazyLock::new(|| {
     let owner = r"(?:(LATE_)?(anon_[A-Za-z0-9]+)|([^A-Z\s.]*?)_(LATE_|late_)?(\d+))";
     compile_regex(&format!(r"^{owner}_(?:(\d+)_(.+)|((?:text|link)\.html))$"))
@@ -100,8 +101,8 @@ fn with_longer_owner(name: &ParsedName) -> Option<ParsedName> {
     Some(ParsedName { owner: Some(format!("{owner}_{}{rest}", name.user_id)), ..other })
 }
 
-/// Returns `true` if the owner in `name` matches the student with that user ID in `list`, or
-/// matches that student's group.
+/// Looks up the user ID of `name` in `list`. Returns `true` if the owner in `name` matches the name
+/// or the group of that student.
 fn is_owner_listed(list: &Table, name: &ParsedName) -> bool {
     let owner = letters_key(name.owner.as_deref().unwrap_or_default());
     let is_user_row = |row: &&Row| list.cell(row, Column::Id) == Some(&name.user_id);
@@ -129,9 +130,9 @@ fn are_canvas_names(names: &[&ParsedName]) -> bool {
             && name.user_id.starts_with("20")
             && name.user_id.parse::<Date>().is_ok()
     };
-    // If there are several files and all belong to one student, require IDs as long as those of a
-    // real Canvas installation. Also require (almost) distinct file names, because Canvas numbers
-    // files with the same name.
+    // If there are several files and all belong to one student, apply two more checks. The IDs must
+    // be as long as real Canvas IDs. At most one file name may be a duplicate, because Canvas adds
+    // a number to a repeated file name.
     let originals: BTreeSet<&String> = names.iter().map(|name| &name.original).collect();
     let is_one_student = names.len() == 1
         || (names.iter().all(|name| has_long_ids(name)) && names.len() <= originals.len() + 1);

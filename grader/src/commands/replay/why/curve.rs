@@ -1,9 +1,11 @@
-//! Tracks the failure rate of continuations over the time of a run, and chooses the time to measure
-//! next. A continuation is a rerun that uses new random numbers from a given time on.
+//! Measures how the failure rate of continuations depends on the time at which they start, and
+//! chooses the next time to measure. A continuation is a rerun of a failed run that uses new random
+//! numbers from a given time on.
 //!
-//! The rate starts at the test's normal failure rate and ends at 1. The search bisects the interval
-//! in which the rate rises most, until that interval covers only a few log lines. It starts with
-//! few continuations and adds more in each round, so it has a result whenever its time runs out.
+//! At time 0, the rate is the test's normal failure rate. At the end of the run, the rate is 1. The
+//! search bisects the interval in which the rate rises most, until that interval covers only a few
+//! log lines. The search starts with few continuations and adds more in each round, so it has a
+//! result whenever its time runs out.
 
 use std::collections::BTreeMap;
 
@@ -21,13 +23,15 @@ const MAX_INTERVAL_LINES: usize = 4;
 /// The search bisects an interval until it is no longer than the run's duration divided by this
 /// number.
 const INTERVAL_LENGTH_DIVISOR: u64 = 512;
-/// Maximum number of log lines in the reported window, counted from the start of the jump in the
-/// failure rate.
+/// Maximum number of log lines in the window, counted from the start of the jump in the failure
+/// rate. The window is the excerpt of the log that is shown for a jump.
 const MAX_WINDOW_LINES: usize = 12;
-/// The reported window may contain at most the log's line count divided by this number.
+/// The log excerpt that is shown for a jump may contain at most the log's line count divided by
+/// this number.
 const WINDOW_LINES_DIVISOR: usize = 20;
 
-/// Counts the total and the failed reruns that switched to new random numbers at the same time.
+/// The number of reruns for one sampled time, and how many of them failed. All these reruns switch
+/// to new random numbers at that time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FailureTally {
     pub(super) failed: u64,
@@ -180,9 +184,9 @@ impl FailureCurve {
         (self.line_times.len() / WINDOW_LINES_DIVISOR).clamp(1, MAX_WINDOW_LINES)
     }
 
-    /// Returns the statistically significant jumps in the failure rate, highest first. Adjacent
-    /// intervals are merged into one jump if they fit into one log window and each interval adds to
-    /// the height.
+    /// Returns the statistically significant jumps in the failure rate, largest first. Adjacent
+    /// intervals are merged into one jump if their log lines fit into one log excerpt, and if each
+    /// interval makes the jump clearly larger.
     pub(super) fn jumps(&self) -> Vec<RateJump> {
         let gaps = self.fitted_gaps();
         let mut candidates = Vec::new();
@@ -197,8 +201,9 @@ impl FailureCurve {
                     after: self.points[&to_ns],
                 };
                 if (merged_count == 0 || fits) && jump.is_significant() {
-                    // Average the pooled and the raw increase. The pooled rates are less noisy, but
-                    // they hide a dip just before a jump.
+                    // Average the increase of the fitted rates (`pooled_increase`) and of the
+                    // measured rates (`raw_increase`). The fitted rates are less noisy, but they
+                    // hide a dip just before a jump.
                     let pooled_increase = ranking_weight(last.after) - ranking_weight(first.before);
                     let raw_increase = ranking_weight(jump.after) - ranking_weight(jump.before);
                     let score = pooled_increase.midpoint(raw_increase)
@@ -241,17 +246,18 @@ impl FailureCurve {
             .min_by_key(|jump| jump.to_ns - jump.from_ns)
     }
 
-    /// Returns the start time of the log window for `jump`. The window extends back to the last
-    /// injected fault, at `fault_ns`, if the line limit allows it. A random choice often only
-    /// decides the effect of an earlier fault.
+    /// Returns the start time of the log excerpt for `jump`. The excerpt starts at the last
+    /// injected fault, at `fault_ns`, unless it would then have too many lines. The fault is
+    /// included because the random choice at the jump often only decides what effect that fault
+    /// has.
     pub(super) fn window_start(&self, jump: &RateJump, fault_ns: u64) -> u64 {
         let lines = self.line_times_between(fault_ns, self.window_end(jump)).len();
         if lines <= self.line_times.len() / WINDOW_LINES_DIVISOR { fault_ns } else { jump.from_ns }
     }
 
-    /// Returns the end time of the log window for `jump`. The window includes the following log
-    /// lines up to the line limit, because a random timeout or delay takes effect some time after
-    /// it is chosen.
+    /// Returns the end time of the log excerpt for `jump`. The excerpt also includes log lines
+    /// after the jump, up to the line limit. The reason is that a random timeout or delay takes
+    /// effect some time after it is chosen.
     pub(super) fn window_end(&self, jump: &RateJump) -> u64 {
         let first_beyond =
             self.line_times_between(jump.from_ns, self.end_ns).get(self.max_window_lines());

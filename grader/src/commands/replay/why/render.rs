@@ -39,7 +39,7 @@ pub(super) struct SearchFindings<'a> {
     pub(super) log: &'a [Item],
     pub(super) curve: &'a FailureCurve,
     pub(super) jumps: &'a [RateJump],
-    /// The thread steps in the log window of the highest jump in the failure rate.
+    /// The thread steps around the time at which the failure rate rises most.
     pub(super) steps: &'a [ThreadStep],
     /// The step at which a scheduler delay caused the highest jump in the failure rate, if any.
     pub(super) delay: Option<&'a ThreadStep>,
@@ -162,8 +162,9 @@ impl SearchFindings<'_> {
         text
     }
 
-    /// Returns the log lines within `jump`. If the default log has no lines there, returns the
-    /// first two lines that are normally hidden, such as heartbeats.
+    /// Returns the log lines in the time interval of `jump`. The default log hides some lines, such
+    /// as heartbeats. If the default log has no lines in the interval, returns the first two hidden
+    /// lines instead.
     fn lines_inside(&self, jump: &RateJump) -> Vec<Item> {
         let RateJump { from_ns, to_ns, .. } = *jump;
         let default_lines = &self.log[self.line_index_at(from_ns)..self.line_index_at(to_ns)];

@@ -1,5 +1,5 @@
-//! Performs the reruns that a [`FailureCurve`] requests, until the curve is complete or the time
-//! limit is reached.
+//! Performs the reruns that measure a [`FailureCurve`], until the curve needs no more samples or
+//! the time limit is reached.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -25,8 +25,8 @@ const MAX_DELAYS_TESTED: usize = 3;
 /// of reruns switch just after the delay.
 const RUNS_PER_DELAY: u64 = 12;
 
-/// Reruns a failed run with new random numbers from different times on, to find out when the
-/// failure became likely.
+/// Reruns a failed run to find out when the failure became likely. Each rerun repeats the original
+/// run up to a chosen time, and then continues with new random numbers.
 pub(super) struct CauseSearch<'a> {
     pub(super) run: RunSpec<'a>,
     pub(super) failure: &'a Failure,
@@ -48,7 +48,8 @@ pub(super) struct SearchStats {
     /// The number of `other_failures` in reruns that used a new seed from time 0.
     pub(super) other_failures_from_start: u64,
     pub(super) time: Duration,
-    /// Whether the search stopped before it was complete, because its time ran out.
+    /// Whether the search stopped before it was complete, because its time ran out or it was
+    /// interrupted.
     pub(super) is_cut_short: bool,
 }
 
@@ -87,8 +88,8 @@ impl CauseSearch<'_> {
         self.start.elapsed() < self.budget && self.interrupt.signal().is_none()
     }
 
-    /// Performs one rerun with new random numbers from `at_ns` on for each index in `numbers`, and
-    /// counts the failures. Stops early if the time runs out.
+    /// Performs one rerun for each index in `numbers`, and counts the failures. Each rerun switches
+    /// to new random numbers at the time `at_ns`. Stops early if the time runs out.
     fn sample_at(&self, at_ns: u64, numbers: Range<u64>, stats: &mut SearchStats) -> FailureTally {
         let next = AtomicU64::new(numbers.start);
         let next_number = || Some(next.fetch_add(1, Ordering::Relaxed));

@@ -37,9 +37,11 @@ pub(super) fn summarize(steps: &[ThreadStep], servers: usize) -> Vec<String> {
     activities.iter().map(ThreadActivity::format_line).collect()
 }
 
-/// Chooses the step at which a debugger should stop. If a `delay` is given, this is the delayed
-/// thread's step that is closest to the delay. Otherwise, it is the first step, preferably of a
-/// thread that does not handle a call from the test.
+/// Chooses the step at which a debugger should stop.
+///
+/// If `delay` is given, chooses the step of the delayed thread that is closest in time to the
+/// delay. Otherwise, chooses the first step, and prefers threads that do not handle a call from the
+/// test.
 pub(super) fn breakpoint_step<'a>(
     steps: &'a [ThreadStep],
     delay: Option<&ThreadStep>,

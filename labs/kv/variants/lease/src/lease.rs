@@ -21,8 +21,8 @@ const NO_VOTE_PERIOD: Duration = Duration::from_millis(350);
 /// leader's clock may run slow while a follower's clock runs fast.
 const LEASE_DURATION: Duration = Duration::from_millis(280);
 
-/// For each server, the term and the send time of the latest `AppendEntries` request that the
-/// server has answered in the request's term.
+/// The latest acknowledged `AppendEntries` request for each server, as the request's term and send
+/// time. A reply counts as an acknowledgement if it has the same term as the request.
 type LatestAcks = Arc<Mutex<Vec<Option<(Term, Instant)>>>>;
 
 /// A Raft server that tracks a lease, during which no other server can become leader.

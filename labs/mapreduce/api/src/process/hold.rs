@@ -35,9 +35,9 @@ pub struct Hold {
     pub plans: Vec<Vec<Stop>>,
 }
 
-/// A point at which a worker is paused during its first write to a file. The first stop of a plan
-/// applies to the first file that the process writes after pausing is enabled, the second stop to
-/// the second file, and so on.
+/// A pause point, at which a worker is paused during its first write to a file. A plan is a list of
+/// pause points. The first pause point applies to the first file that the process writes after
+/// pausing is enabled, the second to the second file, and so on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stop {
     /// The file is open but still empty.
@@ -47,15 +47,15 @@ pub enum Stop {
 }
 
 impl Hold {
-    /// Returns the ID of the process that has reached stop number `stop` of plan number `plan`,
-    /// both counted from 0. Returns `None` if no process has reached that stop yet.
+    /// Returns the ID of the process that has reached the pause point `plans[plan][stop]`. Returns
+    /// `None` if no process has reached that point yet.
     pub fn held(&self, plan: usize, stop: usize) -> Option<u32> {
         let target = fs::read_link(marker_path(&self.folder, "held", plan, stop)).ok()?;
         target.to_str()?.parse().ok()
     }
 
-    /// Allows the process at the given stop to continue. This also works before a process has
-    /// reached the stop.
+    /// Allows the process at the pause point `plans[plan][stop]` to continue. This also works
+    /// before a process has reached that point.
     ///
     /// # Errors
     /// Fails if the folder is not writable.
@@ -97,8 +97,9 @@ impl PausingDisk {
         }
     }
 
-    /// Claims the given stop for this process, by creating a symlink whose target is the process
-    /// ID. Returns `false` if that fails, for example because another process has claimed the stop.
+    /// Claims the pause point `plans[plan][stop]` for this process, by creating a symlink whose
+    /// target is the process ID. Returns `false` if that fails, for example because another process
+    /// has claimed the pause point.
     fn try_claim_stop(&self, plan: usize, stop: usize) -> bool {
         let path = marker_path(&self.hold.folder, "held", plan, stop);
         symlink(process::id().to_string(), path).is_ok()

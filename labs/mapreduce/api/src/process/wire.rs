@@ -6,7 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A worker's request that the judge run the application's map or reduce function.
+/// A request from a worker to the judge to run the application's map or reduce function.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Call {
     /// The call's ID, which is unique within the worker process.

@@ -20,8 +20,8 @@ pub(crate) struct WorkerPool<'a> {
     app: AppArgs,
     workplace: &'a Workplace,
     workers: Vec<Worker>,
-    /// The job's progress when the last worker died, and the number of workers that have died at
-    /// that same progress.
+    /// The job's progress when a worker last died, and the number of workers that have died since
+    /// the progress reached that value.
     deaths_at_progress: (Progress, usize),
 }
 

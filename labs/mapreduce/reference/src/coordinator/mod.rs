@@ -79,7 +79,7 @@ impl Coordinator {
         self.0.wait(limit)
     }
 
-    /// Returns the job's numbers of finished tasks and of all tasks.
+    /// Returns how many tasks the job has, and how many of them are finished.
     pub fn progress(&self) -> Progress {
         self.0.progress()
     }

@@ -33,8 +33,8 @@ use super::server;
 pub(super) const REDUCES: u32 = 10;
 /// Time after which an unfinished task is reassigned, as specified by the course.
 pub(super) const DEFAULT_REISSUE_AFTER: Duration = Duration::from_secs(10);
-/// A long reissue timeout that prevents tasks from being reassigned. The tests that use this
-/// timeout block their calls for a shorter time.
+/// A timeout that is long enough to prevent the coordinator from reassigning tasks. The tests that
+/// use this timeout block their map and reduce calls for a shorter time.
 pub(super) const LONG_REISSUE_AFTER: Duration = Duration::from_mins(1);
 /// Maximum duration of a job in which no process crashes.
 pub(super) const JOB_TIMEOUT: Limit = Limit::new("job-s", 60.0, "seconds for a job");
@@ -60,7 +60,8 @@ pub(super) struct TestJob<'a> {
     inputs: Vec<(String, String)>,
     journal: Journal,
     gates: Gates,
-    /// The secret keys for the hash codes that this job's probes append to their output.
+    /// The secret keys for the hash codes that the test's map and reduce functions append to their
+    /// output.
     hash_keys: RandomState,
     /// Number of workers started so far, which is used to name each new worker.
     workers_started: u32,
@@ -138,8 +139,8 @@ impl<'a> TestJob<'a> {
         self.journal.read()
     }
 
-    /// Returns the plan for a word-count probe that records its calls in the journal and performs
-    /// no other actions.
+    /// Returns the plan for a probe, which is an application that the test controls. This probe
+    /// counts words and records its calls in the journal. It performs no other actions.
     pub(super) fn probe_plan(&self) -> ProbePlan {
         ProbePlan {
             journal: self.journal.clone(),
@@ -153,9 +154,10 @@ impl<'a> TestJob<'a> {
         }
     }
 
-    /// Returns an action that blocks calls for the file or key `name` until the test
-    /// [opens](Self::open_gate) the gate with that name. If `only_first_call` is set, only the
-    /// first such call blocks.
+    /// Returns an action that blocks the map calls for the file `name`, or the reduce calls for the
+    /// key `name`. The calls continue when the test passes `name` to
+    /// [`open_gate`](Self::open_gate). If `only_first_call` is set, only the first such call
+    /// blocks.
     pub(super) fn gate_action(&self, name: &str, only_first_call: bool) -> ProbeAction {
         ProbeAction::Gate { gates: self.gates.clone(), name: name.into(), only_first_call }
     }
@@ -167,10 +169,10 @@ impl<'a> TestJob<'a> {
 
     /// Configures all workers that start from now on to pause while they write files.
     ///
-    /// Pausing begins after a worker's map call for the file `after`, or its reduce call for the
-    /// key `after`. The first worker that reaches this point follows `plans[0]`, the second follows
-    /// `plans[1]`, and so on. Each stop in a plan applies to the first write to the worker's next
-    /// file.
+    /// A worker can pause only after it has called map on the file `after`, or reduce on the key
+    /// `after`. The first worker that gets this far follows `plans[0]`, the second follows
+    /// `plans[1]`, and so on. A plan contains one `Stop` for each file that the worker then writes.
+    /// The worker pauses during its first write to that file.
     pub(super) fn pause_writes(&mut self, after: &str, plans: &[&[Stop]]) -> Hold {
         let plans = plans.iter().map(|plan| plan.to_vec()).collect();
         let hold = Hold { folder: self.folder.path().to_owned(), after: after.into(), plans };

@@ -184,9 +184,11 @@ impl TestJob<'_> {
         Failure { details, ..self.ctx.failure(strip_folder(message)) }
     }
 
-    /// Fails if a process has exited unsuccessfully, except after a planned crash or because it
-    /// found no coordinator at the end of the job. Also fails if the coordinator is still running
-    /// `SHORT_TIMEOUT` after all workers have exited.
+    /// Fails if a process has exited unsuccessfully. Two cases are allowed: a crash that the test
+    /// planned, and a worker that finds no coordinator at the end of the job.
+    ///
+    /// Also fails if the coordinator is still running `SHORT_TIMEOUT` after all workers have
+    /// exited.
     fn expect_no_process_failure(&mut self) -> Result<(), Failure> {
         let unexpected_exit = |process: &mut Process| {
             let exit = process.poll_exit()?;

@@ -20,8 +20,8 @@ const RENDEZVOUS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum time that a call waits for its gate to open. The timeout is longer than any test keeps a
 /// gate closed.
 const GATE_TIMEOUT: Duration = Duration::from_mins(3);
-/// Only this many calls for the same file or key may crash or stall, counted from the first call.
-/// The limit ensures that every job can finish.
+/// Only the first `MAX_FAULTS_PER_NAME` calls for each file or key may crash or stall. The limit
+/// ensures that every job can finish.
 const MAX_FAULTS_PER_NAME: usize = 3;
 /// Maximum number of call events that are recorded for a job. The limit is many times higher than
 /// any test needs.

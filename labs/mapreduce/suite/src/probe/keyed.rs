@@ -22,7 +22,7 @@ pub(crate) struct KeyedApp {
     pub(crate) value_bytes: usize,
 }
 
-/// Selects which of the course's applications a probe runs.
+/// Selects one of the course's MapReduce applications.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum AppKind {
     WordCount,

@@ -50,8 +50,8 @@ pub(super) static BUGS: NamedRules = &[
         "keeps-match-indices-of-earlier-terms",
         Rules {
             initial_follower_state: |follower, last, now| {
-                // If no match is known, as in the server's first term as leader, start at the end
-                // of the log.
+                // Start at the end of the log if `match_index` is 0, as in the server's first term
+                // as leader.
                 let next = if follower.match_index > 0 {
                     follower.next_index.min(last + 1)
                 } else {

@@ -52,8 +52,8 @@ impl FirstMessageTimer {
         self.has_uncertain_votes = true;
     }
 
-    /// Records that the server `from` has sent a message other than a vote request. Stops the timer
-    /// if that server is the winner.
+    /// Records that the server `from` has sent a message other than a vote request. If that server
+    /// has won the election, this stops the timer for its first message.
     pub(super) fn on_message_sent(&mut self, from: ServerId) {
         self.silent_winner = self.silent_winner.filter(|(winner, _)| *winner != from);
     }

@@ -50,8 +50,9 @@ pub(super) struct HeartbeatCounter {
     /// Whether any AppendEntries reply could not be decoded. In that case, any request may be
     /// useful work instead of a heartbeat.
     has_unread_replies: bool,
-    /// Explains why the excess requests may not have been heartbeats, and how to make them
-    /// decodable. `None` unless undecodable requests have exceeded the limit.
+    /// Explains why the heartbeat limit could not be checked, and how to make the messages
+    /// decodable. `Some` once the limit has been exceeded only because of requests that may not be
+    /// heartbeats.
     unobserved_reason: Option<String>,
 }
 
@@ -71,8 +72,8 @@ struct Peer {
 #[derive(Clone, Debug)]
 struct IdleRequest {
     sent_at: Duration,
-    /// The RPC method name, if the checkers could not decode this request or an earlier
-    /// AppendEntries reply.
+    /// The RPC method name, if the request may not be a heartbeat. This is the case if the checkers
+    /// could not decode the request, or could not decode an earlier AppendEntries reply.
     undecoded_method: Option<Box<str>>,
 }
 

@@ -108,8 +108,8 @@ impl DemandChecker {
         Self { ctx: ctx.clone(), safety: Arc::clone(safety), demands, state: Lock::new(state) }
     }
 
-    /// Returns, for the heartbeat rate and the election deadline, how often each has been checked
-    /// so far, or why it could not be observed.
+    /// Returns the current status of two checks: the heartbeat rate and the election deadline. Each
+    /// status says how often the property was checked, or why it could not be observed.
     pub(super) fn property_checks(&self) -> Vec<PropertyCheck> {
         let Some(state) = self.state.try_lock() else {
             return Vec::new();
@@ -282,8 +282,9 @@ fn hidden_heartbeats_hint(method: &str) -> String {
     )
 }
 
-/// Returns the ID of the thread that is responsible for the current request. This is the current
-/// thread, or the thread that waits for the node process that sent the request.
+/// Returns the ID of the thread that is responsible for the current request. If the current thread
+/// works on behalf of another thread (`thread::works_for`), this is the ID of that other thread.
+/// Otherwise it is the ID of the current thread.
 fn calling_thread_id() -> u32 {
     thread::works_for().unwrap_or_else(thread::ordinal)
 }
@@ -380,7 +381,8 @@ impl DemandState {
         }
     }
 
-    /// Checks whether a call, a winner's first message or an election has missed its deadline.
+    /// Checks three deadlines: for a call into the submission to return, for an election winner to
+    /// send its first message, and for the cluster to elect a leader.
     ///
     /// There is no timer for these deadlines. This check runs on every event, which is often enough
     /// because the test polls its servers frequently.

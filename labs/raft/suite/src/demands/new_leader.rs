@@ -33,8 +33,8 @@ pub(super) struct NewLeaderTimer {
     /// The method name of the latest RPC that could not be decoded, and the time at which it was
     /// handled.
     last_undecoded_rpc: Option<(String, Duration)>,
-    /// Explains why a leader may have existed although none was seen before the deadline, and how
-    /// to make its messages decodable.
+    /// The message for a missed deadline if undecodable RPCs may have hidden a leader. It also
+    /// explains how to make these RPCs decodable.
     unobserved_reason: Option<String>,
     checks: u64,
 }

@@ -115,8 +115,8 @@ impl PendingCalls {
         is_reported
     }
 
-    /// Returns whether any pending call may have given a server work to do. State queries are
-    /// ignored.
+    /// Returns whether any call other than a state query is pending. Such a call may already have
+    /// given the server work to do, although the call has not returned yet.
     pub(super) fn may_cause_work(&self) -> bool {
         self.0.iter().any(|call| call.name != STATE_METHOD)
     }
@@ -141,8 +141,8 @@ impl PendingCalls {
     }
 
     /// Records that the RPC of `thread` has finished. Returns an error message if a pending call
-    /// has waited for that RPC. `has_waited` receives the send time and decides whether the call
-    /// has waited.
+    /// was blocked waiting for that RPC. The callback `has_waited` takes the time at which the
+    /// request was sent, and returns whether the call was blocked.
     pub(super) fn on_request_end(
         &mut self,
         thread: u32,

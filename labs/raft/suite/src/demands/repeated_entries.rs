@@ -26,8 +26,8 @@ pub(super) struct RepeatDetector {
     has_warned: bool,
 }
 
-/// The acknowledged log position of one follower, and the count of redundant messages that it was
-/// sent.
+/// The highest index that one follower has acknowledged, and the number of redundant messages that
+/// the leader has sent to that follower.
 #[derive(Clone, Debug)]
 struct Follower {
     /// The highest log index for which the leader has received an acknowledgement from this

@@ -91,8 +91,8 @@ fn expect_votes_requested(
     new_term: Term,
 ) -> Result<u64> {
     let Some(candidacies) = cluster.stood_in(server, old_term + 1..=new_term) else { return Ok(0) };
-    // A server may skip terms. Count only the terms in which some server was a candidate, because
-    // only those terms can have been copied from another server.
+    // A server may skip terms. Count only the terms in which some server was a candidate. Only
+    // those terms could have leaked from another server to the isolated server.
     let had_election = |term: &Term| {
         cluster.servers().any(|other| cluster.stood_in(other, *term..=*term).is_some_and(|n| n > 0))
     };

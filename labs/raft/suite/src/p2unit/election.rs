@@ -13,8 +13,8 @@ use crate::blank_entries;
 /// Term of the election that the server under test starts. The server begins in `TERM`.
 const ELECTION_TERM: Term = TERM + 1;
 
-/// Builds server 1 of five with the log `[2 3]`, and makes it start an election. Returns the server
-/// and its RequestVote arguments.
+/// Builds server 1 of five, with two log entries from terms 2 and 3, and makes the server start an
+/// election. Returns the server and its RequestVote arguments.
 fn new_candidate(ctx: &Context) -> Result<(RecordedServer, RequestVoteArgs), Failure> {
     let initial = State {
         log: log(&[2, 3]),

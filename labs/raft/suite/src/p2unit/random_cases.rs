@@ -18,8 +18,8 @@ use super::{expect, figure2, test};
 
 /// Number of random cases in each test.
 const CASE_COUNT: usize = 48;
-/// Maximum log length, which applies to the last cases. In a log of this length, no randomly
-/// generated term can exceed [`TERM`].
+/// Maximum log length. The allowed length grows from case to case, and reaches this value in the
+/// last cases. In a log of this length, no randomly generated term can exceed [`TERM`].
 const MAX_LOG_LEN: usize = 8;
 
 /// Calls `check` once for each random case, with the maximum log length for that case. The length

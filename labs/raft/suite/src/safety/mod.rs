@@ -93,7 +93,7 @@ impl Safety {
         self.ctx.warn(self.prefix_with_group(warning));
     }
 
-    /// Prefixes `message` with the name of this Raft group, if the cluster has other servers too.
+    /// Prefixes `message` with the name of this Raft group, unless the group is the whole cluster.
     fn prefix_with_group(&self, message: String) -> String {
         let Some((name, servers)) = &self.group else { return message };
         let (first, last) = (servers.start, servers.end - 1);
@@ -121,8 +121,8 @@ impl Safety {
         properties.into_iter().map(to_property_check).collect()
     }
 
-    /// Returns the number of `terms` in which `server` has requested votes, or `None` if that
-    /// cannot be determined.
+    /// Counts the terms in the range `terms` in which `server` has requested votes. Returns `None`
+    /// if that cannot be determined.
     pub(super) fn count_candidacies(
         &self,
         server: ServerId,
@@ -132,7 +132,7 @@ impl Safety {
     }
 
     /// Returns the most recently elected leader and its term. Returns `None` if that server has
-    /// since crashed or shown a later term.
+    /// since crashed or moved to a later term.
     pub(super) fn latest_winner(&self) -> Option<(ServerId, Term)> {
         self.lock().latest_winner()
     }
@@ -143,8 +143,9 @@ impl Safety {
         self.lock().why_it_stood(server)
     }
 
-    /// Describes a server that has refused a leader of the server's own term, although its log gave
-    /// no reason to refuse. Returns `None` if there is no such server.
+    /// Describes a server that rejected an AppendEntries from the leader of its own term, although
+    /// the server's log contained the request's `prev` entry. Returns `None` if no such server is
+    /// known.
     pub(super) fn describe_refused_leader(&self) -> Option<String> {
         self.lock().refused_leader(0)
     }

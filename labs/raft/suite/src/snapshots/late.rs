@@ -50,9 +50,10 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let index = cluster.agree_on_any(3)?;
         let snapshot_index = next_snapshot_index(index);
         let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
-        // A leader that does not wait for replies sends a snapshot only after a refusal. If three
-        // rounds have not reached the situation, the extra rounds cause a refusal by holding back
-        // the entries instead of the replies.
+        // A leader that does not wait for replies sends a snapshot only after the follower rejects
+        // an AppendEntries. Rounds after the third are extra rounds, which run if the test has not
+        // yet reached its situation. They cause a rejection by holding back the entries instead of
+        // the replies.
         let delayed_messages =
             if round > 3 { filters::nonempty_appends().to(follower) } else { replies(follower) };
         let acknowledgements = cluster.hold(delayed_messages);
@@ -63,8 +64,8 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let term = cluster.term_of(leader);
         cluster.submit_any(leader, (snapshot_index - index) as usize);
         if cluster.pre_votes() {
-            // Keep the last entries from the third server. A follower that has wrongly dropped
-            // these entries gets a pre-vote only from a server that also lacks them.
+            // Prevent the third server from receiving the last entries. If the follower wrongly
+            // drops these entries, it can get a pre-vote only from a server that also lacks them.
             third_replies.wait_for(1, heartbeat_wait());
             cluster.cut(leader, third);
         }

@@ -221,8 +221,8 @@ fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
         cluster.advance_log(SNAPSHOT_INTERVAL)?;
         let absent_server = cluster.after(cluster.one_leader()?, round as usize % 2);
         cluster.disconnect(absent_server);
-        // If the absent server was the leader, these commands make its log extend past the snapshot
-        // that it will receive.
+        // If the absent server was the leader, it accepts these commands. Its log then extends past
+        // the snapshot that it receives later.
         cluster.submit_any(absent_server, 4 * SNAPSHOT_INTERVAL);
         if absence == Absence::Crashed {
             cluster.crash(absent_server);
@@ -324,8 +324,9 @@ fn old_and_repeated_snapshots(ctx: &Context) -> Result {
 
             cluster.step(2);
             let snapshots = cluster.take_sent_snapshots();
-            // Deliver the old snapshots again, first when the follower has entries after them, and
-            // then when it has a newer snapshot.
+            // Deliver the old snapshots to the follower again. At first, the follower's log has
+            // entries after these snapshots. In the last iteration, the follower has a newer
+            // snapshot.
             for count in [1, 2, SNAPSHOT_INTERVAL] {
                 cluster.advance_log(count)?;
                 for request in &snapshots {

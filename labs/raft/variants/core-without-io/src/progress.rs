@@ -20,7 +20,8 @@ pub(crate) struct Progress {
     /// Index of the last entry in flight to the follower, and the time at which the entries in
     /// flight are considered lost.
     in_flight: Option<(LogIndex, Duration)>,
-    /// Whether the follower has replied since entries to it were last lost.
+    /// Whether the follower is considered reachable. Becomes `false` when entries in flight are
+    /// lost, and `true` again when the follower replies.
     is_responsive: bool,
     /// Time at which the next heartbeat to the follower is due.
     next_heartbeat_at: Duration,

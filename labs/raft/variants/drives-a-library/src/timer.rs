@@ -8,9 +8,9 @@ use crate::timing::ELECTION_TIMEOUT_TICKS;
 /// Advances the clock of the `raft` library by one tick.
 ///
 /// If the election timer was restarted since the previous tick, this function sets a new random
-/// timeout. The library also picks a timeout, but not from the run's seed, so runs would not be
-/// reproducible. The library's timeout never takes effect, because no timer expires within one
-/// tick.
+/// timeout from the run's seed. The library picks its own timeout without that seed, which would
+/// make runs impossible to reproduce. This function always replaces the library's timeout in time,
+/// because no timer expires within one tick.
 pub(crate) fn tick<S: Storage>(node: &mut RawNode<S>) {
     if node.raft.election_elapsed == 0 {
         let timeout = labrt::rand::rng().random_range(ELECTION_TIMEOUT_TICKS);

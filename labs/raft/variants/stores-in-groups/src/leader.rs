@@ -174,7 +174,7 @@ impl State {
         let Role::Leader(peers) = &self.role else { return None };
         let mut last_reply_at: Vec<Instant> = peers.values().map(Peer::last_reply_at).collect();
         last_reply_at.sort_unstable();
-        // The leader counts towards the majority, so it needs replies from one server fewer.
+        // The leader itself counts as one server of the majority.
         let peers_needed = self.majority() - 1;
         let oldest_reply_at = last_reply_at
             .len()

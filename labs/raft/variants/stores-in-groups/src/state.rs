@@ -1,4 +1,4 @@
-//! The state of a server that its lock protects.
+//! The part of a server's state that is protected by the server's lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use labrt::time::{Duration, Instant};
 
 use crate::delivery::{DeliveryOutcome, deliver};
 
-/// The number and the running sum of the current batch, protected by a spin lock.
+/// The current batch's sequence number and running sum, protected by a spin lock.
 #[derive(Debug, Default)]
 struct CurrentBatch {
     is_locked: AtomicBool,

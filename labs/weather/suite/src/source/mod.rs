@@ -24,7 +24,7 @@ use weather_api::{Function, Solution};
 use modules::Package;
 use reach::Mention;
 
-/// Paths of the lock types and lock libraries that the runtime cannot observe.
+/// Paths of the lock types and lock libraries that the `labrt` runtime cannot observe.
 const FOREIGN_LOCKS: &[&str] = &[
     "std::sync::Mutex",
     "std::sync::RwLock",
@@ -79,9 +79,10 @@ pub(super) fn find_foreign_locks(
     }
 }
 
-/// Looks up the function `name` in `locks`, the result of inspecting the compiled code. A lock that
-/// is built from atomics is reported only for the solution with channels. It is harmless in the
-/// solution with locks, which must also take a `labrt` lock.
+/// Looks up the function `name` in `locks`, the result of inspecting the compiled code.
+///
+/// A lock that is built from atomics is reported only for `Solution::Channels`. Such a lock is
+/// harmless in the lock-based solution, because that solution must also take a `labrt` lock.
 fn scan_compiled_code(name: &str, solution: Solution, locks: &Locks) -> SourceScan {
     let atomic = || locks.atomic.get(name).filter(|_| solution == Solution::Channels);
     match locks.foreign.get(name).or_else(atomic) {

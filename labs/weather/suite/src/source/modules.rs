@@ -40,7 +40,8 @@ impl Package {
     ///
     /// # Errors
     /// Returns an error if `src/lib.rs` cannot be read or parsed. An error in another file is
-    /// stored in that file's `Module`, and matters only if the search reaches that module.
+    /// stored in that file's `Module`. Such an error matters only if the search for locks reaches
+    /// that module.
     pub(super) fn read(folder: &Path) -> Result<Self, UnreadableFile> {
         let mut package = Self { modules: Vec::new() };
         let root = folder.join("src/lib.rs");
