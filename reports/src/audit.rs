@@ -56,8 +56,8 @@ pub struct Audit {
     /// Maximum number of iterations of each suite.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
-    /// Whether all iterations were run. If false, the iterations for a bug stop as soon as the bug
-    /// is certain to count as caught.
+    /// Whether the audit was started with `--exhaustive`, which requests all iterations. Otherwise,
+    /// the iterations for a bug stop as soon as the bug is certain to count as caught.
     pub exhaustive: bool,
     /// Maximum number of iterations of the suites that only run on the real clock.
     #[cfg_attr(test, schemars(range(min = 1)))]

@@ -156,8 +156,8 @@ pub struct Row {
     /// The unanswered questions for the instructor that keep the submission under review.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub questions: Vec<Question>,
-    /// Whether this row shows the grade of an earlier submission, because the latest submission has
-    /// not been graded yet.
+    /// Whether this row shows an earlier grade while a new grade is pending. Either the student has
+    /// submitted again, or the same submission must be graded again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_outdated: bool,
     /// One-line explanation of the status and the score, such as a build error or a late penalty.

@@ -9,7 +9,7 @@ use crate::units::plural;
 /// Converts `failure` into an undetermined failure, which is not counted against the submission.
 ///
 /// If the run is marked as [`is_disturbed`](protocol::RunOutcome::is_disturbed), the test's verdict
-/// is undetermined unless all other runs fail.
+/// is undetermined unless all other runs fail. An exploration still fails if any other run fails.
 pub fn undetermined(failure: &Failure) -> Failure {
     let message =
         protocol::cut(&format!("the machine may have disturbed the run: {}", failure.message));

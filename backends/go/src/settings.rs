@@ -30,7 +30,8 @@ pub struct Base {
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct GoSettings {
     /// Path of the `go` command, or of its `GOROOT` folder. `GRADER_GO` overrides this setting.
-    /// Default: the `go` in `PATH`.
+    /// Default: the `go` in `PATH`, or the Go from `grader go install` if `PATH` has no suitable
+    /// Go.
     pub toolchain: Option<PathBuf>,
     /// The folder with the course's own tests and other files. See `--tests`. `grader class` needs
     /// this folder for a lab in Go.

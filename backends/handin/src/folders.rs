@@ -69,7 +69,8 @@ pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     files_without(folder, is_clutter)
 }
 
-/// Like [`files_below`], but `is_skipped` decides which entries are omitted.
+/// Like [`files_below`], but skips the entries for which `is_skipped` returns `true`, instead of
+/// the files that systems and tools generate. Hidden folders are always skipped.
 #[doc(hidden)]
 pub fn files_without(folder: &Path, is_skipped: fn(&walk::Entry) -> bool) -> Vec<PathBuf> {
     let is_visible = |entry: &walk::Entry| !is_hidden(&entry.path, entry.name());

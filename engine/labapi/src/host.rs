@@ -26,8 +26,8 @@ pub struct Launch {
     pub name: Arc<str>,
     /// The name of the object's contract. See [`Contract::KIND`].
     pub kind: String,
-    /// Whether the object is scheduled only when all threads of the test are blocked. See
-    /// [`Contract::GATHERS_CALLS`].
+    /// Whether the object is scheduled only when all threads of the test are blocked. This applies
+    /// to an object in a separate process. See [`Contract::GATHERS_CALLS`].
     pub gathers_calls: bool,
     /// The serialized [`Contract::Init`] value from which the object is created.
     pub init: Vec<u8>,

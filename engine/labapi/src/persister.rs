@@ -69,7 +69,8 @@ impl Persister {
         }
     }
 
-    /// Returns the most recently saved bytes. The result is empty before the first save.
+    /// Returns the most recently saved bytes. Before the first save, returns the initial state,
+    /// which is empty for a storage from [`new`](Self::new).
     pub fn load(&self) -> Arc<[u8]> {
         self.state.lock().clone()
     }

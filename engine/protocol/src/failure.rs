@@ -56,7 +56,8 @@ pub enum FailureKind {
     RpcLimit,
     /// The run's RPCs transferred more bytes than its limit allows.
     ByteLimit,
-    /// The process exited without writing a valid record.
+    /// The process wrote something to its standard output, but that output is not a valid record of
+    /// the run.
     NoRecord,
     /// The submission does not implement the contract, or the run reached unimplemented code, such
     /// as a `todo!()`.
@@ -154,7 +155,8 @@ impl FailureKind {
 pub struct Failure {
     /// The category of the failure, which determines whether it counts against the submission.
     pub kind: FailureKind,
-    /// A one-line message for the user that gives the expected and the actual result.
+    /// A one-line message for the user that says what went wrong, such as the expected and the
+    /// actual result.
     pub message: String,
     /// The name of the violated property, such as `election safety`, or `None` if the failure is
     /// not about a named property. The name is boxed to keep a [`Result`] with a `Failure` small.

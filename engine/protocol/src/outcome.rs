@@ -36,7 +36,8 @@ pub struct RunOutcome {
 }
 
 impl RunOutcome {
-    /// Parses a `RunOutcome` from untrusted JSON, and sanitizes each string into a single line.
+    /// Parses a `RunOutcome` from untrusted JSON. Sanitizes the test ID, the replay command, and
+    /// the fields that [`harmless`](Self::harmless) sanitizes.
     ///
     /// This function is in this crate because the crate is compiled with optimizations, and a
     /// report may contain millions of runs.

@@ -60,7 +60,7 @@ impl<'a> UsageMeter<'a> {
         if self.is_multi_process() { GROUP_POLL_INTERVAL } else { POLL_INTERVAL }
     }
 
-    /// Returns whether the run has more than one process.
+    /// Returns whether the run may have more than one process.
     fn is_multi_process(&self) -> bool {
         self.allowance.is_multi_process()
     }

@@ -282,8 +282,9 @@ impl ReportWriter<'_> {
         self.html || self.folders.file(id, HTML_REPORT).is_file()
     }
 
-    /// Returns the heading of the student's report. If tests are hidden, the heading omits the
-    /// total score and its explanation, because they would reveal information about those tests.
+    /// Returns the heading of the student's report. If the report omits hidden tests, the heading
+    /// gives the points only for the tests shown. The total score and its explanation would reveal
+    /// information about the hidden tests.
     fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
         let row = &entry.row;
         let has_hidden_tests = !self.scoring.hidden.is_empty();

@@ -15,7 +15,8 @@ use serde::{Deserialize, Serialize};
 use crate::{Error, Result, names, stored};
 pub use grader_ledger::doubt::{ACCEPT, id_of};
 
-/// The question ID in `--answer all=accept`, which applies to every open question.
+/// The question ID in `--answer all=accept`. This argument answers the unanswered questions that
+/// offer the choice `accept`.
 const ALL: &str = "all";
 
 /// Name of the file that stores the answers. The file is in the output folder of the class.

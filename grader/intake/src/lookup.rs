@@ -1,9 +1,10 @@
 //! Compares names, logins, IDs, email addresses and group names. An exact match takes priority over
 //! a loose match. Two names are paired only if each is the other's only closest match.
 //!
-//! A loose match ignores case and leading zeros. For names, it also ignores punctuation, accents
-//! and word order, so it can be ambiguous. For example, `team111` is paired with neither
-//! `Team 1.11` nor `Team 11.1` if the class list contains both.
+//! A loose match ignores case and leading zeros. For names, it also ignores punctuation and
+//! accents, and `Ann Lee` matches `Lee, Ann`. A loose match can therefore be ambiguous. For
+//! example, `team111` is paired with neither `Team 1.11` nor `Team 11.1` if the class list contains
+//! both.
 
 use std::collections::{BTreeMap, BTreeSet};
 

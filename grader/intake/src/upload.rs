@@ -146,8 +146,9 @@ impl Upload {
         numbered_parts.map(|part| part.rank).max().unwrap_or(0)
     }
 
-    /// Groups the parts of the upload by attempt. Omits receipts and attempts that cannot contain a
-    /// solution, unless nothing else would remain.
+    /// Groups the parts of the upload by attempt. Omits a receipt with unrecognized content if its
+    /// attempt has other parts. Omits the attempts that contain only documents, unless no attempt
+    /// would remain.
     pub(crate) fn attempts(&self) -> BTreeMap<Attempt, Vec<&Part>> {
         let mut attempts = BTreeMap::<Attempt, Vec<&Part>>::new();
         for part in &self.parts {

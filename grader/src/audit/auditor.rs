@@ -110,8 +110,8 @@ impl EntryAuditor<'_> {
         })
     }
 
-    /// Returns the number of iterations for each suite of `lab`. `iteration_count` is the number
-    /// for the simulated clock, and may be reduced if the lab runs on the real clock.
+    /// Returns the number of iterations for each suite of `lab`. `count` is the number for the
+    /// simulated clock. The result may be lower if the lab runs on the real clock.
     pub(crate) fn iteration_count(&self, lab: &Lab, count: u64) -> u64 {
         self.plan.count_for_clock(count, self.clock(lab))
     }

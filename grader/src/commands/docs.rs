@@ -17,8 +17,9 @@ use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 
-/// Builds the documentation of a crate, and prints the path of its index page. With `--out`, copies
-/// the pages to that folder. Otherwise, opens the page if a browser is available.
+/// Builds the documentation of the toolkit's crates, and prints the path of the requested crate's
+/// index page. With `--out`, copies the pages to that folder. Otherwise, opens the index page if a
+/// browser is available.
 pub(crate) fn build_docs(args: &DocsArgs, base: &BaseConfig) -> Result<u8> {
     let write_error = |out: &Path, error: io::Error| {
         let message = format!("cannot write to {}: {error}; name another --out", out.display());

@@ -13,7 +13,7 @@ pub struct Question {
     pub id: String,
     /// The category of the question.
     pub topic: Topic,
-    /// The text of the question, in one sentence.
+    /// The text of the question. It may end with advice on what to do.
     pub text: String,
     /// The most likely answers to the question.
     pub answers: Vec<Answer>,

@@ -28,8 +28,9 @@ pub struct Survey {
 pub struct Common {
     /// The full ID of the test, or the kind of the failure.
     pub what: String,
-    /// The description of the test, or the message of the failure. If the messages differ between
-    /// submissions, only their common part is included.
+    /// The description of the test, or the message of the failure in the first affected submission.
+    /// If a failed check has different messages in different submissions, only the part that
+    /// describes the expected result is included.
     pub note: String,
     /// The affected submissions, in the order of the class summary.
     pub affected: Vec<Affected>,

@@ -118,13 +118,15 @@ pub struct Counts {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
-    /// The test regressed. In the newer report, it fails in every run or is not implemented.
+    /// The test is no longer implemented, a source code check now fails, or the test fails
+    /// significantly more often and now fails in every run.
     Worse,
     /// The test fails significantly more often, but not in every run.
     Flakier,
     /// The test fails significantly less often, but still fails in some runs.
     Steadier,
-    /// The test passes in every run of the newer report, but had failures in the older report.
+    /// The test fails significantly less often and now passes in every run, or a source code check
+    /// now passes.
     Better,
     /// The two verdicts differ, but the difference is not statistically significant.
     Undecided,

@@ -152,8 +152,9 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Returns the notes about the session. If there are failures, omits the notes that do not help
-    /// to fix them.
+    /// Returns the notes about the session. If there are failures, omits the note about isolation.
+    /// If the session stopped at its first failure, also omits the notes about tests that were not
+    /// run.
     fn notes(&self) -> Vec<(TextStyle, String)> {
         let report = self.report;
         let isolation = report.sandbox.as_ref().and_then(Sandbox::shared_process);

@@ -68,7 +68,8 @@ pub struct Timeline {
     /// The Raft roles of the servers (§5.1), as inferred from their messages. Sorted by server and
     /// time.
     pub roles: Vec<RoleSpan>,
-    /// The periods in which servers were crashed or disconnected, sorted by server and time.
+    /// The periods in which servers were crashed, disconnected or stopped, sorted by server and
+    /// time.
     pub absences: Vec<Absence>,
     /// The periods with network faults, such as cut links and lost, delayed or reordered messages.
     /// Sorted by time.

@@ -45,7 +45,8 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// Returns `true` if the traced servers implement the contract of a lab other than Raft.
+    /// Returns `true` if the trace has an [`EventKind::Other`] event with an empty `kind`. Labs
+    /// other than Raft produce such events, but a Raft run can have them too.
     pub fn has_objects(&self) -> bool {
         let is_contract_event =
             |event: &Event| matches!(&event.what, EventKind::Other { kind, .. } if kind.is_empty());
@@ -106,7 +107,8 @@ pub struct End {
 pub struct Event {
     /// The time of the event, in nanoseconds of simulated time since the run started.
     pub at_ns: u64,
-    /// The server on which the event happened, or `None` if the event concerns the whole cluster.
+    /// The server on which the event happened. `None` for an event of the test, even if the event
+    /// affects only one server.
     pub server: Option<Server>,
     /// The kind of the event, with its data.
     pub what: EventKind,
@@ -160,8 +162,8 @@ pub enum EventKind {
     },
     /// Any other event, such as a custom event that the submission added to the trace.
     Other {
-        /// The name of the event's kind. Empty for a call or an event that a lab's contract
-        /// defines.
+        /// The name of the event's kind, such as `snapshot`. Empty if `text` is shown without a
+        /// name, for example for a call or an event that a lab's contract defines.
         kind: String,
         /// The text of the event.
         text: String,

@@ -26,7 +26,8 @@ use crate::machine;
 
 /// Timeout for compiling a submission. It assumes that Go's standard library is already compiled.
 const TIMEOUT: Duration = Duration::from_mins(3);
-/// Timeout for compiling a submission with cgo, which also recompiles the standard library.
+/// Timeout for compiling a plugin, or an executable that loads plugins. Such a build uses cgo,
+/// which also recompiles the standard library.
 const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
 
 /// Name of the subfolder of a build folder that receives the executables.

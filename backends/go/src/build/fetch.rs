@@ -30,8 +30,8 @@ const CHECKSUM_ERROR: &str = "checksum mismatch";
 /// Prefix of the progress lines that `go` prints during a download. These lines are not errors.
 pub(super) const DOWNLOADING_PREFIX: &str = "go: downloading ";
 
-/// Path of the module cache inside the grader's target folder. It is used if the user has no home
-/// directory.
+/// Path of the module cache inside the grader's target folder. This cache is used if none of
+/// `HOME`, `GOPATH` and `GOMODCACHE` is set.
 const FALLBACK_MODULE_CACHE: &str = "go/modules";
 
 /// The outcome of downloading the modules of a lab.

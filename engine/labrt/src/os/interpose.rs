@@ -255,8 +255,8 @@ unsafe extern "C" fn pthread_create(
     error
 }
 
-/// Turns an abort in a lab thread into a failure of the run. If a panic that could not unwind
-/// caused the abort, the failure describes that panic.
+/// Turns an abort in a lab thread of a simulation into a failure of the run. If the cause of the
+/// abort is a panic that could not unwind, the failure describes that panic.
 ///
 /// On the real clock, an abort with any other cause aborts the process. The caller may be std's
 /// stack overflow handler, where nothing else can be done.

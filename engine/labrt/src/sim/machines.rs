@@ -17,7 +17,8 @@ pub(super) struct Machine {
     /// The runnable threads that are held back while the machine is paused. `None` if the machine
     /// is not paused.
     parked_threads: Option<Vec<Slot>>,
-    /// The global time at which the machine's most recent pause started.
+    /// The global time at which the machine's latest pause started. `exclude_pauses_from_waits`
+    /// moves this time forward, so that no part of a pause is excluded twice.
     paused_at: u64,
 }
 

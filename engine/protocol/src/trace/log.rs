@@ -54,7 +54,7 @@ impl fmt::Display for Target<'_> {
 
 impl<'a> Target<'a> {
     /// Splits the text of a `Log` event into the target and the rest, which is the message and the
-    /// fields. Returns `None` if either part is missing.
+    /// fields. Returns `None` if the text does not contain the separator `": "`.
     pub fn read(text: &'a str) -> Option<(Self, &'a str)> {
         text.split_once(": ").map(|(target, message)| (Self(target), message))
     }

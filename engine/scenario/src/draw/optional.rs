@@ -51,7 +51,8 @@ impl FromStr for OptionalFault {
     }
 }
 
-/// Probability in percent that an allowed kind of optional fault is enabled in a scenario.
+/// Probability in percent that `add_faults` enables an allowed kind of optional fault. Each kind is
+/// drawn separately.
 const FAULT_PERCENT: u32 = 35;
 /// The earliest time in milliseconds for a message hold, a link cut or a pause. These faults need
 /// an elected leader.

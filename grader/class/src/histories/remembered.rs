@@ -20,7 +20,8 @@ pub(super) struct ExpectedMemory {
     /// Indices of the students whose grade on the platform came from an export of `grader class`.
     imported: BTreeSet<usize>,
     /// The index of the student who has left the class, and that student's number of uploads at the
-    /// time. `None` if the grader has seen no student leave.
+    /// time. `None` if no student has left. It also stays `None` if the student left in a lab other
+    /// than lab 1, or if the owner of the student's upload was uncertain.
     leaver: Option<(usize, usize)>,
 }
 

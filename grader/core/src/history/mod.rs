@@ -59,7 +59,8 @@ pub struct SessionSummary {
     pub submission: String,
     /// Folder of the submission's package. `None` for the built-in reference solution.
     pub path: Option<PathBuf>,
-    /// IDs of the suites that were selected to run.
+    /// IDs of the suites that were selected to run, without the suites that the submission does not
+    /// implement.
     pub suites: Vec<String>,
     /// The totals from the session's report.
     pub totals: Totals,

@@ -39,8 +39,8 @@ pub enum RunOrder {
     TestByTest,
 }
 
-/// The queue of a session's runs. It first yields one run of every test, so that each test gets an
-/// early result, and then follows its `RunOrder`.
+/// The queue of a session's runs. It normally starts with one run of every test, so that each test
+/// gets an early result, and then follows its `RunOrder`.
 ///
 /// Its memory use does not depend on the number of runs, so even a billion runs start immediately.
 #[derive(Debug)]

@@ -73,7 +73,8 @@ pub struct RetryState {
     /// Whether a run was still killed or refused a resource after all [`RETRY_DELAYS`]. Later runs
     /// then get no delayed retries.
     is_disturbance_persistent: AtomicBool,
-    /// Number of runs whose failure did not occur again in a retry.
+    /// Number of runs whose result a retry has replaced, or would have replaced without the limit
+    /// `max_replacements`.
     disturbed_runs: AtomicU64,
 }
 

@@ -166,8 +166,9 @@ fn needs_course_copy(Installer { project, settings, .. }: &Installer<'_>) -> boo
     project.kind != ProjectKind::GoCourse && settings.build.has_course_definitions()
 }
 
-/// Returns the suites that the workflows run. These are the starter's suites and the suites of the
-/// course's public scenarios, limited to the suites that the course grades.
+/// Returns the suites that the workflows run. These are the starter's suites and the graded suites
+/// that contain a public scenario of the course. If the settings select some of the starter's
+/// suites for grading, the starter's other suites are left out.
 fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
     let mut suites = installer.project.suites();
     let is_graded = |id: &&str| installer.settings.suite.iter().any(|graded| graded == id);

@@ -31,19 +31,20 @@ const CHECK_PACKAGE_FILES: [(&str, &str); 3] = [
         "package check\n\nimport \"testing\"\n\nfunc TestMachine(t *testing.T) {}\n",
     ),
 ];
-/// An extra file for the Go package that checks the machine. The file is added if submissions open
-/// network connections.
+/// An extra file for the Go package that checks the machine. The file is added if a Go file of the
+/// course uses the network.
 const NET_CHECK_FILE: (&str, &str) = ("check/net.go", "package check\n\nimport _ \"net\"\n");
-/// An extra file for the Go package that checks the machine. The file is added if submissions need
-/// TCP or UDP. With this file, the setup log reports which kind of network submissions get.
+/// An extra file for the Go package that checks the machine. The file is added if a Go file of the
+/// course uses TCP or UDP. With this file, the setup log reports which kind of network access
+/// submissions get.
 const PORT_CHECK_FILE: (&str, &str) = (
     "check/net_test.go",
     "package check\n\nimport (\n\t\"net\"\n\t\"testing\"\n)\n\nfunc TestPort(t *testing.T) {\n\t\
      if _, err := net.Listen(\"tcp\", \"127.0.0.1:0\"); err != nil {\n\t\tt.Fatal(err)\n\t}\n}\n",
 );
 
-/// Extra files for the Go package that checks the machine. The files are added if submissions use
-/// plugins, because Go recompiles its standard library for plugins.
+/// Extra files for the Go package that checks the machine. The files are added if a Go file of the
+/// course imports `plugin`, because Go recompiles its standard library for plugins.
 const PLUGIN_CHECK_FILES: [(&str, &str); 3] = [
     (
         "check/start.go",

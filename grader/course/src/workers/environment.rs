@@ -74,9 +74,10 @@ impl Environment<'_> {
     /// Builds a submission and runs its tests, abandoning tests that hang. The logs and timelines
     /// of failing runs are written to the folder `logs`.
     ///
-    /// If the report is unexpectedly incomplete, the machine may be at fault. The report is then
-    /// returned only if the machine passes a [trial run](build::trial) with code that is known to
-    /// work.
+    /// The machine may be at fault if the report is unexpectedly incomplete, or if a process
+    /// crashed or exited in a run that counts for a grade. The grader then builds and starts [code
+    /// that is known to work](build::trial). If that also fails, an error is returned instead of
+    /// the report.
     pub fn grade(
         &self,
         source: &Source,

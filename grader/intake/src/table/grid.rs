@@ -42,7 +42,8 @@ pub(crate) struct Grid {
     pub(crate) rows: Vec<Row>,
     /// The name of the workbook sheet, in backticks. `None` for a CSV file.
     pub(crate) sheet: Option<String>,
-    /// The line number of a quotation mark that is never closed, if there is one.
+    /// The line on which a record with an unclosed quotation mark starts, if there is such a
+    /// record.
     pub(crate) open_quote: Option<u64>,
 }
 

@@ -29,8 +29,8 @@ pub(super) enum Requirement {
     /// This kind of submission must work. `grader doctor` builds a sample submission even if the
     /// build takes a long time.
     Required,
-    /// This kind of submission is tried only if no long build is needed. A failed trial is not
-    /// fatal, except for the trial of a Rust package.
+    /// `grader doctor` may skip the sample submission of this kind to avoid a long build. A sample
+    /// that fails is not a fatal problem, unless the sample is a Rust package.
     Optional,
     /// This kind of submission is not checked.
     Unused,

@@ -21,8 +21,8 @@ pub(crate) struct Follower {
     /// Highest log index that is known to be replicated on the follower.
     pub(crate) match_index: LogIndex,
     /// Index of the last entry that was sent to the follower but is not yet acknowledged, if any.
-    /// It is also reset to `None` when the leader sends a request without entries, or moves
-    /// `next_index` back.
+    /// Moving `next_index` back resets this field to `None`. If `Rules::resends_entries` is set, a
+    /// request without entries also resets the field.
     pub(crate) last_in_flight: Option<LogIndex>,
     /// Time of the last AppendEntries request to the follower, or `None` if no request was sent
     /// yet.

@@ -45,7 +45,7 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
         }
     }
 
-    /// Returns the last index that each server has applied since it started.
+    /// Returns the last index that each server has applied or skipped to since it started.
     pub fn progress(&self) -> &[LogIndex] {
         &self.last_applied
     }

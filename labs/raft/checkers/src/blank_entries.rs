@@ -24,7 +24,7 @@ pub(crate) struct BlankEntries {
 
 impl Checkers {
     /// Returns whether the command with this hash is blank, which means that no client submitted
-    /// it.
+    /// it. Always returns `false` if the checkers do not observe the submitted commands.
     pub fn is_blank(&self, command: u64) -> bool {
         self.sees_submissions && !self.submitted_commands.contains(&command)
     }

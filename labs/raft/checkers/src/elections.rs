@@ -96,8 +96,9 @@ impl Checkers {
     /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
     /// elections several servers stood, and split the votes".
     ///
-    /// Returns `None` if the outcome is unknown. If a server has won one of these elections, the
-    /// result is also `None`, unless another server refuses to follow the winner.
+    /// Returns `None` if the outcome is unknown. Usually also returns `None` if a server has won
+    /// one of these elections. The exceptions are a cluster of one server, and a winner that
+    /// another server refuses to follow.
     pub fn elections_after(&self, term: Term) -> Option<String> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
         self.explain_failed_elections(Scope {
@@ -113,8 +114,8 @@ impl Checkers {
     }
 
     /// Describes the outcome of the elections within `scope`. Returns `None` if the outcome is
-    /// unknown. If a server has won one of these elections, the result is also `None`, unless
-    /// another server refuses to follow the winner.
+    /// unknown. Usually also returns `None` if a server has won one of these elections. The
+    /// exceptions are a cluster of one server, and a winner that another server refuses to follow.
     pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<String> {
         if self.sees_traffic && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());

@@ -20,8 +20,9 @@ pub(crate) struct HeldLog {
     pub(crate) incarnation: u32,
     /// Number of received messages that could have truncated the server's log.
     pub(crate) possible_truncations: u32,
-    /// The earliest end of an AppendEntries request that the server accepted after it had
-    /// acknowledged a longer log. `None` if there is no such request.
+    /// The lowest end position of the AppendEntries requests that the server accepted after it had
+    /// acknowledged a longer log. Requests that end at index 0 are ignored. Cleared when the server
+    /// accepts a request that covers the whole acknowledged log.
     pub(crate) shortest_append: Option<Position>,
     /// The last index of the latest snapshot that arrived after the server acknowledged this log.
     pub(crate) snapshot_index: Option<LogIndex>,

@@ -64,7 +64,8 @@ struct Peer {
     recent_requests: VecDeque<IdleRequest>,
     /// The highest log index that this peer has acknowledged to the current leader.
     match_index: LogIndex,
-    /// The lowest previous log index of any AppendEntries request that this peer has rejected.
+    /// The lowest previous log index of the AppendEntries requests that this peer has rejected
+    /// since the last fault or change of leader.
     lowest_rejected_index: Option<LogIndex>,
 }
 

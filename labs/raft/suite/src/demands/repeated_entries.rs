@@ -33,7 +33,8 @@ struct Follower {
     /// The highest log index for which the leader has received an acknowledgement from this
     /// follower.
     acknowledged_index: LogIndex,
-    /// Number of consecutive messages to this follower that contained only acknowledged entries.
+    /// Number of consecutive messages to this follower that contained only acknowledged entries. A
+    /// message is counted only if `has_replied` is true when the message is sent.
     repeat_count: u32,
     /// Whether the leader has received a successful reply from this follower since the last
     /// redundant message.
