@@ -219,7 +219,7 @@ in_both_worlds! {
         assert!(began.elapsed() >= 5 * MILLI);
         let place = slot.clone();
         thread::spawn(move || place.set(7));
-        assert_eq!(slot.wait_timeout(Duration::from_mins(1)), Some(7));
+        assert_eq!(slot.wait_timeout(Duration::MAX), Some(7));
     }
 
     fn a_slot_hands_the_first_value_over() {

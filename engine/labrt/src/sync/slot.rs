@@ -111,7 +111,7 @@ impl<T> Slot<T> {
                     let deadline = sim.local_now().saturating_add(ns);
                     self.wait_sim(sim, WaitFor::Reply, Some(deadline), Location::caller());
                 }
-                Runtime::Real => self.wait_real(Some(Instant::now() + timeout)),
+                Runtime::Real => self.wait_real(Instant::now().checked_add(timeout)),
             }
         }
         self.state().value.take()
