@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::panic::Location;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 
 use crate::conduct::Wait;
 
@@ -70,14 +70,18 @@ impl<T> Lock<T> {
         Wait::track(&LOCK_WAITS, NEXT_WAIT_ID.fetch_add(1, Ordering::Relaxed), location, acquire)
     }
 
-    /// Tries to acquire the lock without blocking. Returns `None` if the lock is held, or if a
-    /// thread has panicked while holding it.
+    /// Tries to acquire the lock without blocking. Returns `None` if the lock is held. Like
+    /// [`lock`](Self::lock), this also works after a thread has panicked while holding the lock.
     ///
     /// Use this method in a [monitor](crate::Context::set_monitor), because a run may end while one
     /// of its threads holds the lock.
     #[inline]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
-        self.0.try_lock().ok()
+        match self.0.try_lock() {
+            Ok(guard) => Some(guard),
+            Err(TryLockError::Poisoned(error)) => Some(error.into_inner()),
+            Err(TryLockError::WouldBlock) => None,
+        }
     }
 }
 
@@ -86,4 +90,21 @@ impl<T> Lock<T> {
 fn is_in_course_crate(location: &Location<'_>) -> bool {
     let file = Path::new(location.file());
     file.is_relative() && !["engine", "labs", "backends"].iter().any(|dir| file.starts_with(dir))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn try_lock_fails_only_while_the_lock_is_held() {
+        let lock = Lock::new(7);
+        let panic = std::panic::catch_unwind(|| {
+            let _guard = lock.lock();
+            assert!(lock.try_lock().is_none());
+            std::panic::resume_unwind(Box::new(()));
+        });
+        assert!(panic.is_err_and(|payload| payload.is::<()>()));
+        assert_eq!(lock.try_lock().as_deref(), Some(&7));
+    }
 }
