@@ -18,7 +18,7 @@ pub(super) fn simplify_error(message: &str) -> String {
 fn reword_unknown_key(message: &str) -> Option<String> {
     let (key, valid_keys) = message.strip_prefix("unknown field `")?.split_once("`, expected ")?;
     let mut valid_keys: Vec<&str> = valid_keys.split('`').skip(1).step_by(2).collect();
-    let is_top_level = valid_keys.contains(&"limits");
+    let is_top_level = valid_keys.contains(&"toolkit");
     if is_top_level {
         valid_keys.extend(reports::format::ALL.iter().map(|format| format.name));
     }
@@ -109,5 +109,7 @@ mod tests {
              penalty, grace-days, in \
              `late = { xyzzy = 1 }`"
         );
+        let in_suite = error_for("[suites.part1]\nmarkdwon = 'b'");
+        assert!(in_suite.contains("there are time-limit") && !in_suite.contains("markdown"));
     }
 }
