@@ -8,8 +8,9 @@ use std::path::Path;
 const SYSTEMS: &str = "aix android darwin dragonfly freebsd hurd illumos ios js linux nacl netbsd \
                        openbsd plan9 solaris wasip1 windows zos";
 /// The architecture names (`GOARCH` values) that Go recognises as a file name suffix.
-const ARCHITECTURES: &str = "386 amd64 arm arm64 loong64 mips mips64 mips64le mipsle ppc64 ppc64le \
-                             riscv64 s390x wasm";
+const ARCHITECTURES: &str = "386 amd64 amd64p32 arm armbe arm64 arm64be loong64 mips mipsle \
+                             mips64 mips64le mips64p32 mips64p32le ppc ppc64 ppc64le riscv \
+                             riscv64 s390 s390x sparc sparc64 wasm";
 
 /// Go's name (`GOARCH`) for this machine's processor architecture.
 const HOST_ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
@@ -109,6 +110,7 @@ mod tests {
             ("a_linux_test.go", "", true),
             ("a_windows_test.go", "", false),
             ("a_linux_wasm_test.go", "", false),
+            ("a_sparc64_test.go", "", false),
             ("a_test.go", "//go:build integration", false),
             ("a_test.go", "//go:build !race && (darwin || linux) && go1.21", true),
             ("a_test.go", "//go:build linux || darwin && slow", true),
