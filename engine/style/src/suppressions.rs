@@ -42,14 +42,16 @@ struct ModuleAttribute<'a> {
     text: &'a str,
 }
 
-/// Returns the attributes in `text` that apply to a whole file or module. Every inner attribute
-/// (`#![…]`) is included, even if it is inside a function.
+/// Returns the attributes in `text` that apply to a whole file or module.
 ///
 /// The text is tokenized but not parsed, because deeply nested code in a submission could overflow
 /// the parser's stack.
 fn module_attributes(text: &str) -> Vec<ModuleAttribute<'_>> {
     let mut attributes = Vec::new();
     let mut pending = Vec::new();
+    // For each open brace, whether the brace starts the body of a module.
+    let mut open_braces = Vec::new();
+    let mut is_module_header = false;
     let mut tokens = code_tokens(text).peekable();
     while let Some(token) = tokens.next() {
         match token.kind {
@@ -57,14 +59,29 @@ fn module_attributes(text: &str) -> Vec<ModuleAttribute<'_>> {
                 let is_inner = tokens.next_if(|next| next.kind == Bang).is_some();
                 let attribute =
                     ModuleAttribute { line: token.line, text: bracketed_text(text, &mut tokens) };
-                if is_inner { &mut attributes } else { &mut pending }.push(attribute);
+                if !is_inner {
+                    pending.push(attribute);
+                } else if open_braces.last().is_none_or(|is_module| *is_module) {
+                    attributes.push(attribute);
+                }
             }
             // Skip a visibility such as `pub(crate)`, which can appear between an attribute and
             // `mod`.
             OpenParen | CloseParen => {}
             _ if ["pub", "crate", "super", "in", "self"].contains(&token.text) => {}
-            _ if token.text == "mod" => attributes.append(&mut pending),
-            _ => pending.clear(),
+            _ if token.text == "mod" => {
+                attributes.append(&mut pending);
+                is_module_header = true;
+            }
+            _ => {
+                pending.clear();
+                match token.text {
+                    "{" => open_braces.push(std::mem::take(&mut is_module_header)),
+                    "}" => _ = open_braces.pop(),
+                    ";" => is_module_header = false,
+                    _ => {}
+                }
+            }
         }
     }
     attributes
@@ -181,6 +198,10 @@ mod b {
 #![cfg_attr(test, allow(dead_code))]
 #[allow(dead_code, reason = "the tests read it")]
 fn f() {}
+mod a;
+fn g() {
+    #![allow(unused, reason = "one variable is only for debugging")]
+}
 #[derive(Debug)]
 struct Allow;
 "#;
