@@ -145,8 +145,9 @@ impl<C: Contract> Cluster<Objects<C>> {
     pub fn record_requests(&self, work: impl FnOnce() -> Result) -> Result<Vec<Sent>> {
         let recording = &self.lab().recording;
         *recording.lock() = Some(Recording { first_client: self.size(), requests: Vec::new() });
-        work()?;
-        Ok(recording.lock().take().map_or_else(Vec::new, |recording| recording.requests))
+        let result = work();
+        let requests = recording.lock().take().map(|recording| recording.requests);
+        result.map(|()| requests.unwrap_or_default())
     }
 
     /// Invokes `call` directly on `server`, without using the network, and returns the answer.
