@@ -168,14 +168,15 @@ impl GoBuilder<'_> {
         Ok(stage)
     }
 
-    /// Returns the cache key of the judge. It is a hash of the Go version, `JUDGE_SOURCES`, the
-    /// patched runtime and the settings that affect the build.
+    /// Returns the cache key of the judge. It is a hash of the Go version, the judge's sources,
+    /// the patched runtime and the settings that affect the build.
     pub(super) fn judge_cache_key(&self) -> String {
         let mut hash = Sha256::new_with_prefix(&self.toolchain.version);
         for (name, text) in JUDGE_SOURCES {
             hash.update(name);
             hash.update(text);
         }
+        hash.update(MAIN_SOURCE);
         if let Some(runtime) = &self.patched_runtime {
             runtime.hash(&mut hash);
             hash.update(self.base.settings.calls.join(" "));
