@@ -297,8 +297,6 @@ impl Checkers {
                 .terms([term]));
         }
         self.commits.mark_committed(commit, term);
-        let announced = &mut self.servers[server].announced_commit;
-        *announced = (*announced).max(commit);
         let later_terms: Vec<Term> =
             self.leaders.range(term + 1..).map(|(later_term, _)| *later_term).collect();
         later_terms.into_iter().try_for_each(|later_term| self.check_completeness(later_term))

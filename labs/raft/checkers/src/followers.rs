@@ -33,7 +33,6 @@ impl Checkers {
         }
         state.possible_entries.extend(append);
         state.known_commit = state.known_commit.max(append.commit);
-        state.announced_commit = state.announced_commit.max(append.commit);
         let last = append.last();
         if last.term == append.term
             && (last.term, last.index)
