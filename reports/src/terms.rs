@@ -39,8 +39,8 @@ pub fn check(file: &Path, actual: &Terms, expected: &Terms) -> Result<(), PartEr
     difference(actual, expected).map_or(Ok(()), |reason| Err(PartError::mismatch(file, &reason)))
 }
 
-/// Name of the `Terms` entry for the compiler version. The entry is missing if grading needed no
-/// compiler.
+/// Name of the `Terms` entry for the compiler version. The entry is missing if the prebuilt judge
+/// is used on a machine without Rust.
 pub const COMPILER: &str = "compiler";
 
 /// Names of the entries that identify the version of the grader. They change when the grader is
