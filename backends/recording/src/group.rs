@@ -402,7 +402,7 @@ impl Group {
         self.unobservable.as_ref().filter(is_before_teardown).map(|(reason, _)| &**reason)
     }
 
-    pub(crate) fn watched(&self) -> Vec<Watched> {
+    pub(crate) fn property_checks(&self) -> Vec<Watched> {
         let unobservable = self.unobservable_reason().map(str::to_owned);
         let mut properties = self.checkers.watched();
         for watched in &mut properties {

@@ -171,7 +171,7 @@ impl Groups {
     pub(crate) fn into_review(mut self, is_complete: bool) -> Review {
         let mut watched = Vec::<Watched>::new();
         for (index, cluster_result) in
-            self.clusters.iter().flat_map(|group| group.watched().into_iter().enumerate())
+            self.clusters.iter().flat_map(|group| group.property_checks().into_iter().enumerate())
         {
             if index == watched.len() {
                 watched.push(Watched {

@@ -81,19 +81,19 @@ impl Facts {
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
     /// given for other content. Call it after commits are chosen, so late ones change nothing.
     pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
-        self.file.noted.uploads.clear();
+        self.file.contents.uploads.clear();
         let ids: BTreeSet<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         let has_cost = rules.late.as_ref().is_some_and(Late::has_cost);
         for entry in entries {
             // Before the first upload, the row was called after one of the list's columns.
             for former in entry.columns.values().filter(|cell| !ids.contains(*cell)) {
-                if let Some(given) = self.file.noted.given.remove(former) {
-                    self.file.noted.given.entry(entry.id.clone()).or_default().extend(given);
+                if let Some(given) = self.file.contents.given.remove(former) {
+                    self.file.contents.given.entry(entry.id.clone()).or_default().extend(given);
                 }
             }
             let (content, former) = (entry.basis(), entry.former_basis());
             self.file.renew_digest(&entry.id, &former, &content);
-            let given = self.file.noted.given.entry(entry.id.clone()).or_default();
+            let given = self.file.contents.given.entry(entry.id.clone()).or_default();
             let submitted = rules.late.as_ref().zip(rules.submitted(&entry.id));
             // A list may be newer than the download; an exception was written for what was there.
             let submitted =
@@ -143,10 +143,10 @@ impl Facts {
                 ask(format!("points {points}"), Topic::Exception, text);
             }
             if !content.is_empty() {
-                self.file.noted.uploads.insert(entry.id.clone(), content);
+                self.file.contents.uploads.insert(entry.id.clone(), content);
             }
         }
-        self.file.noted.given.retain(|_, given| !given.is_empty());
+        self.file.contents.given.retain(|_, given| !given.is_empty());
     }
 
     /// Whether `question` asks if the list has the time of work that the download lacks.

@@ -143,7 +143,7 @@ impl<S: Gradable> Roster<S> {
         let pattern = intake.pattern.as_ref();
         let class = RosterReader {
             path,
-            out,
+            out_folder: out,
             course_paths: own,
             finder,
             workspace,

@@ -33,7 +33,9 @@ const TIMED_OUT_SUFFIX: &str = ": there was none in time";
 ///
 /// impl Workload for Writes {
 ///     fn submit(&mut self, _: &[ServerId], _: u32) -> String {
-///         self.0.background("writer".into(), |it| Ok(it.call(0, &put("x", "1"), 60 * SECOND)));
+///         self.0.background("writer".into(), |cluster| {
+///             Ok(cluster.call(0, &put("x", "1"), 60 * SECOND))
+///         });
 ///         ": server 0 writes".to_owned()
 ///     }
 ///

@@ -15,7 +15,9 @@ pub use crate::deprecated::at_once;
 /// # use labkit::doctest::{self, SECOND, put};
 /// # labkit::doctest::run(|ctx| {
 /// let cluster = doctest::cluster(ctx, 3)?;
-/// let writer = cluster.client("writer".into(), |it| Ok(it.call(0, &put("x", "1"), SECOND)));
+/// let writer = cluster.client("writer".into(), |cluster| {
+///     Ok(cluster.call(0, &put("x", "1"), SECOND))
+/// });
 /// assert!(labkit::threads::join(writer).is_some());
 /// # Ok(()) });
 /// ```

@@ -94,7 +94,7 @@ pub(crate) struct Search<'a, M: Model> {
     returns: Vec<ReturnEvent>,
     unknown: Vec<UnknownOperation>,
     stack: Vec<(SearchState<M::State>, AppliedUnknowns)>,
-    seen: HashMap<SearchState<M::State>, Vec<AppliedUnknowns>>,
+    visited_states: HashMap<SearchState<M::State>, Vec<AppliedUnknowns>>,
     /// The index of the first return event that the search has not yet got past on any path.
     furthest_return: usize,
     steps: u64,
@@ -152,8 +152,16 @@ impl<'a, M: Model> Search<'a, M> {
             state: initial.unwrap_or_else(|| model.initial()),
         };
         let (stack, seen, steps) = (Vec::new(), HashMap::new(), spans.len() as u64);
-        let mut search =
-            Self { model, spans, returns, unknown, stack, seen, furthest_return: 0, steps };
+        let mut search = Self {
+            model,
+            spans,
+            returns,
+            unknown,
+            stack,
+            visited_states: seen,
+            furthest_return: 0,
+            steps,
+        };
         search.advance_and_push(first, AppliedUnknowns::default());
         Ok(search)
     }
@@ -244,7 +252,7 @@ impl<'a, M: Model> Search<'a, M> {
             self.steps += 1;
         }
         self.furthest_return = self.furthest_return.max(point.next_return);
-        let visited_sets = self.seen.entry(point.clone()).or_default();
+        let visited_sets = self.visited_states.entry(point.clone()).or_default();
         self.steps += (visited_sets.len() * (1 + used.len() / 8)) as u64;
         if !visited_sets.iter().any(|visited| is_subset(visited, &used)) {
             self.steps += STEPS_PER_STORED_STATE;

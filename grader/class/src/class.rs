@@ -67,13 +67,13 @@ impl LoadedClass {
         let starters = Starters::new(plan.starter.as_deref())?;
         let finder =
             Finder { kind: plan.lab.clone(), starters, digests: Digests::new(&state.facts) };
-        let mut recorder = Recorder::new(finder, &plan.out);
+        let mut recorder = Recorder::new(finder, &plan.out_folder);
         if check_all_edits {
             recorder.workspace.set_edits_aside()?;
         }
         let reader = RosterReader {
             path: &plan.download,
-            out: &recorder.out,
+            out_folder: &recorder.out_folder,
             course_paths: &plan.course_files,
             finder: &recorder.finder,
             workspace: &recorder.workspace,
@@ -117,14 +117,14 @@ impl LoadedClass {
         let uploads = std::mem::take(&mut roster.download.uploads).into_iter();
         let names = uploads.map(|upload| names::of_path(&upload.name));
         let in_download: BTreeSet<String> = names.chain(recorder.inboxes.keys().cloned()).collect();
-        upgrade::convert_version_1_rows(grades, &recorder.out)?;
+        upgrade::convert_version_1_rows(grades, &recorder.out_folder)?;
         upgrade::restore_former_ids(&mut roster, &recorder, &state.ledger, grades);
         if !plan.accept_missing {
             checks::check_graded_are_present(
                 &roster.members,
                 &state.ledger,
                 grades,
-                &recorder.out,
+                &recorder.out_folder,
                 &plan,
             )?;
         }
@@ -216,13 +216,13 @@ impl DecidedClass {
             ));
         }
         answers.note_shared(self.decision.shared.clone());
-        Ok(answers.keep(&self.plan.out)?)
+        Ok(answers.keep(&self.plan.out_folder)?)
     }
 
     /// Saves the state of the class, including the facts that the latest grades are based on.
     pub(crate) fn save(&mut self) -> Result<()> {
         let ClassState { ledger, facts, .. } = &mut self.state;
-        facts.noted.uploads.clear();
+        facts.contents.uploads.clear();
         for grade in &self.decision.grades {
             let student = &self.policy.students[grade.student];
             ledger.record_basis(student, grade);
@@ -235,12 +235,12 @@ impl DecidedClass {
                 hand_in.subject() == digest && !matches!(hand_in.source, Source::Repair { .. })
             };
             if !digest.is_empty() && ledger.present(&student.accounts).any(is_upload) {
-                facts.noted.uploads.insert(grade.row.clone(), digest.to_owned());
+                facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
             }
         }
         facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
         self.repairs.save(ledger)?;
-        self.state.save(&self.plan.out)
+        self.state.save(&self.plan.out_folder)
     }
 }
 

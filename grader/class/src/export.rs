@@ -21,7 +21,7 @@ pub(crate) fn repeat_export_questions(plan: &ClassPlan, facts: &Facts, answers: 
     answers.ask_again(class.submissions.iter().flat_map(|row| &row.questions), || {
         for importer in platforms::importers()
             .into_iter()
-            .filter(|importer| plan.out.join(importer.file()).is_file())
+            .filter(|importer| plan.out_folder.join(importer.file()).is_file())
         {
             // Ignore the error, because a failed export has no questions. The error is reported
             // later, when this invocation exports the grades.

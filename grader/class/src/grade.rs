@@ -43,7 +43,7 @@ pub(crate) struct Job {
 pub(crate) struct SubmissionGrader<'a> {
     pub(crate) plan: &'a ClassPlan,
     /// Absolute path of the grades folder.
-    pub(crate) out: &'a std::path::Path,
+    pub(crate) out_folder: &'a std::path::Path,
     pub(crate) examiner: &'a dyn Examiner,
     pub(crate) interrupt: &'a Interrupt,
     /// The progress of the submissions that are currently being graded.
@@ -60,7 +60,7 @@ impl SubmissionGrader<'_> {
     pub(crate) fn grade(&self, job: &Job, turn: TaskContext<'_>) -> Result<JournalEntry> {
         let start = Instant::now();
         let source = job.source.as_ref().map_err(Stop::clone)?;
-        let result_folder = results::storage_folder(self.out, &job.account, &job.digest);
+        let result_folder = results::storage_folder(self.out_folder, &job.account, &job.digest);
         let _ = fs::remove_dir_all(&result_folder);
         let mut entry = JournalEntry::new(&job.account, &job.digest, Row::new(&job.row_id));
         entry.row.path = source.path().to_string_lossy().into_owned();

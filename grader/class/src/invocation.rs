@@ -62,7 +62,7 @@ pub fn load_class(plan: ClassPlan, may_run: bool) -> Result<LoadedClass> {
 
 /// Computes the grades from the results that are already in the journal, without building anything.
 fn decide_without_runs(class: LoadedClass) -> Result<(DecidedClass, RecordedGrades)> {
-    let mut grades = journal::read_grades(&class.plan.out)?;
+    let mut grades = journal::read_grades(&class.plan.out_folder)?;
     let full_score = known_full_score(&class.plan, &grades).unwrap_or(PLACEHOLDER_FULL_SCORE);
     let can_run = class.state.ledger.pins.is_empty();
     Ok((class.decide(&mut grades, TestInfo { full_score, can_run })?, grades))
@@ -119,8 +119,11 @@ impl Invocation<'_> {
     /// code.
     pub fn grade(&self, mut class: LoadedClass) -> Result<u8> {
         let Self { examiner, catalogue, folders, interrupt, .. } = *self;
-        let full_score =
-            full_score_of_tests(&class.plan, catalogue, &journal::read_grades(&class.plan.out)?)?;
+        let full_score = full_score_of_tests(
+            &class.plan,
+            catalogue,
+            &journal::read_grades(&class.plan.out_folder)?,
+        )?;
         let mut journal = self.open_journal(&mut class)?;
         let can_run = journal.other_grader().is_none();
         let full_score = known_full_score(&class.plan, &journal.grades)
@@ -225,7 +228,8 @@ impl Invocation<'_> {
     /// reports.
     fn path_redactor(&self, class: &DecidedClass) -> PathRedactor {
         let course = class.plan.lab.go_course().map(|course| &course.folder);
-        let class_folders = [&class.recorder.folder, &class.plan.out].into_iter().chain(course);
+        let class_folders =
+            [&class.recorder.folder, &class.plan.out_folder].into_iter().chain(course);
         PathRedactor::new(
             class_folders.chain(&self.private_folders).cloned().chain([class
                 .recorder
@@ -324,7 +328,7 @@ impl Invocation<'_> {
             exports.put_under_review(summary);
         }
         state.answers.note_shared(decision.shared.clone());
-        state.answers.keep(&plan.out)?;
+        state.answers.keep(&plan.out_folder)?;
         summary::write(summary, folders, plan.html)?;
         let options = Options { width: Screen::Stdout.width(), color: true };
         let out = folders.folder().display();

@@ -74,7 +74,7 @@ pub struct ClassPlan {
     /// The students to whom grading is restricted, from `--only`.
     pub only: Vec<String>,
     /// The students whose submissions are tested again, from `--again`.
-    pub again: Vec<String>,
+    pub regraded_students: Vec<String>,
     /// The students whose submissions are copied for the instructor to edit, from `--repair`.
     pub repair: Vec<String>,
     /// The earlier grades folder whose submissions, answers and repairs are imported, from
@@ -98,7 +98,7 @@ pub struct ClassPlan {
     /// it was graded before (`--accept-missing`).
     pub accept_missing: bool,
     /// The grades folder, to which all reports are written.
-    pub out: PathBuf,
+    pub out_folder: PathBuf,
     _lock: FolderLock,
     /// The tests to run, the number of runs, and the options for running them.
     pub tests: TestPlan,
@@ -223,14 +223,14 @@ impl ClassPlan {
             explain: args.explain,
             list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
             summary: summary.or_else(|| taken_over.clone()),
-            out,
+            out_folder: out,
             exports: match args.export.export {
                 from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
                 from_flags => importers(&from_flags),
             },
             assignment: args.export.assignment.or_else(|| class.assignment.clone()),
             only: args.only,
-            again: args.again,
+            regraded_students: args.again,
             repair: args.repair,
             take_over: args.take_over,
             taken_over,

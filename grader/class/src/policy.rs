@@ -124,7 +124,7 @@ pub(crate) fn build(
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
     let listings =
         list::listings(&columns, &plan.calendar, plan.late.as_ref().map(|late| &late.due))?;
-    let out = plan.out.canonicalize().unwrap_or_default();
+    let out = plan.out_folder.canonicalize().unwrap_or_default();
     let used_grace = plan
         .grace_days
         .map(|allowed| grace::used_grace_days(members, &state.earlier_labs, &out, allowed));

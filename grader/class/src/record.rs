@@ -37,7 +37,7 @@ const ACCOUNTS_PER_BATCH: usize = 256;
 pub(crate) struct Recorder {
     pub(crate) finder: Finder,
     /// Canonical path of the grades folder.
-    pub(crate) out: PathBuf,
+    pub(crate) out_folder: PathBuf,
     pub(crate) workspace: Workspace,
     pub(crate) copies: CopyStore,
     /// Canonical path of the folder that contains the downloaded submissions.
@@ -68,7 +68,7 @@ impl Recorder {
             finder,
             workspace: Workspace::of_class(&out.join(UNPACKED)),
             copies: CopyStore::new(&out),
-            out,
+            out_folder: out,
             folder: PathBuf::new(),
             inboxes: BTreeMap::new(),
             has_deadline: false,
@@ -281,7 +281,7 @@ impl Recorder {
         let subfolder = match &hand_in.source {
             Source::Commit { folder, .. } => folder,
             Source::Repair { name, .. } => {
-                let folder = self.out.join(REPAIRS_FOLDER).join(name);
+                let folder = self.out_folder.join(REPAIRS_FOLDER).join(name);
                 return self
                     .open_folder(&folder, &format!("repair of {name}"), assumptions)
                     .map(Ok);

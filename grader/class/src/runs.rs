@@ -142,7 +142,7 @@ impl JobRunner<'_> {
         let out = self.folders.folder();
         let grader = SubmissionGrader {
             plan: &plan,
-            out,
+            out_folder: out,
             examiner: self.examiner,
             interrupt,
             progress: ActiveSubmissions::default(),

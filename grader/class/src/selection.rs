@@ -28,7 +28,7 @@ impl RowSelection {
         let DecidedClass { plan, policy, roster, decision, .. } = class;
         let grades = &decision.grades;
         let rows = &named_rows(grades, &roster.members);
-        let retest_ids = find_row_ids("--again", &plan.again, rows)?;
+        let retest_ids = find_row_ids("--again", &plan.regraded_students, rows)?;
         let explain_ids = find_row_ids("--explain", &plan.explain, rows)?;
         let mut only_ids = find_row_ids("--only", &plan.only, rows)?;
         let selected_rows = match plan.shard {

@@ -46,11 +46,11 @@ impl ClassState {
     /// Loads the state from the grades folder of `plan`, and adds the state of the folders that
     /// were passed with `--take-over` or `--merge`.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
-        plan.take_over.iter().try_for_each(|from| take_over_class(from, &plan.out))?;
-        let LedgerFile { mut ledger, mut earlier_labs, .. } = read_ledger_file(&plan.out)?;
+        plan.take_over.iter().try_for_each(|from| take_over_class(from, &plan.out_folder))?;
+        let LedgerFile { mut ledger, mut earlier_labs, .. } = read_ledger_file(&plan.out_folder)?;
         for folder in plan.take_over.iter().chain(&plan.merge) {
             let other_file = read_ledger_file(folder)?;
-            CopyStore::new(&plan.out).import_from(folder)?;
+            CopyStore::new(&plan.out_folder).import_from(folder)?;
             ledger.absorb(other_file.ledger);
             if earlier_labs.is_empty() {
                 earlier_labs = other_file.earlier_labs;
@@ -59,10 +59,10 @@ impl ClassState {
         if !plan.earlier_labs.is_empty() {
             earlier_labs = plan.earlier_labs.iter().map(|folder| files::absolute(folder)).collect();
         }
-        let facts = Facts::read(&plan.out, &plan.merge)?;
-        let answers = Answers::read(&plan.out, &plan.merge, &plan.answers)?;
+        let facts = Facts::read(&plan.out_folder, &plan.merge)?;
+        let answers = Answers::read(&plan.out_folder, &plan.merge, &plan.answers)?;
         ledger.download += 1;
-        ledger.statements.clone_from(&facts.noted.given);
+        ledger.statements.clone_from(&facts.contents.given);
         ledger.rulings = answers.stored();
         ledger.branch_rulings = answers.branch_rulings();
         Ok(Self { ledger, answers, facts, earlier_labs })
@@ -83,7 +83,7 @@ impl ClassState {
         let write_result =
             Writer::open(&out.join(LEDGER_FILE)).and_then(|writer| writer.write(&bytes));
         write_result.map_err(exit::write_failed)?;
-        self.facts.noted.given.clone_from(&self.ledger.statements);
+        self.facts.contents.given.clone_from(&self.ledger.statements);
         Ok(self.facts.keep()?)
     }
 }

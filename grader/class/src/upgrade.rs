@@ -211,7 +211,7 @@ impl Conversion<'_> {
         let history = ledger.history(account);
         let is_in_clone = history.is_some_and(|history| history.position(&commit).is_some());
         let has_new_commit =
-            history.is_some_and(|history| has_newer_commit(history, &self.plan.out));
+            history.is_some_and(|history| has_newer_commit(history, &self.plan.out_folder));
         if is_in_clone && !is_repaired && current_work.is_none() && !entry.row.id.contains('/') {
             // Replace the stored digest with the digest of this commit. The stored digest may
             // differ, because the earlier grader hashed all candidate commits together if there
@@ -221,9 +221,9 @@ impl Conversion<'_> {
                 self.recorder.read_hand_in(account, &hand_in, &Assumptions::new(), ledger)?;
             if reading.doubts.is_empty() && reading.which_work.is_none() {
                 let digest = &reading.works[0].digest;
-                self.state.facts.noted.given = std::mem::take(&mut ledger.statements);
+                self.state.facts.contents.given = std::mem::take(&mut ledger.statements);
                 self.state.facts.renew_digest(&entry.row.id, &entry.digest, digest);
-                ledger.statements = self.state.facts.noted.given.clone();
+                ledger.statements = self.state.facts.contents.given.clone();
                 entry.digest.clone_from(digest);
             }
         }

@@ -101,7 +101,7 @@ impl ReportWriter<'_> {
     pub(crate) fn settings_hash(&self) -> String {
         hash_json(&json!([
             self.scoring.points_key(),
-            self.scoring.hidden.as_strings(),
+            self.scoring.hidden_tests.as_strings(),
             self.full_score
         ]))
     }
@@ -185,8 +185,9 @@ impl ReportWriter<'_> {
             let points = entry.row.earned.map(|_| entry.row.score.points);
             marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
         }
-        let student_report =
-            student_view::for_student(&full_report, |test| self.scoring.hidden.is_match(test));
+        let student_report = student_view::for_student(&full_report, |test| {
+            self.scoring.hidden_tests.is_match(test)
+        });
         let student_report = self.redactor.redact_report(student_report, &entry.row);
         let group_report = is_shared(&entry.row).then(|| student_view::for_group(&student_report));
         let marks = student_report.score.as_ref();
@@ -287,7 +288,7 @@ impl ReportWriter<'_> {
     /// information about the hidden tests.
     fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
         let row = &entry.row;
-        let has_hidden_tests = !self.scoring.hidden.is_empty();
+        let has_hidden_tests = !self.scoring.hidden_tests.is_empty();
         let points = match visible_marks {
             Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
                 Some(format!("{points} of {full_score} points for the tests shown"))

@@ -27,8 +27,8 @@ use crate::files::{self, Links, SETTINGS_CAP, absolute};
 use crate::package;
 use crate::terminal::{self, Color, ProgressMode};
 pub use download::DownloadSettings;
+use reading::{deserialize_text, word};
 pub use reading::{excerpt, parse};
-use reading::{text, word};
 pub(crate) use tables::TestChange;
 pub use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, LimitSettings,
@@ -64,7 +64,7 @@ pub struct Settings {
     /// See `--count`.
     pub count: Option<Count>,
     /// See `--explore`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub explore: Option<ExploreLimit>,
     /// See `--fail-fast`.
     pub fail_fast: Option<bool>,
@@ -73,13 +73,13 @@ pub struct Settings {
     /// See `--seed`.
     pub seed: Option<Seed>,
     /// See `--clock`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub clock: Option<Clock>,
     /// See `--policy`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub policy: Option<Policy>,
     /// See `--isolation`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub isolation: Option<protocol::Isolation>,
     /// See `--vlevel`.
     pub vlevel: Option<u8>,
@@ -101,7 +101,7 @@ pub struct Settings {
     #[serde(deserialize_with = "word")]
     pub color: Option<Color>,
     /// See `--sandbox`; in a settings file, never `off`.
-    #[serde(deserialize_with = "sandbox")]
+    #[serde(deserialize_with = "deserialize_sandbox")]
     pub sandbox: Option<SandboxMode>,
     /// See `--no-tests`.
     #[serde(deserialize_with = "word")]
@@ -109,7 +109,7 @@ pub struct Settings {
     /// See `--suite-time-limit`.
     pub suite_time_limit: Option<Seconds>,
     /// See `--session-time`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub session_time: Option<TimeSpan>,
     /// Languages, crates and `unsafe` code that a submission may use.
     pub build: BuildSettings,
@@ -350,7 +350,7 @@ impl Settings {
         }
         let suite_names =
             self.suite.iter().chain(self.suites.keys()).chain(self.points.suites.keys());
-        self.build.named = suite_names.cloned().collect();
+        self.build.mentioned_suites = suite_names.cloned().collect();
         self.build.changes.retain(|_, change| *change != TestChange::default());
         Ok(())
     }
@@ -372,7 +372,9 @@ fn files_above(folder: &Path) -> impl Iterator<Item = PathBuf> {
 
 /// Deserializes the sandbox mode and rejects `off`. A submission may contain a settings file, and
 /// that file must not be able to disable the sandbox.
-fn sandbox<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SandboxMode>, D::Error> {
+fn deserialize_sandbox<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<SandboxMode>, D::Error> {
     match word(deserializer)? {
         Some(SandboxMode::Off) => Err(de::Error::custom(
             "expected one of require, auto; to go without a sandbox, type --sandbox off",

@@ -19,7 +19,7 @@ pub struct Facts {
     /// The output folder of the class.
     pub(crate) out_folder: PathBuf,
     /// The current data, including changes that have not been written to the file yet.
-    pub noted: Noted,
+    pub contents: Noted,
     /// The data that is in the file on disk, used to detect changes.
     on_disk: Noted,
     /// The output folders that have no [`FormerDigests`] yet. Each folder belongs to the class or
@@ -114,14 +114,14 @@ impl Facts {
                 *combined = given;
             }
         }
-        Ok(Self { out_folder: out.to_owned(), noted, on_disk, unmigrated_folders })
+        Ok(Self { out_folder: out.to_owned(), contents: noted, on_disk, unmigrated_folders })
     }
 
     /// Replaces `old_digest` with `new_digest` in all recorded facts and exports of the row `id`.
     pub fn renew_digest(&mut self, id: &str, old_digest: &str, new_digest: &str) {
         let stated_digests =
-            self.noted.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
-        let exports = self.noted.exports.values_mut().flat_map(BTreeMap::values_mut);
+            self.contents.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
+        let exports = self.contents.exports.values_mut().flat_map(BTreeMap::values_mut);
         let exported_digests = exports.filter_map(|export| export.uploads.get_mut(id));
         for digest in stated_digests.chain(exported_digests).filter(|digest| *digest == old_digest)
         {
@@ -138,19 +138,19 @@ impl Facts {
     /// Returns the recorded digests that earlier versions of the grader computed, and the output
     /// folders that have no such record yet.
     pub fn former_digests(&self) -> (FormerDigests, &[PathBuf]) {
-        (self.noted.former_digests.clone().unwrap_or_default(), &self.unmigrated_folders)
+        (self.contents.former_digests.clone().unwrap_or_default(), &self.unmigrated_folders)
     }
 
     /// Records the complete set of digests that earlier versions of the grader computed.
     pub fn note_former_digests(&mut self, digests: FormerDigests) {
-        self.noted.former_digests = Some(digests);
+        self.contents.former_digests = Some(digests);
     }
 
     /// Writes the facts to `facts.json` if they have changed.
     pub fn keep(&mut self) -> Result<()> {
-        if self.noted != self.on_disk {
-            stored::write(&self.out_folder.join(FILE), SCHEMA, &self.noted)?;
-            self.on_disk.clone_from(&self.noted);
+        if self.contents != self.on_disk {
+            stored::write(&self.out_folder.join(FILE), SCHEMA, &self.contents)?;
+            self.on_disk.clone_from(&self.contents);
         }
         Ok(())
     }

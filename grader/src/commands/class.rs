@@ -47,7 +47,7 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
     if no_run && plan.shard == Shard::ALL {
         return invocation::show_questions(class);
     }
-    let folders = &ReportFolders::prepare(&plan.out)?;
+    let folders = &ReportFolders::prepare(&plan.out_folder)?;
     let interrupt = &Interrupt::listen()?;
 
     let (lab, toolkit) = (plan.lab.clone(), base.toolkit()?);

@@ -67,7 +67,7 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     }
     let project = draft.project();
     let mut installer = Installer::new(&project, &base.settings)?;
-    installer.hidden = hidden;
+    installer.hidden_tests = hidden;
     let ci_files =
         ci::files(&installer, &services, &validated_grading_files(&project, &services, base)?)?;
     files.push(GeneratedFiles::from_files(&ci_files, &base.settings, None).to_file());
@@ -81,13 +81,13 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
         Ok(())
     })?;
 
-    if let Some(test) = installer.hidden.hidden_test_in(labs).filter(|_| language.is_none()) {
+    if let Some(test) = installer.hidden_tests.hidden_test_in(labs).filter(|_| language.is_none()) {
         terminal::warn(&format!(
             "the starter gets no tests, because the lab's suite/ has the hidden test `{test}`; to \
              hand out the others, move hidden tests to a crate of their own in `labs`"
         ));
     }
-    if let Some(note) = installer.hidden.omission_note().filter(|_| has_workflow) {
+    if let Some(note) = installer.hidden_tests.omission_note().filter(|_| has_workflow) {
         terminal::tell(&format!("note: {note}\n"));
     }
     warn_of_autograders(&path, &services, base);

@@ -172,7 +172,7 @@ impl RunCommand<'_> {
     /// Returns whether test names must be left out of the terminal output. This is the case if the
     /// course has hidden tests and students can read the CI log.
     fn hides_tests(&self) -> bool {
-        self.outputs.has_public_log() && !self.base.hidden.is_empty()
+        self.outputs.has_public_log() && !self.base.hidden_tests.is_empty()
     }
 
     /// Returns the progress mode. Progress is turned off if there are tests to hide, because it

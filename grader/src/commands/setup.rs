@@ -61,9 +61,9 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
         services.iter().copied().chain(has_renamed_workflow.then_some(CiService::GitHub)).collect();
     let has_workflow = checked_services.iter().any(|service| !service.is_autograder());
     if project.kind != ProjectKind::GoCourse && (has_workflow || path.join("suite").is_dir()) {
-        installer.hidden = HiddenTests::find(base)?;
+        installer.hidden_tests = HiddenTests::find(base)?;
     }
-    let earlier_leak = installer.hidden.find_leak(&path);
+    let earlier_leak = installer.hidden_tests.find_leak(&path);
     let course_files = validated_grading_files(&project, &checked_services, base)?;
     let mut files = ci::files(&installer, &services, &course_files)?;
     if has_renamed_workflow {
@@ -77,14 +77,14 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     if has_renamed_workflow {
         text.push_str("note: ci/ is renewed, but no workflow: none has the usual name\n");
     }
-    let workflow_note = installer.hidden.omission_note().filter(|_| has_workflow);
+    let workflow_note = installer.hidden_tests.omission_note().filter(|_| has_workflow);
     for note in
         instructor_notes(&project, &installer, &services, base).into_iter().chain(workflow_note)
     {
         let _ = writeln!(text, "note: {note}");
     }
     Screen::Stdout.print(&text)?;
-    if let Some((file, test)) = installer.hidden.find_leak(&path) {
+    if let Some((file, test)) = installer.hidden_tests.find_leak(&path) {
         terminal::warn(&format!(
             "{} still has the hidden test `{test}`; remove it before students get this folder",
             path.join(file).display()
@@ -101,7 +101,7 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
 
 /// Prints a warning for each autograder in `folder` through which students could read hidden tests.
 pub(super) fn warn_of_autograders(folder: &Path, services: &[CiService], base: &BaseConfig) {
-    if base.hidden.is_empty() {
+    if base.hidden_tests.is_empty() {
         return;
     }
     if services.contains(&CiService::Gradescope) {

@@ -395,7 +395,9 @@ impl<S: Servers> Cluster<S> {
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
     /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
-    /// let writer = cluster.client("writer".into(), |it| Ok(it.call(0, &put("x", "1"), SECOND)));
+    /// let writer = cluster.client("writer".into(), |cluster| {
+    ///     Ok(cluster.call(0, &put("x", "1"), SECOND))
+    /// });
     /// cluster.call(1, &put("y", "2"), SECOND);
     /// assert!(labkit::threads::join(writer).is_some());
     /// # Ok(()) });

@@ -72,7 +72,7 @@ impl Topology {
     ///
     /// ```
     /// # use labkit::cluster::Topology;
-    /// let ring = Topology::new().group("", 5).links((0..5).map(|one| (one, (one + 1) % 5)));
+    /// let ring = Topology::new().group("", 5).links((0..5).map(|id| (id, (id + 1) % 5)));
     /// assert!(ring.has_link(0, 4) && !ring.has_link(0, 2));
     /// ```
     ///

@@ -57,7 +57,7 @@ pub(crate) fn run_class(command_line: &str) -> Result<u8> {
     let grading = Invocation {
         examiner: &FakeExaminer,
         catalogue: &CATALOGUE,
-        folders: &ReportFolders::prepare(&class.plan.out)?,
+        folders: &ReportFolders::prepare(&class.plan.out_folder)?,
         interrupt: &INTERRUPT,
         progress: ProgressMode::None,
         private_folders: Vec::new(),

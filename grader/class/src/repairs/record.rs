@@ -27,8 +27,10 @@ impl Repairs {
     ) -> Result<()> {
         let mut unused = Vec::new();
         for (name, repair) in self.repairs_mut() {
-            let changed =
-                difference(&repair.files, &hashes(&recorder.out.join(REPAIRS_FOLDER).join(name)));
+            let changed = difference(
+                &repair.files,
+                &hashes(&recorder.out_folder.join(REPAIRS_FOLDER).join(name)),
+            );
             let Some(account) = account_of(repair, members, ledger) else {
                 unused.push((name.clone(), "no row is left for it"));
                 continue;

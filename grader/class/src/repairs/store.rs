@@ -64,7 +64,7 @@ struct RepairsFile {
 
 /// The repairs (submissions edited by the instructor) in one grades folder.
 pub(crate) struct Repairs {
-    out: PathBuf,
+    out_folder: PathBuf,
     current: RepairsFile,
     /// The content of `repairs.json` when it was last read or written.
     stored: RepairsFile,
@@ -76,11 +76,11 @@ impl Repairs {
     /// Loads the repairs from the grades folder of `plan`, and imports the repairs from the
     /// `--take-over` and `--merge` folders. Drops each repair whose folder has been deleted.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
-        let mut repairs = Self::read(&plan.out)?;
+        let mut repairs = Self::read(&plan.out_folder)?;
         for other in plan.take_over.iter().chain(&plan.merge) {
             repairs.import_from(other)?;
         }
-        let repairs_folder = repairs.out.join(REPAIRS_FOLDER);
+        let repairs_folder = repairs.out_folder.join(REPAIRS_FOLDER);
         repairs.current.repairs.retain(|name, _| {
             let folder = repairs_folder.join(name);
             if !folder.is_dir() {
@@ -101,7 +101,7 @@ impl Repairs {
                 Stop::usage(format!("cannot read {error}; {remedy}"))
             })?;
         Ok(Self {
-            out: files::absolute(out),
+            out_folder: files::absolute(out),
             current: stored.clone(),
             stored,
             warned_names: BTreeSet::new(),
@@ -110,13 +110,13 @@ impl Repairs {
 
     /// Returns the path of the folder of the repair `name`.
     pub(super) fn folder(&self, name: &str) -> PathBuf {
-        self.out.join(REPAIRS_FOLDER).join(name)
+        self.out_folder.join(REPAIRS_FOLDER).join(name)
     }
 
     /// Returns the name of each folder in `OUT/repairs`, with the repair's metadata if there is
     /// any.
     pub(super) fn existing_folders(&self) -> impl Iterator<Item = (String, Option<&Repair>)> {
-        let entries = walk::entries(self.out.join(REPAIRS_FOLDER));
+        let entries = walk::entries(self.out_folder.join(REPAIRS_FOLDER));
         entries.filter(|entry| entry.path.is_dir() && !entry.is_hidden()).map(|entry| {
             let name = entry.name().to_string_lossy().into_owned();
             let repair = self.current.repairs.get(&name);
@@ -217,7 +217,7 @@ impl Repairs {
         let states: Vec<String> = names.filter_map(|name| self.state_hash(name)).collect();
         self.current.states.extend(states);
         if self.current != self.stored {
-            stored::write(&self.out.join(REPAIRS_FILE), SCHEMA, &self.current)?;
+            stored::write(&self.out_folder.join(REPAIRS_FILE), SCHEMA, &self.current)?;
             self.stored.clone_from(&self.current);
         }
         Ok(())

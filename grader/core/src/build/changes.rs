@@ -80,8 +80,9 @@ fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
     let known_ids = || catalogue.suites.iter().map(|suite| &*suite.id);
     let has_raft = Labs::course_labs()
         .is_none_or(|course_labs| course_labs.with_bases().any(|lab| lab.name == RAFT));
-    let is_new =
-        |name: &&str| !known_ids().any(|id| id == *name) && !settings.named.contains(*name);
+    let is_new = |name: &&str| {
+        !known_ids().any(|id| id == *name) && !settings.mentioned_suites.contains(*name)
+    };
     for name in scenario_suites(settings).into_iter().filter(is_new) {
         let suggestion = hint(name, known_ids());
         if !suggestion.is_empty() || !has_raft {

@@ -55,7 +55,7 @@ pub struct RustBuilder<'a> {
     pub go_toolchain: Option<&'a Path>,
     /// Patterns that match the hidden tests. A submission must not see these tests outside of their
     /// own runs.
-    pub hidden: &'a TestPatterns,
+    pub hidden_tests: &'a TestPatterns,
 }
 
 /// The executables that are built from a submission.
@@ -84,7 +84,7 @@ impl<'a> RustBuilder<'a> {
             show_progress: false,
             for_debugger,
             go_toolchain,
-            hidden: &base.hidden,
+            hidden_tests: &base.hidden_tests,
         }
     }
 }

@@ -497,7 +497,7 @@ pub(super) fn first_test<'a>(
     builder: &RustBuilder<'_>,
 ) -> Option<&'a str> {
     let tests = servers.implements.iter().flat_map(|kind| conversation_tests(kind, catalogue));
-    tests.min_by_key(|id| builder.hidden.is_match(id))
+    tests.min_by_key(|id| builder.hidden_tests.is_match(id))
 }
 
 /// Checks that the command of `servers` starts a server that responds to the first event.
@@ -512,7 +512,7 @@ pub(super) fn check_server_starts(
     // Hide the server's output if it could reveal a hidden test. In a lab that a course wrote
     // itself, the first event may contain a value that the test chose. The first event of the Raft
     // lab contains no such value.
-    if builder.hidden.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
+    if builder.hidden_tests.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
         return Err(Stop::does_not_build(format!(
             "`{}` does not start; all tests are hidden, so its output is shown only with settings \
              that hide none",

@@ -85,9 +85,9 @@ pub(super) fn speed_up_startup(
     let test = servers::conversation_tests(RAFT, catalogue)
         .into_iter()
         .find(|id| *id == RAFT_SAMPLE_TEST && servers.implements.iter().any(|kind| kind == RAFT))
-        .filter(|id| !builder.hidden.is_match(id))
+        .filter(|id| !builder.hidden_tests.is_match(id))
         .unwrap_or(test);
-    let visible_test = Some(test).filter(|id| !builder.hidden.is_match(id));
+    let visible_test = Some(test).filter(|id| !builder.hidden_tests.is_match(id));
     let mut optimizer = StartupOptimizer {
         servers,
         program,

@@ -36,7 +36,7 @@ pub const LAB_FILE: &str = "lab.toml";
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Lab {
     /// Name of the lab and of the starter's module. It may contain a to z, digits and hyphens.
-    #[serde(deserialize_with = "name")]
+    #[serde(deserialize_with = "deserialize_name")]
     pub name: StaticStr,
     /// One-line description of the lab, for the starter's README.
     pub title: String,
@@ -56,14 +56,14 @@ pub struct Lab {
     pub(crate) explore_clients: Vec<usize>,
     /// Additional faults that `grader explore` injects: `hold`, `duplicate`, `link`, `pause`,
     /// `clock`.
-    #[serde(default, deserialize_with = "faults")]
+    #[serde(default, deserialize_with = "deserialize_faults")]
     pub(crate) explore_faults: Vec<OptionalFault>,
     /// Default faults that `grader explore` does not inject for this lab: `crash`, `partition`,
     /// `loss`, `delay`.
-    #[serde(default, deserialize_with = "faults")]
+    #[serde(default, deserialize_with = "deserialize_faults")]
     pub(crate) explore_without: Vec<CommonFault>,
     /// Names of the server roles and groups that scenarios may refer to, such as `["backup"]`.
-    #[serde(default, deserialize_with = "roles")]
+    #[serde(default, deserialize_with = "deserialize_roles")]
     pub(crate) explore_roles: Vec<StaticStr>,
     /// The `KIND` of a contract. If a solution implements this contract, `grader explore` also
     /// tests it with snapshots.
@@ -83,7 +83,9 @@ pub struct Lab {
 type StaticStr = &'static str;
 
 /// Deserializes and validates the name of a lab.
-fn name<'a, D: serde::Deserializer<'a>>(deserializer: D) -> Result<StaticStr, D::Error> {
+fn deserialize_name<'a, D: serde::Deserializer<'a>>(
+    deserializer: D,
+) -> Result<StaticStr, D::Error> {
     let name = String::deserialize(deserializer)?;
     let invalid_name =
         || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
@@ -91,7 +93,9 @@ fn name<'a, D: serde::Deserializer<'a>>(deserializer: D) -> Result<StaticStr, D:
 }
 
 /// Deserializes and validates a list of role names.
-fn roles<'a, D: serde::Deserializer<'a>>(deserializer: D) -> Result<Vec<StaticStr>, D::Error> {
+fn deserialize_roles<'a, D: serde::Deserializer<'a>>(
+    deserializer: D,
+) -> Result<Vec<StaticStr>, D::Error> {
     let names = Vec::<String>::deserialize(deserializer)?;
     if let Some(name) = names.iter().find(|name| !scenario::text::is_role(name)) {
         return Err(serde::de::Error::custom(format!(
@@ -111,7 +115,7 @@ pub fn check_roles(scenario: &Scenario) -> Result<()> {
 }
 
 /// Deserializes a list of faults from their names.
-fn faults<'a, D: serde::Deserializer<'a>, F: FromStr<Err = String>>(
+fn deserialize_faults<'a, D: serde::Deserializer<'a>, F: FromStr<Err = String>>(
     deserializer: D,
 ) -> Result<Vec<F>, D::Error> {
     let names = Vec::<String>::deserialize(deserializer)?;

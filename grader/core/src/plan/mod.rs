@@ -57,7 +57,7 @@ pub struct BaseConfig {
     /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
-    pub hidden: scoring::TestPatterns,
+    pub hidden_tests: scoring::TestPatterns,
     /// The working directory at the time the command started.
     working_dir: PathBuf,
     /// The toolkit folder from `--toolkit` or the settings file, if one was specified.
@@ -93,7 +93,7 @@ impl BaseConfig {
         }
         let start_date = StartDate::default();
         Ok(Self {
-            hidden: scoring::TestPatterns::ever_hidden(&settings)?,
+            hidden_tests: scoring::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
             progress,
@@ -136,7 +136,8 @@ impl BaseConfig {
             target: self.toolkit()?.target_dir().join("grader"),
             date: self.start_date,
         };
-        Ok(GoBuilder::new(base, race, interrupt, show_progress)?.hiding(self.hidden.0.clone()))
+        Ok(GoBuilder::new(base, race, interrupt, show_progress)?
+            .hiding(self.hidden_tests.0.clone()))
     }
 
     /// Returns the store of past sessions.

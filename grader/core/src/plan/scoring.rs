@@ -21,7 +21,7 @@ pub struct ScoringRules {
     /// Whether the settings file sets any key in its `[points]` table.
     pub has_point_settings: bool,
     /// Patterns for the tests whose results students never see.
-    pub hidden: TestPatterns,
+    pub hidden_tests: TestPatterns,
     /// Patterns for the tests whose results students see only after uploads have closed.
     after_due_date: TestPatterns,
     /// Patterns for the tests whose results students see only after the grades are published.
@@ -67,7 +67,7 @@ impl ScoringRules {
         Ok(Self {
             scheme,
             has_point_settings: is_set,
-            hidden: TestPatterns::new("hidden", &settings.hidden)?,
+            hidden_tests: TestPatterns::new("hidden", &settings.hidden)?,
             after_due_date: TestPatterns::new("after-due-date", &results.after_due_date)?,
             after_published: TestPatterns::new("after-published", &results.after_published)?,
             output: match results.output {
@@ -97,7 +97,7 @@ impl ScoringRules {
     /// settings match the test, the most restrictive setting applies.
     pub(crate) fn visibility(&self, id: &str) -> Visibility {
         let restrictions = [
-            (&self.hidden, Visibility::Hidden),
+            (&self.hidden_tests, Visibility::Hidden),
             (&self.after_published, Visibility::AfterPublished),
             (&self.after_due_date, Visibility::AfterDueDate),
         ];
@@ -138,7 +138,7 @@ impl ScoringRules {
     /// pattern).
     pub fn first_unmatched_pattern(&self, tests: &[&str]) -> Option<(&'static str, &str)> {
         let patterns = [
-            ("hidden", &self.hidden),
+            ("hidden", &self.hidden_tests),
             ("after-due-date", &self.after_due_date),
             ("after-published", &self.after_published),
         ];
@@ -165,7 +165,7 @@ impl TestPatterns {
     /// Returns the patterns of all tests that are hidden from students, either permanently or until
     /// a later time.
     pub(super) fn ever_hidden(settings: &Settings) -> Result<Self> {
-        let ScoringRules { hidden, after_due_date, after_published, .. } =
+        let ScoringRules { hidden_tests: hidden, after_due_date, after_published, .. } =
             ScoringRules::new(settings)?;
         Ok(Self([hidden.0, after_due_date.0, after_published.0].concat()))
     }

@@ -27,7 +27,7 @@ pub enum Event<'a> {
         outcome: &'a RunOutcome,
         /// What changed in the results when this run was added, for example whether its failure is
         /// new.
-        noted: Noted,
+        effect: Noted,
     },
     /// The last run of a test has finished, so the test has a verdict.
     TestDecided {

@@ -283,7 +283,7 @@ impl Session {
     ) -> bool {
         let (outcome, noted) = collector.record_result(self, job, result);
         let has_overrun = noted.overrun.is_some();
-        reporter.on_event(&Event::RunFinished { job, outcome: &outcome, noted });
+        reporter.on_event(&Event::RunFinished { job, outcome: &outcome, effect: noted });
         if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, job) {
             let figures = collector.aggregate.figures(&outcome.test);
             let test = job.test;

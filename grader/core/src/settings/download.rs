@@ -19,10 +19,10 @@ pub struct DownloadSettings {
 #[serde(deny_unknown_fields)]
 pub struct Download {
     /// The URL of the release archive.
-    #[serde(deserialize_with = "address")]
+    #[serde(deserialize_with = "deserialize_url")]
     pub url: String,
     /// The SHA-256 checksum of the release archive, in lowercase hexadecimal.
-    #[serde(deserialize_with = "checksum")]
+    #[serde(deserialize_with = "deserialize_checksum")]
     pub sha256: String,
 }
 
@@ -63,7 +63,7 @@ impl DownloadSettings {
     }
 }
 
-fn address<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+fn deserialize_url<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let url = String::deserialize(deserializer)?.trim().replace(' ', "%20");
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     if !is_web || url.contains(char::is_control) {
@@ -74,7 +74,7 @@ fn address<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Erro
 
 /// Deserializes a SHA-256 checksum. Accepts the forms that users copy: with GitHub's `sha256:`
 /// prefix, followed by a file name, or in uppercase as PowerShell prints it.
-fn checksum<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+fn deserialize_checksum<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let text = String::deserialize(deserializer)?.to_ascii_lowercase();
     let sum = text.split_whitespace().next().unwrap_or_default().trim_start_matches("sha256:");
     if sum.len() != 64 || !sum.chars().all(|digit| digit.is_ascii_hexdigit()) {

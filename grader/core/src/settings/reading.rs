@@ -48,7 +48,7 @@ pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
 }
 
 /// Deserializes a date and time, written either as a quoted string or as a TOML date-time.
-pub(super) fn moment<'de, D: Deserializer<'de>>(
+pub(super) fn deserialize_due_time<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<Moment>, D::Error> {
     let text = match toml::Value::deserialize(deserializer)? {
@@ -60,7 +60,7 @@ pub(super) fn moment<'de, D: Deserializer<'de>>(
 
 /// Deserializes a string with `FromStr`, so that a setting has the same syntax as its command-line
 /// flag.
-pub(super) fn text<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
+pub(super) fn deserialize_text<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
     T: FromStr<Err: Display>,

@@ -10,7 +10,7 @@ use reports::unobserved::Unobserved;
 use scenario::Scenario;
 use serde::Deserialize;
 
-use super::reading::{moment, text, word};
+use super::reading::{deserialize_due_time, deserialize_text, word};
 use crate::cli::values::{ExploreLimit, Seconds, TimeSpan};
 use crate::cli::{Gradebook, UploadSelection};
 use crate::history::Retention;
@@ -36,7 +36,7 @@ pub struct BuildSettings {
     pub changes: BTreeMap<String, TestChange>,
     /// IDs of the suites that appear in `suite`, `[suites]` or `[points.suites]`.
     #[serde(skip)]
-    pub named: BTreeSet<String>,
+    pub mentioned_suites: BTreeSet<String>,
 }
 
 /// The changes that a settings file makes to the definition of one suite or test.
@@ -127,11 +127,11 @@ pub struct PointSettings {
 pub struct LateSettings {
     /// The deadline, such as `2026-03-01 23:59`. On Gradescope, the assignment's due date overrides
     /// this value, unless the value includes a time zone or `time-zone` is set.
-    #[serde(deserialize_with = "moment")]
+    #[serde(deserialize_with = "deserialize_due_time")]
     pub due: Option<Moment>,
     /// Time zone for times that do not specify a zone, such as `America/New_York`. Default: the
     /// time zone of the machine that first graded the class.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub time_zone: Option<Zone>,
     /// How to read an ambiguous date such as `12/1/2026`: `month-first` or `day-first`.
     #[serde(deserialize_with = "word")]
@@ -288,13 +288,13 @@ pub struct ClassSettings {
     /// See `--html`.
     pub html: bool,
     /// See `--explore`. Only `grader class` uses this key.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub explore: Option<ExploreLimit>,
     /// See `--submission-time`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub submission_time: Option<TimeSpan>,
     /// See `--deadline`.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub deadline: Option<TimeSpan>,
 }
 
@@ -328,7 +328,7 @@ pub struct TestSettings {
     pub limits: BTreeMap<String, LimitValue>,
     /// A scenario in the format that `grader explore` prints. The scenario becomes a test with the
     /// ID of this table.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "deserialize_text")]
     pub scenario: Option<Scenario>,
     /// A one-line description of what the scenario's test checks.
     pub description: Option<String>,

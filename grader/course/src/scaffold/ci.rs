@@ -150,7 +150,7 @@ pub fn service_files(
 
 /// Returns the files of the folder `ci`, which the GitHub and GitLab workflows share.
 pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
-    let Installer { project, settings, hidden, .. } = installer;
+    let Installer { project, settings, hidden_tests: hidden, .. } = installer;
     let mut files = install_files(installer, INSTALL_SCRIPT_PATH).to_vec();
     if needs_course_copy(installer) {
         hidden.check_workflow(project)?;
@@ -176,7 +176,7 @@ fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
         suites.retain(is_graded);
     }
     let public =
-        installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden.contains(id));
+        installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden_tests.contains(id));
     for suite in public.filter_map(|(id, _)| id.split('/').next()).filter(is_graded) {
         if !suites.contains(&suite) {
             suites.push(suite);

@@ -41,7 +41,7 @@ impl HiddenTests {
     /// Finds the tests, suites and folders that the course hides. This may build the course's
     /// judge.
     pub fn find(base: &BaseConfig) -> Result<Self> {
-        if base.hidden.is_empty() || !base.settings.build.has_course_definitions() {
+        if base.hidden_tests.is_empty() || !base.settings.build.has_course_definitions() {
             return Ok(Self::default());
         }
         build::with_builder(BuildFor::Submissions(&[]), base, &Interrupt::listen()?, |builder| {
@@ -69,7 +69,7 @@ impl HiddenTests {
             let crates = course::read_crates(folder).map_err(|error| format!("{error:#}"))?;
             let ids = || crates.iter().filter_map(|lab_crate| tests.get(&lab_crate.name)).flatten();
             let hidden_ids: Vec<String> =
-                ids().filter(|id| base.hidden.is_match(id)).cloned().collect();
+                ids().filter(|id| base.hidden_tests.is_match(id)).cloned().collect();
             let mut needed = crates.iter().flat_map(|lab_crate| dependencies(&lab_crate.folder));
             let reason = hidden_ids.first().or_else(|| needed.find_map(|name| reasons.get(&name)));
             let Some(reason) = reason.cloned() else { continue };
@@ -92,18 +92,18 @@ impl HiddenTests {
             let (scenarios, compiled): (Vec<&String>, Vec<_>) =
                 suite.tests.iter().map(|test| &test.id).partition(is_scenario);
             let is_suite_hidden = if compiled.is_empty() {
-                scenarios.iter().all(|id| base.hidden.is_match(id))
+                scenarios.iter().all(|id| base.hidden_tests.is_match(id))
             } else {
                 compiled.iter().all(|id| self.ids.contains(*id))
             };
             self.ids.extend(is_suite_hidden.then(|| suite.id.clone()));
             self.course_tests
-                .extend(scenarios.into_iter().filter(|id| base.hidden.is_match(id)).cloned());
+                .extend(scenarios.into_iter().filter(|id| base.hidden_tests.is_match(id)).cloned());
             for test in &suite.tests {
                 let is_selected = pattern.as_ref().is_none_or(|pattern| {
                     pattern.is_match(&test.id) || pattern.is_match(&test.course_name)
                 });
-                if is_suite_hidden || base.hidden.is_match(&test.id) {
+                if is_suite_hidden || base.hidden_tests.is_match(&test.id) {
                     self.ids.insert(test.id.clone());
                 } else if is_selected && !self.ids.contains(&test.id) {
                     self.visible_tests.push(test.id.clone());

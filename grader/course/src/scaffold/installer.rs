@@ -24,7 +24,7 @@ pub struct Installer<'a> {
     /// The settings of the course.
     pub(super) settings: &'a Settings,
     /// The course's hidden tests, which must not be copied into a CI workflow.
-    pub hidden: HiddenTests,
+    pub hidden_tests: HiddenTests,
     /// The argument for `grader/build/all.sh`, which selects the parts of the toolkit that are
     /// built.
     pub(super) build_target: &'static str,
@@ -51,7 +51,7 @@ impl<'a> Installer<'a> {
         Ok(Self {
             project,
             settings,
-            hidden: HiddenTests::default(),
+            hidden_tests: HiddenTests::default(),
             build_target: part,
             archive: OnceCell::new(),
         })

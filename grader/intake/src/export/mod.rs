@@ -56,7 +56,7 @@ pub struct Export {
 impl Export {
     /// Records in `facts` that this grade file was written.
     pub fn note(&self, facts: &mut Facts) {
-        let columns = facts.noted.exports.entry(self.importer.file()).or_default();
+        let columns = facts.contents.exports.entry(self.importer.file()).or_default();
         columns.insert(self.column.clone(), self.history.clone());
     }
 

@@ -61,7 +61,7 @@ impl CheckedChanges {
         let mut history = ExportHistory::load(importer, sheet, facts);
         let column_question = history.ask_about_assignment(sheet, facts, answers);
         if column_question.is_none() {
-            history.uploads.clone_from(&facts.noted.uploads);
+            history.uploads.clone_from(&facts.contents.uploads);
         }
         let foreign = wanted.iter().filter(|change| history.replaces_foreign_grade(sheet, change));
         let foreign = foreign.filter(|change| !change.is_absent && column_question.is_none());
@@ -132,7 +132,7 @@ impl ExportHistory {
     /// Loads the export history for the grade column of `sheet`, and updates the history with the
     /// grades that the class list currently shows.
     fn load(importer: &Importer, sheet: &Sheet, facts: &Facts) -> Self {
-        let mut history = match facts.noted.exports.get(&importer.file()) {
+        let mut history = match facts.contents.exports.get(&importer.file()) {
             Some(columns) => columns.get(sheet.grade_heading()).cloned().unwrap_or_default(),
             None => {
                 Self { last: grades_in_exported_file(importer, sheet, facts), ..Self::default() }
@@ -190,8 +190,8 @@ impl ExportHistory {
         facts: &Facts,
         answers: &Answers,
     ) -> Option<Question> {
-        let (current, column) = (&facts.noted.uploads, sheet.grade_heading());
-        let leavers: Ids<'_> = facts.noted.left.keys().map(String::as_str).collect();
+        let (current, column) = (&facts.contents.uploads, sheet.grade_heading());
+        let leavers: Ids<'_> = facts.contents.left.keys().map(String::as_str).collect();
         let old_uploads: Vec<_> =
             self.uploads.iter().filter(|(id, _)| !leavers.cover(id)).collect();
         // Compare the digests regardless of row ID, because a row's ID may have changed since the

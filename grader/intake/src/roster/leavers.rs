@@ -32,7 +32,7 @@ impl Facts {
     ) -> Vec<String> {
         let Some(list) = &roster.list else { return Vec::new() };
         let listed: BTreeSet<&str> = list.lines.iter().map(|line| line.id.as_str()).collect();
-        let left = &mut self.noted.left;
+        let left = &mut self.contents.left;
         if let Some(last) = last {
             let change = ListChange { last_summary: last, roster, listed_ids: &listed, answers };
             change.apply(left);
@@ -65,7 +65,7 @@ impl Facts {
             aliases: aliases.clone(),
             ..Member::default()
         };
-        self.noted.left.iter().map(member).collect()
+        self.contents.left.iter().map(member).collect()
     }
 }
 

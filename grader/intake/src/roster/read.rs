@@ -29,7 +29,7 @@ pub struct RosterReader<'a, F> {
     /// The path of the download, as the user specified it.
     pub path: &'a Path,
     /// The output folder of the class. The path is canonical if the folder exists.
-    pub out: &'a Path,
+    pub out_folder: &'a Path,
     /// The canonical paths of the course's files and folders, which may be located among the
     /// submissions.
     pub course_paths: &'a [PathBuf],
@@ -129,7 +129,7 @@ impl<F: Finder> RosterReader<'_, F> {
             let advice = "name the folder that holds the class, or use `grader run -S`";
             return Err(Error::input(format!("{path} is a submission itself; {advice}")));
         }
-        if self.out == folder {
+        if self.out_folder == folder {
             let advice =
                 "the reports would end up among the submissions; name another folder with --out";
             return Err(Error::input(format!("{path} holds the class: {advice}")));

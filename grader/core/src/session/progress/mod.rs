@@ -104,7 +104,7 @@ impl ProgressView {
                 let run = format!("{hint}{}, run {}", status.test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
-            (Event::RunFinished { job, outcome, noted }, bars) => {
+            (Event::RunFinished { job, outcome, effect: noted }, bars) => {
                 if let Some(bars) = bars {
                     bars.record_run(job.test, noted.passed);
                 }

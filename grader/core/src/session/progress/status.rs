@@ -43,7 +43,7 @@ impl SessionStatus {
         let mut runs = self.lock_runs();
         if let Event::RunStarted { job, seed } = event {
             runs.running.insert((job.test, job.iteration), (Instant::now(), *seed));
-        } else if let Event::RunFinished { job, noted, .. } = event {
+        } else if let Event::RunFinished { job, effect: noted, .. } = event {
             runs.running.remove(&(job.test, job.iteration));
             runs.finished += 1;
             runs.failed += u64::from(!noted.passed);
