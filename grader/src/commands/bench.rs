@@ -46,7 +46,8 @@ const MAIN_SUITE: &str = "part2";
 /// A second suite whose speed-up is measured. It comes from another course, and has longer tests
 /// with more faults.
 const LONG_SUITE: &str = "4b";
-/// Number of runs of each test in a benchmark.
+/// Number of runs of each test in the benchmark of `MAIN_SUITE`. The benchmarks for Go use this
+/// number as a maximum.
 const RUNS_PER_TEST: u64 = 50;
 /// The base seed of the benchmarks. The value is arbitrary, but it is fixed so that two
 /// measurements can be compared.

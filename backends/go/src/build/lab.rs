@@ -285,7 +285,8 @@ impl Lab {
         }
     }
 
-    /// Adds all inputs of the executable for `package` to `hash`.
+    /// Adds the lab's sources and module settings for the executable of `package` to `hash`. The
+    /// toolchain, the judge and the build flags are not included.
     pub(super) fn hash_build_inputs(&self, package: &str, hash: &mut Sha256) {
         hash_file(hash, package.as_ref(), self.go_mod.hash_input().as_bytes());
         hash_file(hash, Path::new(""), self.local_modules_hash.as_bytes());

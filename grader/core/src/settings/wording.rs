@@ -46,8 +46,8 @@ const MAX_KEY_CHARS: usize = 60;
 /// unknown key.
 const MAX_LISTED_KEYS: usize = 12;
 
-/// Rewrites a message such as `invalid type: string "5", expected u32`. Returns `None` for other
-/// kinds of message.
+/// Rewrites a message about an invalid type or value, such as
+/// `invalid type: string "5", expected u32`. Returns `None` for other kinds of message.
 fn reword_wrong_type(message: &str) -> Option<String> {
     let detail = message.strip_prefix("invalid type: ");
     let (_, expected) =

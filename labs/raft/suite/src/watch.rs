@@ -176,7 +176,8 @@ impl Applied {
         self.state.lock().log.commands().cloned().collect()
     }
 
-    /// Returns, for each server, the last index that it has applied since its last start.
+    /// Returns, for each server, the last index that it has applied or restored from a snapshot
+    /// since its last start.
     pub fn progress(&self) -> Vec<LogIndex> {
         self.state.lock().log.progress().to_vec()
     }

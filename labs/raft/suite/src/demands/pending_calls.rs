@@ -9,8 +9,8 @@ use raft_api::ServerId;
 use crate::limits::MAX_CALL_TIME;
 use crate::traffic::Request;
 
-/// Time after which a call is assumed to hang forever. The test then fails, because it cannot
-/// continue until the call returns.
+/// Minimum time after which a call is assumed to hang forever. The test then fails, because it
+/// cannot continue until the call returns.
 const HANG_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// The name of the method that queries the term and leadership status of a server.
