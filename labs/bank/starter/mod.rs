@@ -29,7 +29,8 @@
 //! - is refused because the account does not have enough money (`withdraw` and `transfer`);
 //! - leaves an account below 0 (`transfer` with `allow_overdraw`).
 //!
-//! Log from the thread that called your function. Run with `--vlevel 2` to see the lines.
+//! Log from the thread that called your function. To see the lines, run
+//! `grader replay --test bank/logging --seed 1 --vlevel 2`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -77,7 +78,7 @@ impl bank::Bank for Bank {
     /// withdrawn.
     ///
     /// Withdrawing 0 always succeeds if the account is not overdrawn. The errors are the same as
-    /// for `deposit`.
+    /// for `deposit`, except that a withdrawal cannot overflow.
     fn withdraw(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
         todo!("withdraw")
     }

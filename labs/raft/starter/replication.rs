@@ -48,8 +48,8 @@ impl State {
     /// 6. Raise the commit index to the leader's commit index, but not beyond the last entry that
     ///    *this request* confirms. That entry's index is `prev_log_index` plus the number of
     ///    entries in the request. Never decrease the commit index.
-    /// 7. Reply with success. Set the reply's `next_index` to `prev_log_index` plus the number of
-    ///    entries in the request plus 1, even if this log is longer.
+    /// 7. Reply with success. Set the reply's `next_index` to
+    ///    `prev_log_index + entries.len() + 1`, even if this log is longer.
     pub(super) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
         todo!("answer AppendEntries")
     }
@@ -69,8 +69,8 @@ impl State {
     /// have grown since the request was *sent*. A late reply must not decrease the match index.
     /// Then set the next index to the match index plus 1.
     ///
-    /// On a refusal, continue from the reply's `next_index`, but keep the next index *greater* than
-    /// the match index.
+    /// On a refusal, set the next index to the reply's `next_index`, but to at least
+    /// `match_index + 1`.
     ///
     /// Finally, from part 2 onwards, check for newly committed entries
     /// ([`update_commit_index`](State::update_commit_index)).

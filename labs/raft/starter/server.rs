@@ -41,7 +41,7 @@ impl Raft for Server {
     /// A leader appends the command to its log, saves the log, and returns the new entry's index
     /// and the current term. A server that is not the leader, or that has been killed, returns
     /// `None`. In a cluster of one server, the entry is committed immediately
-    /// ([`State::update_commit_index`]).
+    /// (see `State::update_commit_index`).
     ///
     /// This method must return immediately, so it must not call a peer or wait for a peer. The
     /// threads that wait on `changed` replicate and apply the entry. There is no guarantee that the
@@ -55,7 +55,7 @@ impl Raft for Server {
         todo!("say the term and whether this is its leader")
     }
 
-    /// Shuts the server down. The server must stop responding to requests, and its threads must
+    /// Shuts the server down. The server should no longer act on requests, and its threads must
     /// exit soon afterwards.
     ///
     /// This method returns without waiting. Every loop in every thread must notice the shutdown, so
@@ -102,7 +102,8 @@ impl Server {
     /// Sends the RequestVote request `ballot` to `peer`, and handles the reply.
     ///
     /// `self.peers[peer].call(REQUEST_VOTE, &ballot)` waits for the reply, which may take seconds
-    /// or may never arrive. Pass the reply to [`State::handle_vote_reply`].
+    /// or may never arrive. Pass the reply to [`State::handle_vote_reply`]. Import the method names
+    /// `REQUEST_VOTE` and `APPEND_ENTRIES` from `contracts::raft`.
     ///
     /// An error means that the request or the reply was lost. While this server is still a
     /// candidate in the request's term, resend the request after [`BALLOT_AGAIN`](super::timing). A
@@ -128,8 +129,9 @@ impl Server {
     /// heartbeat must not wait for the previous reply, which may take seconds. Pass the reply to
     /// [`State::handle_append_reply`].
     ///
-    /// The sending threads must not accumulate if the peer never replies. Keep their handles, drop
-    /// the handles of finished threads (`is_finished`), and send nothing while 100 handles remain.
+    /// The sending threads must not accumulate if the peer never replies. Keep their handles, and
+    /// drop the handles of finished threads (`is_finished`). If 100 threads are still running, wait
+    /// for one heartbeat interval instead of building a request.
     pub(super) fn replicate_to(self: &Arc<Self>, peer: ServerId) {
         todo!("send heartbeats and entries to one follower")
     }

@@ -37,8 +37,9 @@ pub(crate) struct State {
     /// The list is complete in every role, so the cluster size is `followers.len() + 1`. The
     /// indices are only meaningful on a leader.
     pub(super) followers: Vec<Follower>,
-    /// The followers that have replied since the leader last sent them entries. The leader sends
-    /// more entries only to these followers. See [`State::has_entries_for`].
+    /// The followers that the leader is not waiting for. They have been sent no entries yet, or
+    /// have replied since. The leader sends more entries only to these followers. See
+    /// [`State::has_entries_for`].
     pub(super) answered: BTreeSet<ServerId>,
     /// The servers that have voted for this candidate in the current term, including the candidate
     /// itself.
@@ -82,7 +83,7 @@ impl State {
     }
 
     /// Makes this server a candidate after its election timer has expired. The candidate enters a
-    /// new term and votes for itself (§5.2).
+    /// new term and votes for itself (§5.2). `start_election` calls this method.
     pub(super) fn become_candidate(&mut self) {
         todo!("become a candidate of a new term")
     }
