@@ -47,7 +47,7 @@ use std::process;
 use std::time::Duration;
 
 use snapbox::cmd::Command;
-use testkit::{Folder, entry_names as files, read};
+use testkit::{Folder, names as files, read};
 
 /// A temporary folder for one test, with methods that run `grader` in that folder.
 struct TestDir(Folder);

@@ -21,7 +21,7 @@ impl Default for Folder {
 impl Folder {
     /// Creates a temporary folder in `parent` that other users can read, such as the users that
     /// sandboxed runs switch to.
-    pub fn world_readable_in(parent: &Path) -> Self {
+    pub fn open_in(parent: &Path) -> Self {
         let permissions = Permissions::from_mode(0o755);
         Self(
             tempfile::Builder::new().permissions(permissions).tempdir_in(parent).expect("a folder"),
@@ -76,7 +76,7 @@ pub fn read(file: &Path) -> String {
 
 /// Returns the sorted names of the entries in `folder`. Returns an empty list if the folder does
 /// not exist.
-pub fn entry_names(folder: &Path) -> Vec<String> {
+pub fn names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let mut names: Vec<String> =
         entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();

@@ -2,7 +2,7 @@
 
 /// Returns the commands in the `console` blocks of `page`, each with its expected output lines.
 /// Skips output lines that are abbreviated or contain a seed.
-pub fn console_commands(page: &str) -> Vec<(&str, Vec<&str>)> {
+pub fn commands(page: &str) -> Vec<(&str, Vec<&str>)> {
     let blocks = page.split("```console\n").skip(1).filter_map(|rest| rest.split("```").next());
     let mut commands: Vec<(&str, Vec<&str>)> = Vec::new();
     for line in blocks.flat_map(str::lines) {

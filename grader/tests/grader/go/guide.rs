@@ -2,7 +2,7 @@
 //! guide.
 
 use needs::needs;
-use testkit::console_commands;
+use testkit::commands;
 
 use super::{TESTS_FAILED, dir_with_go_course, edit_raft_file, grader};
 
@@ -40,7 +40,7 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "election.go", &[[FIXED_CONDITION, BUGGY_CONDITION]]);
     let (mut folder, mut has_seen_log) = (dir.path(""), false);
-    for (command, shown) in console_commands(GUIDE_TEXT) {
+    for (command, shown) in commands(GUIDE_TEXT) {
         let words: Vec<&str> = command.split_whitespace().collect();
         let (codes, stable): (&[i32], &[&str]) = match words[..] {
             // Skip the commands that download or compile for a long time. Other tests cover them.

@@ -18,7 +18,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use snapbox::cmd::Command;
-use testkit::{Folder, entry_names};
+use testkit::{Folder, names};
 
 /// A temporary working directory in which one test runs the `mapreduce` command. Job output goes to
 /// its subfolder `out`.
@@ -66,7 +66,7 @@ impl TestDir {
 
     /// Returns the sorted names of the entries in the `out` folder.
     fn job_files(&self) -> Vec<String> {
-        entry_names(&self.path("out"))
+        names(&self.path("out"))
     }
 
     /// Returns the sorted lines of all output files. Panics if the `out` folder contains any other

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use contracts::mapreduce::{Application, Job, Workplace};
 use mapreduce::{Coordinator, Error};
-use testkit::{Folder, entry_names};
+use testkit::{Folder, names};
 
 /// A timeout that no test reaches, even on a slow machine.
 const LONG_TIMEOUT: Duration = Duration::from_mins(10);
@@ -65,8 +65,8 @@ impl TestDir {
     /// Returns the names of all files in the shared folder, followed by the names of any socket
     /// files.
     fn job_files(&self) -> Vec<String> {
-        let mut files = entry_names(&self.shared_folder());
-        files.extend(entry_names(self.root()).into_iter().filter(|name| name.contains("sock")));
+        let mut files = names(&self.shared_folder());
+        files.extend(names(self.root()).into_iter().filter(|name| name.contains("sock")));
         files
     }
 
@@ -79,7 +79,7 @@ impl TestDir {
 /// Returns the sorted lines of all files in `folder`.
 fn read_output_lines(folder: &Path) -> Vec<String> {
     let mut lines = Vec::new();
-    for name in entry_names(folder) {
+    for name in names(folder) {
         let text = fs::read_to_string(folder.join(name)).expect("text");
         lines.extend(text.lines().map(str::to_owned));
     }

@@ -10,13 +10,13 @@ use contracts::mapreduce::{Application, Coordinator as _, Error, Values};
 use mapreduce::{Coordinator, Credit, Options, WorkerOptions};
 use proptest::prelude::*;
 
-use crate::{TestDir, entry_names, read_output_lines, wait_for_job};
+use crate::{TestDir, names, read_output_lines, wait_for_job};
 
 /// Runs `app` on `files` with the sequential runner, and returns the sorted output lines.
 fn run_sequential(app: &dyn Application, files: &[PathBuf], memory: usize) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder");
     mapreduce::sequential(app, files, folder.path(), memory).expect("done");
-    assert_eq!(entry_names(folder.path()), ["mr-out-0"]);
+    assert_eq!(names(folder.path()), ["mr-out-0"]);
     read_output_lines(folder.path())
 }
 
