@@ -129,8 +129,7 @@ pub struct Settings {
     pub results: ResultSettings,
     /// Settings for how long past sessions are stored.
     pub history: HistorySettings,
-    /// Values for the result file of Classroom 50. The environment variables of the Classroom 50
-    /// runner override these values.
+    /// Values for Classroom 50's result file. The runner's environment variables override them.
     pub assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub class: ClassSettings,
