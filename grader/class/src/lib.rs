@@ -89,6 +89,8 @@ mod histories;
 #[cfg(test)]
 mod roster_tests;
 #[cfg(test)]
+mod stored_key_tests;
+#[cfg(test)]
 mod terms;
 
 use backend::{exit, files, machine, signals, terminal};

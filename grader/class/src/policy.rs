@@ -192,7 +192,7 @@ pub(crate) fn build(
 /// Returns a `Doubt` (a possible question for the instructor) for each skeleton file in the test
 /// folder of a Go course. A skeleton file contains unimplemented code that students should write.
 /// Such a file replaces every student's code or conflicts with it, so all grades are uncertain.
-fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
+pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
     let labs = plan.lab.go_course().map(Course::each).unwrap_or_default();
     let doubt = |(file, content): (std::path::PathBuf, String)| {
         let file = file.to_string_lossy();

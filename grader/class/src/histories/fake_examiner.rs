@@ -44,18 +44,28 @@ static INTERRUPT: LazyLock<Interrupt> = LazyLock::new(|| Interrupt::listen().exp
 /// Runs `grader class` with the arguments in `command_line` and the settings in the current
 /// directory. Returns the exit code.
 pub(crate) fn run_class(command_line: &str) -> Result<u8> {
+    run_plan(parse_plan(command_line, "grader.toml".as_ref())?, &FakeExaminer)
+}
+
+/// Combines the arguments in `command_line` with the settings in `settings_file`.
+pub(crate) fn parse_plan(command_line: &str, settings_file: &Path) -> Result<ClassPlan> {
     let argv = ["grader", "class"].into_iter().chain(command_line.split_whitespace());
     let Command::Class(args) = cli::parse(argv).expect("valid words").command else {
         unreachable!("the command is `class`")
     };
     let settings =
-        Settings::find(Some("grader.toml".as_ref()), None, Path::new("."), DiscoveredFiles::None)?;
-    let class = invocation::load_class(ClassPlan::new(args, &settings)?, true)?;
+        Settings::find(Some(settings_file), None, Path::new("."), DiscoveredFiles::None)?;
+    ClassPlan::new(args, &settings)
+}
+
+/// Grades the class in `plan` with `examiner`. Returns the exit code.
+pub(crate) fn run_plan(plan: ClassPlan, examiner: &dyn Examiner) -> Result<u8> {
+    let class = invocation::load_class(plan, true)?;
     if !class.plan.repair.is_empty() {
         return invocation::begin_repairs(class).map(|()| PASSED);
     }
     let grading = Invocation {
-        examiner: &FakeExaminer,
+        examiner,
         catalogue: &CATALOGUE,
         folders: &ReportFolders::prepare(&class.plan.out_folder)?,
         interrupt: &INTERRUPT,
@@ -72,7 +82,7 @@ pub(crate) fn library_source(passes: usize, version: usize) -> String {
     format!("pub const VERSION: u32 = {version};\n{}", "// passes\n".repeat(passes))
 }
 
-struct FakeExaminer;
+pub(crate) struct FakeExaminer;
 
 impl Examiner for FakeExaminer {
     fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
