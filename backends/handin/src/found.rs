@@ -39,6 +39,9 @@ impl<S> Found<S> {
 ///
 /// It is a plain string because lists of uploads store it. These lists are cloned and compared,
 /// which an [`anyhow::Error`] does not support.
+///
+/// [`Gradable::digest`] hashes the message. If the message for an invalid package changes, the
+/// instructor is asked again to choose between that package and other packages of its upload.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoPackage(pub String);

@@ -63,6 +63,12 @@ impl Late {
         self.max_days.is_some() || self.penalty_per_day > 0.0
     }
 
+    /// Returns the maximum number of late days that are accepted, or `None` if there is no limit.
+    #[doc(hidden)]
+    pub fn max_days(&self) -> Option<u64> {
+        self.max_days
+    }
+
     /// Returns the fraction of its points that a submission loses if it is `days` days late.
     #[doc(hidden)]
     pub fn off(&self, days: u64) -> f64 {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use grader_intake::lookup::{key, mailbox, name_keys};
 use grader_intake::member::Member;
 use grader_intake::table::column::Column;
-use grader_ledger::policy::GraceSpent;
+use grader_ledger::policy::{GraceDoubt, GraceProblem, GraceSpent};
 use reports::class::{Class, Row, Topic};
 
 use crate::exit::{Result, Stop};
@@ -19,7 +19,10 @@ use crate::terminal;
 /// The keys that identify a student in another lab. From most to least reliable, the three sets
 /// contain exact identifiers, possible logins (such as the part of an email address before the
 /// `@`), and the student's name.
-type StudentKeys = [BTreeSet<String>; 3];
+type StudentKeys = [BTreeSet<StudentKey>; 3];
+
+/// A normalized identifier. An exact identifier also has its column, and matches only that column.
+type StudentKey = (Option<Column>, String);
 
 /// Returns the number of grace days that each of `members` has used in other labs. `folders` lists
 /// the grades folders of those labs, and `out` is the grades folder of this lab. If `folders`
@@ -85,7 +88,7 @@ fn add_days_of_lab(
     let student = |row: &'_ Row| row.id.split('/').next().unwrap_or_default().to_owned();
     let with_work = rows.iter().filter(|row| !row.hand_ins.is_empty());
     let prefix = shared_prefix(with_work.map(|row| &*row.id));
-    let mut index: [BTreeMap<String, Vec<&Row>>; 3] = Default::default();
+    let mut index: [BTreeMap<StudentKey, Vec<&Row>>; 3] = Default::default();
     for row in rows {
         let keys = student_keys(&student(row), prefix, row.name.as_deref(), &row.columns);
         for (index, keys) in index.iter_mut().zip(keys) {
@@ -95,14 +98,16 @@ fn add_days_of_lab(
         }
     }
     let used_days = |row: &Row| row.grace.map_or(0, |days| days.used);
+    let doubt = |problem| GraceDoubt { lab: name.to_owned(), problem };
     let mut matched_ids = BTreeSet::new();
     let mut not_in_lab = Vec::new();
     for (spent, keys) in totals.iter_mut().zip(member_keys) {
-        let unique_match = |(index, keys): (&BTreeMap<String, Vec<&Row>>, &BTreeSet<String>)| {
-            let matching_rows = keys.iter().filter_map(|key| index.get(key)).flatten();
-            let students: BTreeSet<String> = matching_rows.map(|row| student(row)).collect();
-            students.first().filter(|_| students.len() == 1).cloned()
-        };
+        let unique_match =
+            |(index, keys): (&BTreeMap<StudentKey, Vec<&Row>>, &BTreeSet<StudentKey>)| {
+                let matching_rows = keys.iter().filter_map(|key| index.get(key)).flatten();
+                let students: BTreeSet<String> = matching_rows.map(|row| student(row)).collect();
+                students.first().filter(|_| students.len() == 1).cloned()
+            };
         let Some(student_id) = index.iter().zip(keys).find_map(unique_match) else {
             not_in_lab.push(spent);
             continue;
@@ -115,7 +120,7 @@ fn add_days_of_lab(
                 || row.questions.iter().any(|question| question.topic != Topic::Gradebook)
         };
         if student_rows().any(is_unsettled) {
-            spent.doubt = Some(format!("{name} is under review for the student"));
+            spent.doubt = Some(doubt(GraceProblem::UnderReview));
         }
         matched_ids.insert(student_id);
     }
@@ -123,15 +128,13 @@ fn add_days_of_lab(
         rows.iter().filter(|row| used_days(row) > 0 && !matched_ids.contains(&student(row)));
     let unmatched: Vec<&str> = unmatched.map(|row| &*row.id).collect();
     let reason = if unmatched.is_empty() {
-        (lab.waiting > 0).then(|| format!("{name} is not graded to the end"))
+        (lab.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
     } else {
         let ids = protocol::cut(&unmatched.join(", "));
         terminal::warn(&format!(
             "{ids} used grace days in {name}, and cannot be found in this class"
         ));
-        Some(format!(
-            "{name} has no row for the student, and has days for others who are not in this class"
-        ))
+        Some(doubt(GraceProblem::UnmatchedRows))
     };
     for spent in not_in_lab {
         spent.doubt = spent.doubt.take().or(reason.clone());
@@ -155,14 +158,14 @@ fn student_keys(
             // assignment.
             Column::Identifier if cell.starts_with("Participant ") => is_id_stable = false,
             Column::Id | Column::Identifier | Column::Number | Column::Login | Column::Email => {
-                exact_keys.insert(format!("{column:?} {}", key(cell)));
+                exact_keys.insert((Some(column), key(cell)));
             }
             _ => {}
         }
     }
     let mut loose_keys = BTreeSet::new();
     if is_id_stable {
-        exact_keys.insert(format!("{:?} {}", Column::Id, key(id)));
+        exact_keys.insert((Some(Column::Id), key(id)));
         loose_keys.extend([key(id.strip_prefix(prefix).unwrap_or(id)), mailbox(id)]);
     }
     let logins = columns
@@ -170,7 +173,9 @@ fn student_keys(
         .filter(|(heading, _)| matches!(Column::of(heading), Some(Column::Login | Column::Email)));
     loose_keys.extend(logins.flat_map(|(_, cell)| [key(cell), mailbox(cell)]));
     loose_keys.remove("");
-    [exact_keys, loose_keys, name_keys(name.unwrap_or_default()).into_iter().collect()]
+    let loose_keys = loose_keys.into_iter().map(|key| (None, key));
+    let name_keys = name_keys(name.unwrap_or_default()).into_iter().map(|key| (None, key));
+    [exact_keys, loose_keys.collect(), name_keys.collect()]
 }
 
 /// Returns the longest prefix of all `ids` that ends with `-` or `_`, such as `lab3-` for

@@ -18,7 +18,6 @@ use crate::exit::{Defect, Result, SETUP, Stop, WRITE_FAILED};
 use crate::journal::JournalEntry;
 use crate::plan::ClassPlan;
 use crate::progress::ActiveSubmissions;
-use crate::questions;
 use crate::results::{self, JSON_REPORT, LOGS_FOLDER, TEXT_REPORT};
 use crate::session::deadline::is_starved;
 use crate::session::event::Reporter;
@@ -26,6 +25,7 @@ use crate::session::queue::RunOrder;
 use crate::signals::Interrupt;
 use crate::workers::TaskContext;
 use crate::workers::environment::GradeOptions;
+use crate::{questions, stored_keys};
 
 /// A submission that is waiting to be built and tested.
 pub(crate) struct Job {
@@ -69,6 +69,7 @@ impl SubmissionGrader<'_> {
                 Ok(report) => {
                     entry.cause = self.overall_remark(&report);
                     entry.questions = questions::from_report(&job.student_id, &job.digest, &report);
+                    entry.dispute_key = stored_keys::dispute(&report);
                     entry.counts = SuiteCounts::of(&report);
                     entry.row = entry.row.with_verdicts(&report);
                     entry.row.status =
@@ -82,7 +83,7 @@ impl SubmissionGrader<'_> {
                         Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
                         None => return Err(stop),
                     };
-                    let facts = [&*job.student_id, &job.digest, "does not start"];
+                    let facts = [&*job.student_id, &job.digest, stored_keys::DOES_NOT_START];
                     let to_question = |text: String| {
                         doubt(Topic::Undetermined, &facts, &text, "let the score stand")
                     };

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
+use crate::stored_keys;
 use grader_ledger::ledger::TestResult;
 
 /// The schema identifier of the current journal format.
@@ -35,7 +36,7 @@ const SCHEMA_1: &str = "lab-class-journal/1";
 /// Names of the settings that must match the journal even if another version of the grader created
 /// it, because they affect the class summary. The other settings matter only for new test runs.
 const SELECTION_SETTINGS: [&str; 6] =
-    ["suite", "test", "count", "explore", "clock", "the course's tests"];
+    ["suite", "test", "count", "explore", "clock", stored_keys::COURSE_TESTS_SETTING];
 
 /// File name of the journal in the grades folder.
 pub const JOURNAL_FILE: &str = "journal.jsonl";
@@ -84,6 +85,9 @@ pub struct JournalEntry {
     /// The questions for the instructor that the test runs raised, including answered questions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) questions: Vec<Question>,
+    /// See [`TestResult::dispute_key`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) dispute_key: Option<String>,
     /// Whether the instructor's exceptions table has an exception for this student.
     #[serde(default)]
     pub(crate) is_exception: bool,
@@ -112,6 +116,7 @@ impl JournalEntry {
             counts: Vec::new(),
             cause: None,
             questions: Vec::new(),
+            dispute_key: None,
             is_exception: false,
             is_verified: true,
             time_zone: None,
@@ -153,6 +158,7 @@ impl JournalEntry {
             status: self.row.status,
             counts: self.counts.clone(),
             questions: self.questions.clone(),
+            dispute_key: self.dispute_key.clone(),
         }
     }
 }

@@ -18,6 +18,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | [`stored_keys`] | strings that graded classes contain, and that must never change |
 //! | [`folders`], [`lock`] | the layout of the grades folder, and its lock |
 //! | [`journal`] | the log of test results and of the rows written for each student |
 //! | [`copies`], [`results`] | stored copies of submissions, and the reports for each result |
@@ -78,6 +79,7 @@ mod rulings;
 mod runs;
 mod selection;
 mod state;
+mod stored_keys;
 mod student_view;
 pub mod summary;
 mod upgrade;

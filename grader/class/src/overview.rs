@@ -48,18 +48,15 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
 /// date.
 pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     let mut text = String::new();
-    let mut formats = BTreeMap::<String, u64>::new();
+    let mut formats = BTreeMap::<UploadFormat, u64>::new();
     for upload in &roster.download.uploads {
-        *formats.entry(upload_format(upload, &roster.download.other_platform)).or_default() += 1;
+        *formats.entry(UploadFormat::detect(upload)).or_default() += 1;
     }
     // Print nothing about the download if it is a plain folder with one subfolder per student.
-    if plan.download.is_file() || formats.keys().any(|format| format != "folder") {
-        let describe = |(format, count): (&String, &u64)| match format.as_str() {
-            "repository" if *count > 1 => format!("{count} repositories"),
-            "folder" | "archive" | "file" | "repository" => plural(*count, format),
-            platform => format!("{platform}, with {}", plural(*count, "upload")),
-        };
-        let formats: Vec<String> = formats.iter().map(describe).collect();
+    if plan.download.is_file() || formats.keys().any(|format| *format != UploadFormat::Folder) {
+        let other_platform = &roster.download.other_platform;
+        let formats: Vec<String> =
+            formats.iter().map(|(format, count)| format.describe(*count, other_platform)).collect();
         let _ = writeln!(text, "{}: {}", plan.download.display(), formats.join("; "));
     }
     if let Some(list) = &plan.list {
@@ -96,19 +93,52 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     Screen::Stdout.print(&text)
 }
 
-fn upload_format(upload: &Upload, other_platform: &str) -> String {
-    let path = upload.parts.first().map(|part| &part.path);
-    match (upload.handed_in.platform, path) {
-        (Some(Platform::Other), _) => format!("a download with the file names of {other_platform}"),
-        (Some(platform), _) => format!("a download from {platform}"),
-        (None, Some(path)) if path.join(".git").is_dir() => "repository".to_owned(),
-        (None, Some(path))
-            if path.extension().is_some_and(|extension| extension == "rs" || extension == "go") =>
-        {
-            "file".to_owned()
+/// The form in which an upload arrived. The overview lists the forms in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum UploadFormat {
+    /// A download from the platform with this name.
+    Platform(String),
+    /// A download whose file names match a pattern.
+    Pattern,
+    Archive,
+    File,
+    Folder,
+    Repository,
+}
+
+impl UploadFormat {
+    fn detect(upload: &Upload) -> Self {
+        let path = upload.parts.first().map(|part| &part.path);
+        match (upload.handed_in.platform, path) {
+            (Some(Platform::Other), _) => Self::Pattern,
+            (Some(platform), _) => Self::Platform(platform.to_string()),
+            (None, Some(path)) if path.join(".git").is_dir() => Self::Repository,
+            (None, Some(path))
+                if path
+                    .extension()
+                    .is_some_and(|extension| extension == "rs" || extension == "go") =>
+            {
+                Self::File
+            }
+            (None, Some(path)) if path.is_file() => Self::Archive,
+            (None, _) => Self::Folder,
         }
-        (None, Some(path)) if path.is_file() => "archive".to_owned(),
-        (None, _) => "folder".to_owned(),
+    }
+
+    /// Describes `count` uploads in this form. `other_platform` is the name of the pattern.
+    fn describe(&self, count: u64, other_platform: &str) -> String {
+        let uploads = plural(count, "upload");
+        match self {
+            Self::Platform(platform) => format!("a download from {platform}, with {uploads}"),
+            Self::Pattern => {
+                format!("a download with the file names of {other_platform}, with {uploads}")
+            }
+            Self::Archive => plural(count, "archive"),
+            Self::File => plural(count, "file"),
+            Self::Folder => plural(count, "folder"),
+            Self::Repository if count > 1 => format!("{count} repositories"),
+            Self::Repository => plural(count, "repository"),
+        }
     }
 }
 

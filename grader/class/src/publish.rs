@@ -8,7 +8,7 @@ use grader_intake::member::Member;
 use grader_intake::roster::NO_UPLOAD_MESSAGE;
 use grader_ledger::grade::{Counted, Grade, other_report};
 use grader_ledger::hand_in::Source;
-use grader_ledger::penalty::{Adjustment, Deadline, When};
+use grader_ledger::penalty::{Adjustment, Deadline, Timing, When};
 use grader_ledger::policy::Exception;
 use reports::class::{HandedIn, Row, Status};
 
@@ -179,8 +179,9 @@ impl<'a> Publisher<'a> {
         let grace_left = entry.row.grace.map_or(0, |days| days.used);
         let deadline = Deadline { late: self.class.policy.late.as_ref(), due: None, grace_left };
         let when = entry.row.days_late.map_or(When::Unknown, When::DaysLate);
-        let adjustment = Adjustment::new(&deadline, when, exception)
-            .explained(deadline.explain(when, ""), exception);
+        let timing = Timing { deadline, when, platform: "", saves_grace_days: false };
+        let adjustment =
+            Adjustment::new(&deadline, when, exception).explained(Some(&timing), exception);
         let publisher: Publisher<'_> = *self;
         let writer = publisher.writer(grade, &adjustment);
         if entry.marked.starts_with(&writer.settings_hash())

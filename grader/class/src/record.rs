@@ -25,6 +25,7 @@ use runner::parallel;
 use crate::copies::CopyStore;
 use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::Finder;
+use crate::stored_keys;
 
 /// Name of the subfolder of the grades folder that contains the repairs (submissions edited by the
 /// instructor).
@@ -283,7 +284,7 @@ impl Recorder {
             Source::Repair { name, .. } => {
                 let folder = self.out_folder.join(REPAIRS_FOLDER).join(name);
                 return self
-                    .open_folder(&folder, &format!("repair of {name}"), assumptions)
+                    .open_folder(&folder, &stored_keys::repair_folder(name), assumptions)
                     .map(Ok);
             }
             Source::WorkingTree => {
@@ -334,7 +335,7 @@ impl Recorder {
         let parent_folder = upload.parts.first().and_then(|part| part.path.parent());
         let name = earlier_attempt.map_or_else(
             || account.to_owned(),
-            |attempt| format!("{account} attempt {}", attempt + 1),
+            |attempt| stored_keys::attempt_folder(account, attempt + 1),
         );
         let reader =
             Reader { finder: &self.finder, assumptions, has_one_row: listed_root.is_some() };

@@ -11,6 +11,7 @@ use std::process::Command;
 use grader_core::plan::TestPlan;
 use grader_core::plan::scoring::ScoringRules;
 use grader_core::plan::submission::Source;
+use grader_ledger::doubt::id_of;
 use protocol::Catalogue;
 use reports::class::{Class, Row, Status};
 use reports::{Report, TestVerdict};
@@ -319,6 +320,29 @@ const GRADING_CASES: &[Case] = &[
 ];
 
 const JOURNAL_CASES: &[Case] = &[
+    ("problem keys in the ledger", |course| {
+        course.add_package("a/one", 1);
+        course.add_package("a/two", 2);
+        course.add_package("b/raft", 1);
+        course.write("class/b/old/lib.rs", &library_source(2, 2));
+        course.write("class/c/data.bin", "\0\0");
+        course.write("class/d.zip", "not an archive");
+        course.add_package("leeann_501_9001_raft", 1);
+        course.add_package("leeann_501_9002_other", 2);
+        course.write("class/ohmbob_502_9003_raft.py", "import a\n");
+        course.write("class/ohmbob_502_9004_raft-1.py", "import b\n");
+        course.write("class/leecyd_503_9005_report.pdf", "%PDF-1.4");
+        let ledger = course.decide("").state.ledger;
+        let mut keys = Vec::new();
+        for hand_in in ledger.hand_ins(ledger.accounts.keys()) {
+            let reading = &hand_in.readings[0];
+            for doubt in reading.doubts.iter().chain(reading.which_work.as_deref()) {
+                keys.extend(doubt.problem_key.clone());
+                keys.extend(doubt.choices.iter().filter_map(|choice| choice.key.clone()));
+            }
+        }
+        keys.iter().filter(|key| !key.is_empty()).map(|key| id_of(&[key])).collect()
+    }),
     ("penalties", |course| {
         course.write("grader.toml", LATE_RULES);
         for name in ["a", "b", "c", "d", "ann_LATE_501_9001_a", "bob_LATE_502_9002_a"] {

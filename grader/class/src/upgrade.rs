@@ -26,6 +26,7 @@ use grader_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Wor
 use grader_ledger::history::{History, short};
 use grader_ledger::ledger::{Ledger, Owner, Pin};
 use grader_ledger::policy::{Policy, Student};
+use grader_ledger::stored_keys::parse_submitted_time;
 use jiff::Timestamp;
 use reports::Report;
 use reports::class::{HandedIn, Platform, Row, Topic};
@@ -37,7 +38,7 @@ use crate::plan::ClassPlan;
 use crate::record::Recorder;
 use crate::results::JSON_REPORT;
 use crate::state::{self, ClassState};
-use crate::{policy, terminal};
+use crate::{policy, stored_keys, terminal};
 
 /// Converts the rows of a journal file from schema version 1 to the current format. In version 1,
 /// the reports are next to the journal file. This function creates symlinks to the reports instead
@@ -230,7 +231,7 @@ impl Conversion<'_> {
         // If the current clone contains the commit, use the dummy folder name "as graded". The
         // ledger then has two separate records: the commit as it was graded, and the same commit in
         // the clone.
-        let folder = if is_in_clone { "as graded" } else { "" }.to_owned();
+        let folder = if is_in_clone { stored_keys::AS_GRADED } else { "" }.to_owned();
         let graded_hand_in = former_hand_in(
             entry,
             Source::Commit { folder, branch: handed_in.branch },
@@ -253,8 +254,7 @@ impl Conversion<'_> {
     fn stated_time(&self, entry: &JournalEntry) -> Option<Timestamp> {
         let statements = self.state.ledger.statements.get(&entry.row.id).into_iter().flatten();
         let mut matching = statements.filter(|(_, digest)| **digest == entry.digest);
-        let stated_time =
-            matching.find_map(|(statement, _)| statement.strip_prefix("submitted ")?.parse().ok());
+        let stated_time = matching.find_map(|(statement, _)| parse_submitted_time(statement));
         stated_time.or_else(|| listed_time(&entry.row.columns, self.plan))
     }
 }

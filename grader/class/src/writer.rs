@@ -20,6 +20,7 @@ use crate::results::{self, JSON_REPORT};
 use crate::{feedback, student_view, terminal};
 use grader_core::plan::scoring::ScoringRules;
 use grader_intake::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
+use grader_intake::files::report_prefix;
 use grader_ledger::penalty::Adjustment;
 
 /// Computes the points and writes the reports for one summary row.
@@ -108,10 +109,14 @@ impl ReportWriter<'_> {
 
     /// Returns the [`settings_hash`](Self::settings_hash), followed by a hash of the other inputs
     /// to the submission's points and reports. The test results are not included.
+    ///
+    /// The hash includes the notes on the submission, because the reports quote them and nothing
+    /// else records their facts. If a note is reworded, the row's reports are rewritten once from
+    /// the stored results. No test is run, and the points and questions stay the same.
     fn inputs_hash(&self, entry: &JournalEntry) -> String {
         let Row { name, columns, path, handed_in, grace, .. } = &entry.row;
         let flags = [self.is_provisional, self.overrules_real_clock, entry.is_exception];
-        let adjustment = format!("{:?}", self.adjustment);
+        let adjustment = grader_ledger::stored_keys::adjustment(self.adjustment);
         self.settings_hash()
             + &hash_json(&json!([
                 name,
@@ -378,8 +383,8 @@ fn hash_json(value: &Value) -> String {
 
 /// Formats a report heading as one paragraph of plain text.
 fn heading_to_text(Heading { id, name, points, status, reasons }: &Heading) -> String {
-    let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
+    let prefix = report_prefix(id, name.as_deref());
     let status_prefix = if *status == Status::Review { "under " } else { "" };
-    let first_line = format!("{id}{name}: {points}, {status_prefix}{status}");
+    let first_line = format!("{prefix}{points}, {status_prefix}{status}");
     [first_line].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
 }

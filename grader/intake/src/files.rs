@@ -18,3 +18,9 @@ pub const REPORTS: &str = "reports";
 pub fn reports_of(id: &str) -> String {
     format!("{REPORTS}/{}", folder_name(id))
 }
+
+/// Returns the start of the text report for the student `id`. The format must never change,
+/// because an export removes this prefix from reports that earlier versions wrote.
+pub fn report_prefix(id: &str, name: Option<&str>) -> String {
+    name.map_or_else(|| format!("{id}: "), |name| format!("{id} ({name}): "))
+}

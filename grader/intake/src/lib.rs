@@ -6,6 +6,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `stored_keys` | strings that graded classes contain, and that must never change |
 //! | [`files`], [`stored`] | decodes text files, and reads and writes the JSON files of a class |
 //! | [`names`], [`lookup`] | normalizes IDs, and decides whether two names match |
 //! | [`table`] | parses CSV files and workbooks |
@@ -55,6 +56,7 @@ pub mod platforms;
 pub mod roster;
 mod sheet;
 pub mod stored;
+mod stored_keys;
 pub mod table;
 pub mod unpack;
 pub mod upload;

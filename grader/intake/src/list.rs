@@ -2,7 +2,7 @@
 //! wrote.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
@@ -12,10 +12,32 @@ use crate::lookup::{key, letters_key, mailbox, name_keys, participant_number};
 use crate::member::Member;
 use crate::table::column::{self, Column};
 use crate::table::{Row, Table};
-use crate::{Error, Result, names, platforms};
+use crate::{Error, Result, names, platforms, stored_keys};
 use grader_ledger::policy::Listing;
 use handin::time::{Calendar, Meaning};
 use jiff::Zoned;
+
+/// The part of a class list by which students were matched with uploads.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MatchedBy {
+    /// The column with this heading.
+    Column(String),
+    /// The column with this heading, together with the student's name.
+    ColumnAndName(String),
+    Name,
+    Group,
+}
+
+impl Display for MatchedBy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Column(heading) => write!(f, "`{heading}`"),
+            Self::ColumnAndName(heading) => write!(f, "`{heading}` and name"),
+            Self::Name => f.write_str("name"),
+            Self::Group => f.write_str("group"),
+        }
+    }
+}
 
 /// A parsed class list.
 #[derive(Debug)]
@@ -146,17 +168,19 @@ impl List {
     ///
     /// The ID is preferably taken from `matched_by`, the column by which the other students were
     /// matched, so that all IDs are of the same kind.
-    pub(crate) fn student_id(&self, row: &Row, matched_by: Option<&String>) -> String {
+    pub(crate) fn student_id(&self, row: &Row, matched_by: Option<&MatchedBy>) -> String {
         let table = &self.table;
-        let matched_columns = table
-            .identifying()
-            .filter(|index| Some(&format!("`{}`", table.headings[*index])) == matched_by);
+        let matched_columns = table.identifying().filter(|index| {
+matches!(matched_by, Some(MatchedBy::Column(heading)) if *heading == table.headings[*index])
+});
         let id_columns =
             [Column::Id, Column::Login, Column::Email, Column::Identifier, Column::Number];
         let indices =
             matched_columns.chain(id_columns.into_iter().filter_map(|column| table.first(column)));
         let id = indices.map(|index| row.cells[index].clone()).find(|cell| !cell.is_empty());
-        let id = id.or_else(|| table.name(row)).unwrap_or_else(|| format!("line {}", row.line));
+        let id = id
+            .or_else(|| table.name(row))
+            .unwrap_or_else(|| stored_keys::unnamed_student(row.line));
         names::plain(id.strip_prefix("Participant ").unwrap_or(&id))
     }
 

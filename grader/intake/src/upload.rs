@@ -10,6 +10,7 @@ use crate::names;
 use crate::unpack::content;
 use crate::unpack::extract::Extraction;
 use crate::unpack::kind::FileKind;
+use crate::unpack::refusal::Refusal;
 use handin::folders::files_below;
 
 /// All files and folders that one student or group uploaded.
@@ -25,7 +26,7 @@ pub struct Upload {
     /// The platform's metadata about the upload.
     pub handed_in: HandedIn,
     /// The reason why the upload cannot be read at all, or `None` if the upload is readable.
-    pub(crate) rejection_reason: Option<String>,
+    pub(crate) rejection_reason: Option<Refusal>,
 }
 
 /// One file or folder of an upload.
@@ -178,9 +179,10 @@ impl Upload {
     /// download.
     pub(crate) fn add(&mut self, part: Part, extraction: Extraction) {
         self.handed_in.notes.extend(extraction.notes());
-        self.rejection_reason = self.rejection_reason.take().or_else(|| {
-            extraction.refusal.map(|reason| format!("`{}` {reason}", part.display_name()))
-        });
+        self.rejection_reason = self
+            .rejection_reason
+            .take()
+            .or_else(|| extraction.refusal.map(|reason| reason.about_file(&part.display_name())));
         self.handed_in.is_late = self.handed_in.is_late.max(part.attempt.is_late);
         self.handed_in.time = self.handed_in.time.max(part.attempt.time);
         // Allocate space for only one part at first, because most uploads have one part and a class

@@ -33,6 +33,10 @@ pub struct Doubt {
     pub former_ids: Vec<String>,
     pub topic: Topic,
     pub text: String,
+    /// A [stored key](crate::stored_keys) that is equal for doubts about the same problem in
+    /// different hand-ins. `None` in ledgers of versions up to 1.3, where `text` is the key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problem_key: Option<String>,
     /// Its possible values.
     pub choices: Vec<Choice>,
     /// The files that a person should look at.
@@ -41,7 +45,7 @@ pub struct Doubt {
     /// Whether it is never asked. A ruling on it still counts.
     #[serde(default)]
     pub is_silent: bool,
-    /// Its wording for several students. Doubts with the same wording are one question.
+    /// Its wording for several students. Doubts with the same `ForMany::key` are one question.
     #[serde(skip)]
     pub for_many: Option<ForMany>,
     /// What a ruling must remember, if the doubt is about the branches of a repository.
@@ -59,10 +63,29 @@ pub struct Choice {
     #[serde(skip)]
     pub alias: Option<String>,
     pub meaning: String,
+    /// A [stored key](crate::stored_keys) that distinguishes choices with the same `answer`. It is
+    /// usually empty. `None` in ledgers of versions up to 1.3, where `meaning` is the key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// Whether `meaning` already states the points that the choice gives.
+    #[serde(skip)]
+    pub states_points: bool,
     pub role: Role,
     /// Whether its files may lack some that they came with, so that a failed build proves nothing.
     #[serde(default)]
     pub may_be_incomplete: bool,
+}
+
+impl Choice {
+    /// Returns whether both choices select the same value, regardless of their wording.
+    fn is_same_as(&self, other: &Self) -> bool {
+        let [key, other_key] =
+            [self, other].map(|choice| choice.key.as_ref().unwrap_or(&choice.meaning));
+        self.answer == other.answer
+            && self.role == other.role
+            && self.may_be_incomplete == other.may_be_incomplete
+            && (self.answer == ACCEPT || key == other_key)
+    }
 }
 
 /// When a [`Choice`] is worth a question.
@@ -84,6 +107,8 @@ pub enum Role {
 /// The wording of a [`Doubt`] that several students have.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ForMany {
+    /// Doubts with the same key are one question. The key includes every fact that `text` mentions.
+    pub key: Vec<String>,
     /// The question, in which `{}` stands for the number of students.
     pub text: String,
     pub answers: Vec<Answer>,
@@ -123,10 +148,13 @@ pub enum Line {
 }
 
 impl Doubt {
-    /// A doubt without choices. Its `facts` must not depend on the machine or the folder.
+    /// Creates a doubt without choices. Its ID hashes the `facts`, so they must never change. They
+    /// must not depend on the machine, on the folder or on the wording of a message.
     pub fn new(topic: Topic, facts: &[&str], text: &str) -> Self {
+        let id = id_of(facts);
         Self {
-            id: id_of(facts),
+            problem_key: Some(id.clone()),
+            id,
             former_ids: Vec::new(),
             topic,
             text: harmless::line(&cut(text)),
@@ -144,6 +172,8 @@ impl Doubt {
             answer: answer.to_owned(),
             alias: None,
             meaning: harmless::line(meaning),
+            key: Some(String::new()),
+            states_points: false,
             role,
             may_be_incomplete: false,
         });
@@ -166,10 +196,31 @@ impl Doubt {
         self
     }
 
-    /// Makes it one question, with this `text`, for all students who have it.
-    pub fn shared_as(mut self, text: &str) -> Self {
+    /// Sets the [`problem_key`](Self::problem_key). By default, only doubts with the same ID are
+    /// about the same problem.
+    pub fn with_problem_key(mut self, key: &str) -> Self {
+        self.problem_key = Some(harmless::line(&cut(key)));
+        self
+    }
+
+    /// Returns whether both doubts are about the same problem, possibly in different hand-ins.
+    pub(crate) fn has_same_problem(&self, other: &Self) -> bool {
+        let [key, other_key] =
+            [self, other].map(|doubt| doubt.problem_key.as_ref().unwrap_or(&doubt.text));
+        key == other_key
+    }
+
+    /// Returns whether both doubts offer the same choices, regardless of their wording.
+    pub(crate) fn has_same_choices(&self, other: &Self) -> bool {
+        self.choices.len() == other.choices.len()
+            && self.choices.iter().zip(&other.choices).all(|(own, other)| own.is_same_as(other))
+    }
+
+    /// Merges the doubts of all students that have this `key` into one question with this `text`.
+    pub fn shared_as(mut self, key: &[&str], text: &str) -> Self {
+        let key = key.iter().map(|part| (*part).to_owned()).collect();
         let answers = self.question().answers;
-        self.for_many = Some(ForMany { text: harmless::line(text), answers });
+        self.for_many = Some(ForMany { key, text: harmless::line(text), answers });
         self
     }
 

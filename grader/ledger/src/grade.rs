@@ -50,12 +50,26 @@ pub struct Counted {
     pub when: When,
     /// The facts about the hand-in, with a note on each choice that was made.
     pub handed_in: HandedIn,
-    /// The rule by which it counts, as a clause.
-    pub rule: &'static str,
+    pub rule: Rule,
     /// Why the download lacks it, if nothing has taken its place.
     pub why_gone: Option<String>,
     /// Whether the simulated runs count for tests that pass on the real clock.
     pub overrules_real_clock: bool,
+}
+
+/// The reason why a hand-in is the one that counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Rule {
+    Latest,
+    Best,
+    /// All of the student's solutions are too late for any points.
+    OnlyLateWork,
+    /// No hand-in contains a solution.
+    #[default]
+    NoSolution,
+    Repair,
+    /// Another version of the grader chose the hand-in.
+    Pinned,
 }
 
 /// Something that the ledger lacks.

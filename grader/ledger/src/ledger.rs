@@ -69,6 +69,9 @@ pub struct TestResult {
     pub counts: Vec<SuiteCounts>,
     /// The doubts that its runs raised.
     pub questions: Vec<Question>,
+    /// The [stored key](crate::stored_keys) that version 1.0 hashed for the question about disputed
+    /// tests. `None` in results of versions up to 1.3, where the question's stored text is the key.
+    pub dispute_key: Option<String>,
 }
 
 /// The work that counts for a row of a class that takes no more runs. It spares such a class the

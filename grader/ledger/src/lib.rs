@@ -35,5 +35,6 @@ pub mod history;
 pub mod ledger;
 pub mod penalty;
 pub mod policy;
+pub mod stored_keys;
 
 pub use decide::decide;

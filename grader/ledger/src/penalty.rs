@@ -6,6 +6,7 @@ use jiff::{Timestamp, Zoned};
 use reports::units::{percent, plural};
 
 use crate::policy::Exception;
+use crate::stored_keys;
 
 /// When something was handed in, as far as that is known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -115,6 +116,27 @@ impl Deadline<'_> {
     }
 }
 
+/// The facts about the time of a hand-in that explain its penalty.
+#[derive(Clone, Copy, Debug)]
+pub struct Timing<'a> {
+    pub deadline: Deadline<'a>,
+    pub when: When,
+    /// The name of the platform that may have marked the hand-in as late.
+    pub platform: &'a str,
+    /// Whether the hand-in uses no grace days only because it earns no points.
+    pub saves_grace_days: bool,
+}
+
+impl Timing<'_> {
+    fn explain(&self) -> Option<String> {
+        if self.saves_grace_days {
+            let days = plural(self.deadline.days_late(self.when)?, "day");
+            return Some(format!("handed in {days} late; work without points uses no grace days"));
+        }
+        self.deadline.explain(self.when, self.platform)
+    }
+}
+
 /// The change from the points that the tests gave to those that count.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
@@ -126,6 +148,8 @@ pub struct Adjustment {
     pub bonus: Option<f64>,
     /// Why, in one line, if anything is to be said.
     pub why: Option<String>,
+    /// A [stored key](stored_keys) for the facts that `why` mentions.
+    pub why_key: Option<String>,
 }
 
 impl Adjustment {
@@ -137,6 +161,7 @@ impl Adjustment {
             by_hand: exception.points,
             bonus: exception.bonus,
             why: None,
+            why_key: None,
         }
     }
 
@@ -146,8 +171,9 @@ impl Adjustment {
         Self { by_hand: exception.points, bonus, ..Self::default() }
     }
 
-    /// Adds the explanation, of which `lateness` is the part about the time.
-    pub fn explained(mut self, lateness: Option<String>, exception: &Exception) -> Self {
+    /// Adds the explanation. `timing` is `None` if there is no package.
+    pub fn explained(mut self, timing: Option<&Timing<'_>>, exception: &Exception) -> Self {
+        self.why_key = stored_keys::adjustment_reason(&self, timing, exception);
         let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
         let by_exception = match (self.bonus, exception.bonus) {
             _ if self.by_hand.is_some() => Some(format!("decided by hand{reason}")),
@@ -155,7 +181,7 @@ impl Adjustment {
             (None, Some(_)) => Some("a bonus counts only with a submission".to_owned()),
             (None, None) => exception.reason.as_ref().map(|_| format!("an exception{reason}")),
         };
-        let lateness = lateness.filter(|_| self.by_hand.is_none());
+        let lateness = timing.filter(|_| self.by_hand.is_none()).and_then(Timing::explain);
         self.why = lateness.into_iter().chain(by_exception).reduce(|all, next| all + "; " + &next);
         self
     }

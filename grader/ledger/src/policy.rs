@@ -129,8 +129,26 @@ pub struct Exception {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GraceSpent {
     pub days: u64,
-    /// A clause that says why the number may be wrong, if it may.
-    pub doubt: Option<String>,
+    /// Why `days` may be wrong. `None` if the number is certain.
+    pub doubt: Option<GraceDoubt>,
+}
+
+/// The reason why the grace days that a student used in an earlier lab are uncertain.
+#[derive(Clone, Debug, PartialEq)]
+pub struct GraceDoubt {
+    /// The name of the earlier lab's grades folder.
+    pub lab: String,
+    pub problem: GraceProblem,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GraceProblem {
+    /// The student's row in the lab is outdated or has an open question.
+    UnderReview,
+    /// The lab has no row for the student, and some of its submissions are not graded yet.
+    Unfinished,
+    /// The lab has no row for the student, and has rows with grace days that match no student.
+    UnmatchedRows,
 }
 
 impl Student {

@@ -49,7 +49,7 @@ fn test_result(status: Status) -> TestResult {
     });
     let suite = serde_json::from_value(json!({"suite": "s", "tests": [test]})).expect("counts");
     let counts = if status == Status::Graded { vec![suite] } else { Vec::new() };
-    TestResult { status, counts, questions: Vec::new() }
+    TestResult { status, counts, questions: Vec::new(), dispute_key: None }
 }
 
 /// A class with the students `ann` and `bob`. Work loses 10 % a day, and is accepted for 3 days.

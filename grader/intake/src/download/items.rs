@@ -12,6 +12,7 @@ use confine::walk;
 use crate::platforms::pattern::{NamePattern, presets};
 use crate::unpack::archive::{self, EntryKind, UnpackError};
 use crate::unpack::extract::{Extraction, Usage};
+use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::{self, Workspace};
 use crate::{Error, Result, platforms};
 use handin::clutter::is_metadata;
@@ -79,9 +80,9 @@ pub(crate) fn list(
         }
     };
     let items: Vec<DownloadItem> = paths.into_iter().map(item).collect();
-    let lost_notes = extractions
-        .values()
-        .flat_map(|extraction| extraction.notes().chain(extraction.refusal.clone()));
+    let lost_notes = extractions.values().flat_map(|extraction| {
+        extraction.notes().chain(extraction.refusal.as_ref().map(Refusal::to_string))
+    });
     warnings.extend(lost_notes.map(|note| format!("{shown}: {note}")));
     Ok(items)
 }
@@ -127,7 +128,7 @@ fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extracti
     });
     match unpacked {
         Ok(()) => Ok(Ok(extractions)),
-        Err(UnpackError::Refused(reason)) => Ok(Err(reason)),
+        Err(UnpackError::Refused(reason)) => Ok(Err(reason.to_string())),
         Err(UnpackError::Disk(error)) => Err(error),
     }
 }
@@ -149,9 +150,8 @@ fn wrapper_folders(file: &Path) -> Result<PathBuf, UnpackError> {
             }
         }
         if names[0].len() > MAX_ITEMS {
-            return Err(UnpackError::Refused(format!(
-                "has over {MAX_ITEMS} files; split the class"
-            )));
+            let problem = format!("has over {MAX_ITEMS} files");
+            return Err(UnpackError::Refused(Refusal::new("", &problem, "split the class")));
         }
         Ok(())
     })?;
@@ -212,7 +212,7 @@ pub(crate) fn is_download(path: &Path, is_alone: bool) -> bool {
             }
             let is_enough = paths.len() >= MAX_SAMPLED_FILES
                 || paths.last().is_some_and(|last| platform_component(last).is_none());
-            if is_enough { Err(UnpackError::Refused(String::new())) } else { Ok(()) }
+            if is_enough { Err(UnpackError::Refused(Refusal::default())) } else { Ok(()) }
         });
     }
     paths.retain(|path| !path.iter().any(is_metadata));

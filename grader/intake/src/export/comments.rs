@@ -15,9 +15,11 @@ use reports::class::{Class, Row};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::feedback::{ExportedLines, OWN_PAGE, Recipient, read_page};
+use crate::files::report_prefix;
 use crate::sheet::{column_index, format_points, to_csv};
 
-/// The marker that precedes the hash at the end of a generated comment.
+/// The marker that precedes the hash at the end of a generated comment. It must never change,
+/// because it identifies the comments that earlier versions exported.
 const SIGNATURE_PREFIX: &str = "[grader";
 
 /// Maximum number of characters that a comment quotes from the student's report.
@@ -68,8 +70,7 @@ pub(crate) fn generate(
 /// because the report does not mention hidden tests.
 fn report_summary(row: &Row, out: &Path) -> Option<String> {
     let page = String::from_utf8(read_page(out, row, &format!("{OWN_PAGE}.txt"))?).ok()?;
-    let name = row.name.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
-    let page = page.strip_prefix(&format!("{}{name}: ", row.id)).unwrap_or(&page);
+    let page = page.strip_prefix(&report_prefix(&row.id, row.name.as_deref())).unwrap_or(&page);
     let lines: Vec<&str> = page.lines().take_while(|line| !line.is_empty()).collect();
     // Replace HTML metacharacters, because the platform renders a comment as HTML and students
     // control parts of this text.

@@ -20,6 +20,7 @@ use crate::Result;
 use crate::files::{self, Links, MAX_SMALL_FILE_BYTES};
 use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{Extraction, Usage};
+use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::Workspace;
 use grader_ledger::history::short;
 
@@ -110,7 +111,7 @@ impl Repository {
                 };
                 match self.run_git(&["archive", "--format=tar", commit], unpack)? {
                     (Ok(()), false) => {
-                        Err(UnpackError::Refused("cannot be read by git".to_owned()))
+                        Err(UnpackError::Refused(Refusal::new("", "cannot be read by git", "")))
                     }
                     (unpacked, _) => unpacked,
                 }

@@ -18,8 +18,10 @@ use super::finder::{Finder, Found, digest_of};
 use super::search::{Candidate, content_hash};
 use super::untested::Untested;
 use super::versions::{self, AlternativeVersion};
+use crate::stored_keys::{self, UntestedProblem};
 use crate::unpack::archive;
 use crate::unpack::kind::FileKind;
+use crate::unpack::refusal::Refusal;
 use crate::upload::{Attempt, Part, Upload};
 use crate::{names, platforms};
 use grader_ledger::doubt::{ACCEPT, Doubt, Role, id_of};
@@ -84,8 +86,11 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
 
     /// Reports that it is uncertain which of the `options` should be graded. Returns the index of
     /// the assumed answer, or 0 if there is none.
-    fn pick(&mut self, reason: &str, options: &[GradingOption]) -> usize {
-        let mut doubt = self.choice_doubt(reason, options).or_accept(KEEP_FIRST_TEXT);
+    fn pick(&mut self, problem_key: &str, reason: &str, options: &[GradingOption]) -> usize {
+        let mut doubt = self
+            .choice_doubt(reason, options)
+            .with_problem_key(problem_key)
+            .or_accept(KEEP_FIRST_TEXT);
         doubt.choices[0].role = Role::Provisional;
         self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
@@ -138,8 +143,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             let options: Vec<_> = duplicates.iter().filter(|_| is_uncertain).map(option).collect();
             let reason = format!("It has {} files that were called `{name}`", duplicates.len());
             let differ = options.iter().any(|candidate| candidate.hash != options[0].hash);
-            unique_parts
-                .push(duplicates[if differ { self.pick(&reason, &options) } else { 0 }].clone());
+            let key = stored_keys::several_files(duplicates.len(), name);
+            let chosen = if differ { self.pick(&key, &reason, &options) } else { 0 };
+            unique_parts.push(duplicates[chosen].clone());
         }
         unique_parts
     }
@@ -176,8 +182,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let mut best = candidates.first()?;
         let is_latest = best.location.attempt == latest;
         if candidates.len() > 1 {
-            best = &candidates[self
-                .pick("It has several submissions that differ", &self.grading_options(candidates))];
+            let reason = "It has several submissions that differ";
+            let options = self.grading_options(candidates);
+            best = &candidates[self.pick(stored_keys::SEVERAL_SUBMISSIONS, reason, &options)];
         }
         if candidates.len() > 1 || !is_latest {
             notes.push(format!("of all that was handed in, `{}` counts", best.location.name));
@@ -188,7 +195,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 Topic::Upload,
                 &[&self.upload_name, &facts],
                 &format!("{guess}: is that right?"),
-            );
+            )
+            .with_problem_key(&stored_keys::guess(guess));
             self.raise(doubt.or_else(Role::IfBetter).or_accept("let the score stand"));
         }
         Some(best.clone())
@@ -209,39 +217,22 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         has_left_out: bool,
     ) -> Option<AlternativeVersion<'b>> {
         let untested: Vec<&Untested> = all_files.iter().filter(|file| !file.is_unrelated).collect();
-
-        let quoted: Vec<String> = untested.iter().map(|file| format!("`{}`", file.name)).collect();
-        let file_list = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
+        let file_names: Vec<&str> = untested.iter().map(|file| file.name.as_str()).collect();
         // Do not ask about earlier attempts if the upload contains the starter. A student who
         // uploads the starter has not replaced a solution by accident.
         let hides_attempts = platforms::for_upload(&upload.handed_in)
             .filter(|platform| platform.hides_attempts && !best.finds.has_any());
-        let text = match (file_list, best.finds.is_work) {
-            (Some(files), true) if untested.iter().all(|file| file.is_overwritten) => format!(
-                "The student wrote code in {files}, but your folder of tests replaces that: does \
-                 the score stand? If not, take yours out, and grade into another --out."
-            ),
-            (Some(files), true) => format!(
-                "It has {files}, which could be work and is not tested: does the score stand? If \
-                 not, choose what is tested, or use --repair."
-            ),
-            (Some(files), false) => {
-                format!(
-                    "No work was found in it, but it has {files}: is it worth nothing? If not, \
-                 choose what is tested, or use --repair."
-                )
+        let problem = match (!untested.is_empty(), best.finds.is_work) {
+            (true, true) if untested.iter().all(|file| file.is_overwritten) => {
+                UntestedProblem::OverwrittenFiles
             }
-            (None, false) if has_left_out => {
-                "No work was found in it, but some entries were not unpacked: is it worth nothing?"
-                    .to_owned()
-            }
-            (None, false) => format!(
-                "No work was found in it, but {}'s download has only the last attempt: is there \
-                 none in an earlier one? If there is, add its files to the download.",
-                hides_attempts?.id
-            ),
-            (None, true) => return None,
+            (true, true) => UntestedProblem::FilesBesideWork,
+            (true, false) => UntestedProblem::FilesWithoutWork,
+            (false, false) if has_left_out => UntestedProblem::SkippedEntries,
+            (false, false) => UntestedProblem::HiddenAttempts(hides_attempts?.id),
+            (false, true) => return None,
         };
+        let text = untested_question(problem, &file_names);
         // Compute the question's ID only from the tested code and the untested files. A git commit
         // and its working tree then get the same question, even if other files, such as logs,
         // differ.
@@ -252,7 +243,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 if hashes.is_empty() { upload.content() } else { Vec::from_iter(hashes).join(" ") };
             format!("untested {tested} {content}")
         };
-        let mut doubt = Doubt::new(Topic::Untested, &[&self.upload_name, &facts(&untested)], &text);
+        let mut doubt = Doubt::new(Topic::Untested, &[&self.upload_name, &facts(&untested)], &text)
+            .with_problem_key(&stored_keys::untested(problem, &file_names));
         if untested.len() < all_files.len() {
             // Versions up to 1.1 also asked about unrelated files, so accept answers to that older
             // question ID.
@@ -265,6 +257,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         for (index, (version, label)) in versions.iter().zip(&labels).enumerate() {
             doubt =
                 doubt.or(label, &format!("test {}", versions::describe(version)), Role::IfBetter);
+            doubt.choices[index].key = Some(stored_keys::version_choice(&versions::key(version)));
             doubt.choices[index].may_be_incomplete =
                 versions::may_be_incomplete(version, all_files);
         }
@@ -276,19 +269,19 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     }
 
     /// Reports a `Doubt` for each archive that could not be unpacked.
-    pub(crate) fn report_failures(&mut self, failures: &[String], upload: &Upload) {
-        for (index, failure) in failures.iter().enumerate() {
-            // Remove the text after the semicolon, because that text is advice for the student.
-            let problem = failure.rsplit_once("; ").map_or(&**failure, |(problem, _)| problem);
+    pub(crate) fn report_failures(&mut self, failures: &[Refusal], upload: &Upload) {
+        for (index, Refusal { key, problem, .. }) in failures.iter().enumerate() {
             let text = format!(
                 "{problem}: does the score stand? If not, unpack it yourself after --repair."
             );
             let content = upload.content();
-            let facts = [&*self.upload_name, "not unpacked", &index.to_string(), &content];
+            let facts =
+                [&*self.upload_name, stored_keys::NOT_UNPACKED, &index.to_string(), &content];
             let files = upload.parts.iter().filter_map(|part| part.path.metadata().ok());
             let bytes: u64 = files.filter(Metadata::is_file).map(|file| file.len()).sum();
-            let oldest_facts = [&*self.upload_name, &format!("{problem} {bytes}")];
+            let oldest_facts = [&*self.upload_name, &format!("{key} {bytes}")];
             let mut doubt = Doubt::new(Topic::Upload, &facts, &text)
+                .with_problem_key(&stored_keys::unreadable_upload(key))
                 .formerly(&[&id_of(&oldest_facts), &content])
                 .formerly(&oldest_facts);
             doubt.files =
@@ -341,11 +334,42 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             options[0].hash.push_str(" first");
             *have_row_each = false;
         }
-        let doubt = self.choice_doubt(&format!("It has {} packages", found.len()), &options);
+        let doubt = self
+            .choice_doubt(&format!("It has {} packages", found.len()), &options)
+            .with_problem_key(&stored_keys::several_packages(found.len()));
         Some(match have_row_each {
             true => doubt.or(ACCEPT, "keep a row for each", Role::EachItsOwn),
             false => doubt.or_accept(KEEP_FIRST_TEXT),
         })
+    }
+}
+
+/// Returns the text of the question about the untested files `file_names`.
+fn untested_question(problem: UntestedProblem, file_names: &[&str]) -> String {
+    let quoted: Vec<String> = file_names.iter().map(|name| format!("`{name}`")).collect();
+    let files = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
+    let files = files.unwrap_or_default();
+    match problem {
+        UntestedProblem::OverwrittenFiles => format!(
+            "The student wrote code in {files}, but your folder of tests replaces that: does the \
+             score stand? If not, take yours out, and grade into another --out."
+        ),
+        UntestedProblem::FilesBesideWork => format!(
+            "It has {files}, which could be work and is not tested: does the score stand? If not, \
+             choose what is tested, or use --repair."
+        ),
+        UntestedProblem::FilesWithoutWork => format!(
+            "No work was found in it, but it has {files}: is it worth nothing? If not, choose what \
+             is tested, or use --repair."
+        ),
+        UntestedProblem::SkippedEntries => {
+            "No work was found in it, but some entries were not unpacked: is it worth nothing?"
+                .to_owned()
+        }
+        UntestedProblem::HiddenAttempts(platform) => format!(
+            "No work was found in it, but {platform}'s download has only the last attempt: is \
+             there none in an earlier one? If there is, add its files to the download."
+        ),
     }
 }
 

@@ -82,7 +82,8 @@ pub struct Finds<S> {
     pub is_work: bool,
     /// Notes that tell the user which files were chosen and which were skipped.
     pub notes: Vec<String>,
-    /// A short description of each choice that the finder had to guess.
+    /// A short description of each choice that the finder had to guess. The ID of the question
+    /// about a guess hashes the description, so saved answers stop applying if it changes.
     pub guesses: Vec<String>,
 }
 

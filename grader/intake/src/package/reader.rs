@@ -110,19 +110,18 @@ impl<F: Finder> Reader<'_, F> {
             }
         }
         doubts.report_failures(&search.failures, upload);
+        let failures: Vec<String> = search.failures.iter().map(ToString::to_string).collect();
         let attempt = best.as_ref().map_or(latest, |best| best.location.attempt);
         let is_work = best.as_ref().is_some_and(|best| best.finds.is_work);
         let (folder, mut found) = match best {
-            Some(Candidate { location, finds })
-                if finds.has_any() || search.failures.is_empty() =>
-            {
-                notes.extend(finds.notes.into_iter().chain(search.failures));
+            Some(Candidate { location, finds }) if finds.has_any() || failures.is_empty() => {
+                notes.extend(finds.notes.into_iter().chain(failures));
                 (location.folder, finds.found)
             }
             _ => {
                 let first = upload.parts.first().map(|part| part.path.clone());
                 let path = first.unwrap_or_else(|| root.join(&upload.name));
-                let package = Err(NoPackage(protocol::cut(&search.failures.join("; "))));
+                let package = Err(NoPackage(protocol::cut(&failures.join("; "))));
                 (path.clone(), vec![Found { path, package }])
             }
         };

@@ -16,12 +16,13 @@ use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
 use super::finder::{Finder, Finds, Gradable, digest_of};
-use crate::Result;
 use crate::file_name::without_copy_number;
 use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{self, Extraction, Usage};
+use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::{self, Workspace};
 use crate::upload::{Attempt, Part};
+use crate::{Result, stored_keys};
 use handin::clutter::is_metadata;
 use handin::folders::{below, files_below, is_source};
 
@@ -83,9 +84,8 @@ pub(crate) struct Search<'a, F: Finder> {
     /// All folders that were searched for submissions.
     pub(crate) locations: Vec<Location>,
     pub(crate) notes: Vec<String>,
-    /// Error messages about the parts of the upload that could not be read, such as a damaged
-    /// archive.
-    pub(crate) failures: Vec<String>,
+    /// The reasons why parts of the upload could not be read, such as a damaged archive.
+    pub(crate) failures: Vec<Refusal>,
     /// The distinct candidates that contain student work, starting with the most likely candidate.
     pub(crate) with_work: Vec<Candidate<F::Package>>,
     /// The candidates that contain no student work. Within one attempt, the most deeply nested
@@ -251,7 +251,7 @@ impl<'a, F: Finder> Search<'a, F> {
         self.usage = extraction.usage;
         self.notes.extend(extraction.notes());
         if let Some(reason) = extraction.refusal {
-            self.failures.push(format!("`{}` {reason}", location.name));
+            self.failures.push(reason.about_file(&location.name));
             return None;
         }
         Some(Location { modified: extraction.modified, ..location })
@@ -284,21 +284,24 @@ impl<'a, F: Finder> Search<'a, F> {
             }
             self.opened_archives
                 .extend(archives.iter().filter_map(|part| part.path.canonicalize().ok()));
-            let limit = match () {
+            let (key, limit) = match () {
                 () if archives.is_empty() => break,
-                () if nesting > MAX_NESTING => {
-                    format!("{MAX_NESTING} archives inside of each other")
-                }
-                () if self.archive_count + archives.len() > MAX_ARCHIVES => {
-                    format!("{MAX_ARCHIVES} archives")
-                }
+                () if nesting > MAX_NESTING => (
+                    stored_keys::archives_too_deep(MAX_NESTING),
+                    format!("{MAX_NESTING} archives inside of each other"),
+                ),
+                () if self.archive_count + archives.len() > MAX_ARCHIVES => (
+                    stored_keys::too_many_archives(MAX_ARCHIVES),
+                    format!("{MAX_ARCHIVES} archives"),
+                ),
                 () => {
                     let unpacked = archives.drain(..).map(|part| self.unpack(&part, nesting));
                     locations = unpacked.filter_map(Result::transpose).collect::<Result<_>>()?;
                     continue;
                 }
             };
-            self.failures.push(format!("there are more than {limit}; hand in one archive"));
+            let problem = format!("there are more than {limit}");
+            self.failures.push(Refusal::new(&key, &problem, "hand in one archive"));
             break;
         }
         Ok(candidates)

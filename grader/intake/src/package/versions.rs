@@ -20,10 +20,10 @@ use super::finder::Finder;
 use super::search::{Candidate, Search};
 use super::similarity::{file_name, file_stem, is_named_after};
 use super::untested::Untested;
-use crate::Result;
 use crate::unpack::archive::UnpackError;
 use crate::unpack::extract::{Extraction, Usage};
 use crate::unpack::workspace::Workspace;
+use crate::{Result, stored_keys};
 use handin::folders::{files_below, is_source};
 
 /// Returns `true` if one of the files in `single_files` is named after a tested file of `package`.
@@ -84,6 +84,13 @@ pub(crate) fn may_be_incomplete(version: &AlternativeVersion<'_>, untested: &[Un
     })
 }
 
+/// Returns the [stored key](stored_keys) that identifies `version` by its file names.
+pub(crate) fn key(version: &AlternativeVersion<'_>) -> String {
+    let replacements: Vec<&str> = version.iter().map(|(file, _)| file.name.as_str()).collect();
+    let tested: Vec<String> = version.iter().map(|(_, path)| file_name(path)).collect();
+    stored_keys::version(&replacements, &tested)
+}
+
 /// Describes `version` for messages, for example as "`raft_old.py` in place of the package's
 /// `raft.py`".
 pub(crate) fn describe(version: &AlternativeVersion<'_>) -> String {
@@ -112,7 +119,7 @@ pub(crate) fn copy_with_version<F: Finder>(
     // outside the upload's folder. In that case, copy the package instead of the upload's folder.
     let root = if package.starts_with(&upload_folder) { &upload_folder } else { &package };
     let hashes = version.iter().map(|(file, _)| file.hash.to_string());
-    let stamp: String = hashes.chain([best.digest(search.finder), describe(version)]).collect();
+    let stamp: String = hashes.chain([best.digest(search.finder), key(version)]).collect();
     let (copy, _) = workspace.part("version").fill(&stamp, |to| {
         Extraction::new(Usage::default(), false).run(to, |extraction| {
             for file in files_below(root).iter().filter(|path| !path.is_symlink()) {

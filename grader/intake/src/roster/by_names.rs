@@ -81,6 +81,6 @@ pub(super) fn enrol_with_list(uploads: &[Upload], list: &List, answers: &Answers
         let member = class.author_member(author, author_questions[index].as_ref());
         class.members.push(member);
     }
-    class.matched_by = matches.matched_by;
+    class.matched_by = matches.matched_by.iter().map(ToString::to_string).collect();
     class
 }

@@ -115,7 +115,8 @@ pub(super) fn enrol_with_list(
             class.members.push(member);
         }
     }
-    class.matched_by = ["`path`".to_owned()].into_iter().chain(matches.matched_by).collect();
+    let other_columns = matches.matched_by.iter().map(ToString::to_string);
+    class.matched_by = ["`path`".to_owned()].into_iter().chain(other_columns).collect();
     Ok(class)
 }
 

@@ -14,6 +14,7 @@ use std::path::Path;
 use reports::class::{Class, Row, Topic};
 
 use super::enrolment::Roster;
+use super::matching::Author;
 use crate::answers::Answers;
 use crate::facts::{Facts, Leaver};
 use crate::lookup::key;
@@ -48,9 +49,7 @@ impl Facts {
         let mut dropped: Vec<String> = left.iter().map(label).collect();
         for member in roster.members.extract_if(.., is_left) {
             member.questions.iter().for_each(|question| answers.waive(question));
-            let with_name = format!("{} (", member.id);
-            let is_this_member =
-                |name: &mut String| *name == member.id || name.starts_with(&with_name);
+            let is_this_member = |label: &mut String| Author::is_label_of(label, &member.id);
             let uploads = roster.unlisted.extract_if(.., is_this_member);
             dropped.extend(uploads.filter(|_| !left.contains_key(&member.id)));
         }

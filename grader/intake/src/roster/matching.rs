@@ -7,12 +7,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::list::MatchedBy;
 use crate::lookup::{Name, NameIndex, UniqueMatch, key, letters_key, name_keys};
 use crate::platform::{GroupIds, Identity, Platform};
 use crate::table::column::Column::{self, Email, Id, Identifier, Login, Number};
 use crate::table::{Row, Table};
 use crate::upload::{Person, Upload};
-use crate::{lookup, names, platforms};
+use crate::{lookup, names, platforms, stored_keys};
 
 /// An upload, paired with one of the students that the platform lists as its owners.
 #[derive(Clone, Copy, Debug)]
@@ -75,13 +76,28 @@ impl<'a> Author<'a> {
     /// Returns the author's ID for messages, followed by the author's name if the platform provides
     /// a name.
     pub(crate) fn label(&self) -> String {
-        let Some(person) = self.person else { return names::of_path(&self.upload.name) };
+        let (id, name) = self.id_and_name();
+        name.map_or(id.clone(), |name| format!("{id} ({name})"))
+    }
+
+    /// Returns `true` if `label` is the [`label`](Self::label) of an author with this `id`. The
+    /// released interface of `classroom` has only the labels of unlisted authors, and no IDs.
+    pub(crate) fn is_label_of(label: &str, id: &str) -> bool {
+        label == id || label.starts_with(&format!("{id} ("))
+    }
+
+    /// Returns the [stored key](stored_keys) that identifies the author.
+    pub(crate) fn key(&self) -> String {
+        let (id, name) = self.id_and_name();
+        stored_keys::author(&id, name)
+    }
+
+    /// Returns the author's ID, and the author's name unless it equals the ID.
+    fn id_and_name(&self) -> (String, Option<&str>) {
+        let Some(person) = self.person else { return (names::of_path(&self.upload.name), None) };
         let id = names::plain(&person.id);
-        person
-            .name
-            .as_ref()
-            .filter(|name| **name != id)
-            .map_or(id.clone(), |name| format!("{id} ({name})"))
+        let name = person.name.as_deref().filter(|name| *name != id);
+        (id, name)
     }
 }
 
@@ -90,8 +106,8 @@ impl<'a> Author<'a> {
 pub(crate) struct Matches {
     /// The match for each row of the class list, or `None` if the row has no upload.
     pub(crate) lines: Vec<Option<LineMatch>>,
-    /// A description of each column that produced at least one match, for use in messages.
-    pub(crate) matched_by: Vec<String>,
+    /// The columns that produced at least one match.
+    pub(crate) matched_by: Vec<MatchedBy>,
     used_authors: BTreeSet<usize>,
     /// The authors who lost their match because the instructor assigned a different upload to the
     /// same student.
@@ -100,7 +116,7 @@ pub(crate) struct Matches {
 
 /// The unambiguous matches between list rows and authors that one column produces.
 struct ColumnMatches {
-    column_label: String,
+    matched_by: MatchedBy,
     pairs: Vec<UniqueMatch>,
 }
 
@@ -225,7 +241,7 @@ impl Matches {
         let lines =
             table.rows.iter().map(|row| Name::from_person(&table.name(row).unwrap_or_default()));
         result.apply(vec![ColumnMatches {
-            column_label: "name".to_owned(),
+            matched_by: MatchedBy::Name,
             pairs: NameIndex::from_names(lines).unique_matches(&names),
         }]);
         result
@@ -249,9 +265,9 @@ impl Matches {
                 let names = name_keys(&table.name(row).unwrap_or_default());
                 Name::new("", names.iter().map(|name| format!("{login} {name}")).collect())
             };
-            let column_label = format!("`{}` and name", table.headings[index]);
+            let matched_by = MatchedBy::ColumnAndName(table.headings[index].clone());
             ColumnMatches {
-                column_label,
+                matched_by,
                 pairs: NameIndex::from_names(table.rows.iter().map(row_key))
                     .unique_matches(&authors),
             }
@@ -282,9 +298,8 @@ impl Matches {
     fn apply(&mut self, mut passes: Vec<ColumnMatches>) {
         let old_len = self.matched_by.len();
         passes.sort_by_key(|pass| usize::MAX - pass.pairs.len());
-        let pairs = passes
-            .iter()
-            .flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.column_label)));
+        let pairs =
+            passes.iter().flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.matched_by)));
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_key(|(pair, _)| pair.distance);
         // Reject an inexact match if another column produces a conflicting match that is equally
@@ -306,14 +321,14 @@ impl Matches {
         }
         // Put the column with the most matches first, because that column provides the IDs of the
         // students who have no upload.
-        let rank = |label: &String| passes.iter().position(|pass| pass.column_label == *label);
+        let rank = |label: &MatchedBy| passes.iter().position(|pass| pass.matched_by == *label);
         self.matched_by[old_len..].sort_by_key(rank);
     }
 
-    fn record_match(&mut self, line: usize, found: LineMatch, label: &str) {
+    fn record_match(&mut self, line: usize, found: LineMatch, label: &MatchedBy) {
         self.lines[line] = Some(found);
-        if !self.matched_by.iter().any(|other| other == label) {
-            self.matched_by.push(label.to_owned());
+        if !self.matched_by.contains(label) {
+            self.matched_by.push(label.clone());
         }
     }
 
@@ -347,7 +362,7 @@ impl Matches {
                 .filter(|_| may_be_group);
             for &line in members.into_iter().flatten() {
                 if self.lines[line].is_none() {
-                    self.record_match(line, LineMatch::Partner(index), "group");
+                    self.record_match(line, LineMatch::Partner(index), &MatchedBy::Group);
                     self.used_authors.insert(index);
                 }
             }
@@ -362,7 +377,7 @@ fn match_columns(
     authors: &[Vec<Name>],
 ) -> Vec<ColumnMatches> {
     let pass = |index: usize| ColumnMatches {
-        column_label: format!("`{}`", table.headings[index]),
+        matched_by: MatchedBy::Column(table.headings[index].clone()),
         pairs: NameIndex::from_names(table.rows.iter().map(|row| name(&row.cells[index])))
             .unique_matches(authors),
     };

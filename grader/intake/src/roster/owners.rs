@@ -97,7 +97,7 @@ impl OwnerResolver<'_> {
         let rival = prefix_line.and_then(|line| matches.lines[line]).map(LineMatch::author);
         let contents = [Some(index), rival].into_iter().flatten();
         let contents: String = contents.map(|index| self.authors[index].upload.content()).collect();
-        let prompt = question(Topic::Student, &["whose", &self.authors[index].label()], text);
+        let prompt = question(Topic::Student, &["whose", &self.authors[index].key()], text);
         let mut prompt = self.answers.resting_on(prompt, &[&contents]);
         if let Some(student) = prefix_line.map(|line| &self.students[line]) {
             prompt.answers.push(answer(student, &format!("it replaces the upload of {student}")));
@@ -204,7 +204,7 @@ impl OwnerResolver<'_> {
     /// Returns the rows to suggest as owners for the author at `index`. These rows have no upload
     /// yet, and their IDs or names are the most similar to the author's label.
     fn most_similar_lines(&self, index: usize, matches: &Matches) -> Vec<usize> {
-        let author_key = letters_key(&self.authors[index].label());
+        let author_key = letters_key(&self.authors[index].key());
         let similarity = |line: usize| {
             let cells = self
                 .table
@@ -281,7 +281,7 @@ impl OwnerResolver<'_> {
                     "Nothing was handed in under this name, but {shown} of the same group \
                      `{group}` did: does that count for both?"
                 );
-                let facts = ["partner", &self.students[line], &shown];
+                let facts = ["partner", &self.students[line], &self.authors[index].key()];
                 let prompt = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
                 let mut prompt =
                     self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
@@ -329,7 +329,7 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
     };
     let text =
         format!("{shown} {issue}: whose is it? A --list with a column `group` can say that.");
-    let prompt = doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it");
+    let prompt = doubt(Topic::Student, &["unnamed", &author.key()], &text, "keep one row for it");
     let prompt = answers.resting_on(prompt, &[&author.upload.content()]);
     answers.choice(&prompt).is_none().then_some(prompt)
 }

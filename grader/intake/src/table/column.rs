@@ -6,7 +6,7 @@ use jiff::{Span, Zoned};
 use handin::time::{Calendar, Meaning, Moment};
 
 /// The meaning of a column in a table of students.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Column {
     /// The path of the submission's folder or archive.
     Path,

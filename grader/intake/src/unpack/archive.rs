@@ -17,6 +17,8 @@ use zip::read::{Config, ZipFileEntry};
 use zip::unstable::read::ZipIterable;
 
 use super::kind;
+use super::refusal::Refusal;
+use crate::stored_keys;
 
 /// The file extensions of archives. The list includes unsupported formats, so that they can be
 /// reported as unreadable.
@@ -35,8 +37,8 @@ const BUFFER_BYTES: usize = 128 << 10;
 #[derive(Debug)]
 pub(crate) enum UnpackError {
     /// The archive is rejected, for example because it is damaged or too large. This is the fault
-    /// of its author. The string completes a sentence about the archive, such as "is damaged".
-    Refused(String),
+    /// of its author.
+    Refused(Refusal),
     /// An I/O error occurred, which is the fault of the grading machine.
     Disk(io::Error),
 }
@@ -120,9 +122,11 @@ pub(crate) fn read(file: &Path, visit: Visitor<'_>) -> Result<(), UnpackError> {
     let mut block = Vec::new();
     stream.by_ref().take(512).read_to_end(&mut block).map_err(damaged_error)?;
     if block.get(257..262) != Some(b"ustar") {
-        return Err(UnpackError::Refused(
-            "is no zip or tar.gz file; hand in one of those".to_owned(),
-        ));
+        return Err(UnpackError::Refused(Refusal::new(
+            stored_keys::UNKNOWN_FORMAT,
+            "is no zip or tar.gz file",
+            "hand in one of those",
+        )));
     }
     read_tar(&mut block.as_slice().chain(stream), visit)
 }
@@ -137,7 +141,11 @@ fn read_zip<R: Read + Seek>(index: R, mut body: R, visit: Visitor<'_>) -> Result
         visit(&entry, &mut |to| {
             let file = file.take().expect("an entry is copied once");
             if file.encrypted() {
-                return Err(UnpackError::Refused("has a password; pack it without one".to_owned()));
+                return Err(UnpackError::Refused(Refusal::new(
+                    stored_keys::ENCRYPTED,
+                    "has a password",
+                    "pack it without one",
+                )));
             }
             let content = file.with_reader(&mut body, ZipReadOptions::new());
             copy_exact(&mut content.map_err(damaged_error)?, to, entry.size, &mut buffer)
@@ -249,7 +257,10 @@ fn copy_exact(
         match left.checked_sub(read as u64) {
             Some(0) if read == 0 => return Ok(()),
             Some(rest) if read > 0 => left = rest,
-            _ => return Err(damaged_error("a file has another size than its header says")),
+            _ => {
+                let cause = "a file has another size than its header says";
+                return Err(damaged_error_with_key(stored_keys::WRONG_SIZE, cause));
+            }
         }
         to.write_all(&buffer[..read])?;
     }
@@ -257,7 +268,13 @@ fn copy_exact(
 
 fn damaged_error(cause: impl Display) -> UnpackError {
     let message = harmless::line(&cut(&cause.to_string()));
-    UnpackError::Refused(format!(
-        "cannot be unpacked ({message}); pack it again as a zip or tar.gz file"
+    damaged_error_with_key(&message, &message)
+}
+
+fn damaged_error_with_key(cause_key: &str, cause: &str) -> UnpackError {
+    UnpackError::Refused(Refusal::new(
+        &stored_keys::damaged(cause_key),
+        &format!("cannot be unpacked ({cause})"),
+        "pack it again as a zip or tar.gz file",
     ))
 }

@@ -12,6 +12,8 @@ use reports::remarks;
 use serde::{Deserialize, Serialize};
 
 use super::archive::{self, ContentCopier, Entry, EntryKind, UnpackError};
+use super::refusal::Refusal;
+use crate::stored_keys;
 use handin::clutter::is_metadata;
 pub(crate) use handin::folders::MAX_DEPTH;
 
@@ -49,14 +51,17 @@ impl Usage {
     }
 
     fn check_limits(&self) -> Result<(), UnpackError> {
-        let limit = match () {
-            () if self.bytes > MAX_BYTES => format!("{} GiB", MAX_BYTES >> 30),
-            () if self.files > MAX_FILES => format!("{MAX_FILES} files"),
-            () if self.stream_bytes > MAX_STREAM_BYTES => format!("{} GiB", MAX_STREAM_BYTES >> 30),
-            () if self.entries > MAX_ENTRIES => format!("{MAX_ENTRIES} files"),
+        let bytes = |max: u64| (stored_keys::too_many_bytes(max), format!("{} GiB", max >> 30));
+        let files = |max: u64| (stored_keys::too_many_files(max), format!("{max} files"));
+        let (key, limit) = match () {
+            () if self.bytes > MAX_BYTES => bytes(MAX_BYTES),
+            () if self.files > MAX_FILES => files(MAX_FILES),
+            () if self.stream_bytes > MAX_STREAM_BYTES => bytes(MAX_STREAM_BYTES),
+            () if self.entries > MAX_ENTRIES => files(MAX_ENTRIES),
             () => return Ok(()),
         };
-        Err(UnpackError::Refused(format!("unpacks to more than {limit}; hand in only the sources")))
+        let problem = format!("unpacks to more than {limit}");
+        Err(UnpackError::Refused(Refusal::new(&key, &problem, "hand in only the sources")))
     }
 }
 
@@ -66,7 +71,7 @@ pub(crate) struct Extraction {
     pub(crate) usage: Usage,
     /// The reason why the archive was rejected and nothing was unpacked. The text is a sentence
     /// without its subject, such as "unpacks to more than …".
-    pub(crate) refusal: Option<String>,
+    pub(crate) refusal: Option<Refusal>,
     /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,
     /// The links and special files that were not unpacked.
@@ -162,8 +167,10 @@ impl Extraction {
                 let mut name = SkippedEntries::default();
                 name.add(path);
                 let name = name.names.concat();
-                UnpackError::Refused(format!(
-                    "has {name}, which cannot be made ({error}); rename it"
+                UnpackError::Refused(Refusal::new(
+                    &stored_keys::invalid_name(&name, &error),
+                    &format!("has {name}, which cannot be made ({error})"),
+                    "rename it",
                 ))
             }
             other => other,
@@ -190,8 +197,9 @@ impl Extraction {
             return Ok(false);
         }
         if parts.len() > MAX_DEPTH {
-            let reason = format!("has more than {MAX_DEPTH} folders in each other; use fewer");
-            return Err(UnpackError::Refused(reason));
+            let key = stored_keys::folders_too_deep(MAX_DEPTH);
+            let problem = format!("has more than {MAX_DEPTH} folders in each other");
+            return Err(UnpackError::Refused(Refusal::new(&key, &problem, "use fewer")));
         }
         match entry.kind {
             // Skip the `toolkit` symlink without a note. Rust starter packages contain this

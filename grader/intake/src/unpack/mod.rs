@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `kind` | detects the type of a file from its content |
 //! | [`content`] | hashes files and folders |
+//! | `refusal` | describes why an archive cannot be read |
 //! | [`archive`] | reads the entries of zip and tar files |
 //! | `extract` | writes archive entries to disk, within size limits |
 //! | [`edits`] | detects manual changes in an unpacked folder |
@@ -14,4 +15,5 @@ pub mod content;
 pub mod edits;
 pub(crate) mod extract;
 pub(crate) mod kind;
+pub(crate) mod refusal;
 pub mod workspace;

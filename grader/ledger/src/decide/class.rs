@@ -10,6 +10,7 @@ use crate::doubt::{Doubt, id_of_all};
 use crate::grade::Grade;
 use crate::ledger::{Ledger, TestResult};
 use crate::policy::Policy;
+use crate::stored_keys;
 
 /// A way in which most of a class can get nothing.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,8 +23,18 @@ enum Loss {
 }
 
 impl Loss {
-    /// The end of the question. Stored answers rest on it, so a new wording needs a new function.
     fn key(self) -> &'static str {
+        match self {
+            Self::Absent => stored_keys::MOST_ARE_ABSENT,
+            Self::Late => stored_keys::MOST_ARE_LATE,
+            Self::OutOfTime => stored_keys::MOST_ARE_OUT_OF_TIME,
+            Self::Unbuilt => stored_keys::MOST_DO_NOT_BUILD,
+            Self::Untested => stored_keys::MOST_ARE_UNTESTED,
+        }
+    }
+
+    /// Returns the end of the question, which follows "3 of 4 students".
+    fn text(self) -> &'static str {
         match self {
             Self::Absent => {
                 "have no submission: is the download whole, and is it this assignment's?"
@@ -79,13 +90,14 @@ pub(super) fn check_plausibility(ledger: &Ledger, policy: &Policy, grades: &mut 
         if losers.len() < 2 || losers.len() * 2 <= among {
             continue;
         }
-        let text = format!("{} of {among} students {}", losers.len(), loss.key());
+        let text = format!("{} of {among} students {}", losers.len(), loss.text());
         let time = due.as_deref().filter(|_| matches!(loss, Loss::Absent | Loss::Late));
         for at in losers {
             let fact = format!("{} {}", grades[at].row, digest_of(&grades[at]).unwrap_or_default());
             let doubt =
                 Doubt::new(Topic::Class, &[loss.key(), &fact, time.unwrap_or_default()], &text);
-            raise(ledger, &mut grades[at], doubt.or_accept("they all get 0").shared_as(&text));
+            let doubt = doubt.or_accept("they all get 0").shared_as(&[loss.key()], &text);
+            raise(ledger, &mut grades[at], doubt);
         }
     }
     for doubt in &policy.doubts {
@@ -102,7 +114,7 @@ fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
     grade.doubts.push(doubt);
 }
 
-/// Makes one question of the open doubts that have the same wording for many. Returns the ids of
+/// Makes one question of the open doubts that have the same `ForMany::key`. Returns the ids of
 /// the doubts for which each such question stands.
 pub(super) fn share_questions(grades: &mut [Grade]) -> BTreeMap<String, BTreeSet<String>> {
     /// The places of a grade and of a question in it.
@@ -110,21 +122,22 @@ pub(super) fn share_questions(grades: &mut [Grade]) -> BTreeMap<String, BTreeSet
         grade: usize,
         question: usize,
     }
-    let mut by_text = BTreeMap::<String, (Question, Vec<Place>)>::new();
+    let mut by_key = BTreeMap::<Vec<String>, (Question, Vec<Place>)>::new();
     for (at, grade) in grades.iter().enumerate() {
         for (place, question) in grade.questions.iter().enumerate() {
             let doubt = grade.doubts.iter().find(|doubt| doubt.id == question.id);
             let Some(for_many) = doubt.and_then(|doubt| doubt.for_many.as_ref()) else { continue };
-            let (shared, places) = by_text.entry(for_many.text.clone()).or_insert_with(|| {
+            let (shared, places) = by_key.entry(for_many.key.clone()).or_insert_with(|| {
                 let answers = for_many.answers.clone();
-                (Question { answers, files: Vec::new(), ..question.clone() }, Vec::new())
+                let text = for_many.text.clone();
+                (Question { text, answers, files: Vec::new(), ..question.clone() }, Vec::new())
             });
             shared.is_tentative &= question.is_tentative;
             places.push(Place { grade: at, question: place });
         }
     }
     let mut all = BTreeMap::new();
-    for (text, (mut shared, places)) in by_text {
+    for (mut shared, places) in by_key.into_values() {
         let id = |place: &Place| grades[place.grade].questions[place.question].id.clone();
         let parts: BTreeSet<String> = places.iter().map(id).collect();
         if parts.len() < 2 {
@@ -132,7 +145,7 @@ pub(super) fn share_questions(grades: &mut [Grade]) -> BTreeMap<String, BTreeSet
         }
         let rows: BTreeSet<usize> = places.iter().map(|place| place.grade).collect();
         shared.id = id_of_all(parts.iter().map(String::as_str));
-        shared.text = text.replace("{}", &rows.len().to_string());
+        shared.text = shared.text.replace("{}", &rows.len().to_string());
         for place in places {
             grades[place.grade].questions[place.question] = shared.clone();
         }

@@ -8,12 +8,10 @@ use reports::class::ListedHandIn;
 
 use super::outcome::rounded;
 use super::scenario::{Candidate, RowContext};
-use super::selection::rule;
-use crate::grade::{Counted, Grade, other_report};
+use crate::grade::{Counted, Grade, Rule, other_report};
 use crate::hand_in::{Source, Work, WorkKind};
 use crate::history::{local, short};
 use crate::penalty::When;
-use crate::policy::Counts;
 
 /// The hand-ins of `row`, which has this `grade`, the oldest first.
 pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
@@ -56,7 +54,7 @@ pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
     all.sort_by_key(|one| (matches!(one.hand_in.source, Source::Repair { .. }), one.order()));
     let listed = |one: &Candidate<'_>| match counted.filter(|_| is_counted(one)) {
         Some(counted) => {
-            let why = if all.len() == 1 { "it is the only work" } else { counted.rule };
+            let why = if all.len() == 1 { "it is the only work" } else { why(counted.rule) };
             let mut listed = describe(row, one, &counted.work, why);
             listed.counts = true;
             listed.report = Some("report".to_owned());
@@ -105,6 +103,18 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
     listed
 }
 
+/// Returns a clause that explains why a hand-in counts.
+fn why(rule: Rule) -> &'static str {
+    match rule {
+        Rule::Latest => "it is the latest work that can get points",
+        Rule::Best => "it gives the most points",
+        Rule::OnlyLateWork => "there is no earlier work",
+        Rule::NoSolution => "there is no other work",
+        Rule::Repair => "it is the course's repair",
+        Rule::Pinned => "another version of the grader chose it",
+    }
+}
+
 /// Why `one` does not count, as a clause.
 fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>) -> &'static str {
     let counting = counted.and_then(|counted| row.ledger.hand_in(&counted.hand_in));
@@ -112,9 +122,9 @@ fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>)
     let work = one.hand_in.work();
     let is_last_of_its_day = !matches!(one.hand_in.source, Source::Commit { .. })
         || row.deadline().cost(one.when) != row.deadline().cost(counted.when);
-    let is_outdone = counted.rule == rule(Counts::Best) && is_last_of_its_day;
-    let is_earlier = counted.rule == rule(Counts::Latest)
-        || one.order() < Candidate::new("", "", counting).order();
+    let is_outdone = counted.rule == Rule::Best && is_last_of_its_day;
+    let is_earlier =
+        counted.rule == Rule::Latest || one.order() < Candidate::new("", "", counting).order();
     match (&one.hand_in.source, &counting.source) {
         (_, Source::Repair { original, .. }) if *original == work.digest => "its repair counts",
         _ if work.kind == WorkKind::Starter => "it is the untouched starter",

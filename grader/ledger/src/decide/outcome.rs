@@ -9,12 +9,13 @@ use super::scenario::{Candidate, Raised, Read, RowContext, Scenario, Supposition
 use super::selection::Selected;
 use super::times::Stated;
 use crate::doubt::{ACCEPT, Doubt, Role};
-use crate::grade::{Basis, Counted, Need};
+use crate::grade::{Basis, Counted, Need, Rule};
 use crate::hand_in::{HandIn, Source, WorkKind};
 use crate::history::short;
 use crate::ledger::TestResult;
 use crate::penalty::{Adjustment, Cost, Deadline, When};
 use crate::policy::{Counts, Exception};
+use crate::stored_keys;
 
 /// The grade of a row if its doubts turn out in one way.
 pub(super) struct Outcome<'a> {
@@ -121,7 +122,7 @@ impl<'a> Scenario<'_, 'a> {
         let text = "In most groups of the list, the members have handed in different work: is each \
                     group a team, with one grade? If they are tutorials, you can also rename the \
                     column.";
-        let doubt = Doubt::new(Topic::Class, &["groups are teams"], text)
+        let doubt = Doubt::new(Topic::Class, &[stored_keys::GROUPS_ARE_TEAMS], text)
             .or("alone", "no, each student is graded alone", Role::IfDifferent)
             .or_accept("yes, one upload counts for all members");
         &student.accounts
@@ -201,9 +202,8 @@ impl<'a> Scenario<'_, 'a> {
         let mut hand_ins = self.row.hand_ins(&pin.hand_in.account, |_| true);
         let candidate = hand_ins.find(|one| one.key == pin.hand_in.key)?;
         let read = Read { reading: &candidate.hand_in.readings[0], work: &pin.work };
-        let rule = "another version of the grader chose it";
         (pin.fingerprint == ledger.fingerprint(student))
-            .then(|| Selected::new(candidate, read, rule))
+            .then(|| Selected::new(candidate, read, Rule::Pinned))
     }
 
     fn describe(&self, selected: &Selected<'a>) -> Counted {
@@ -240,7 +240,7 @@ impl<'a> Scenario<'_, 'a> {
             work: read.work.clone(),
             when: candidate.when,
             handed_in,
-            rule,
+            rule: *rule,
             why_gone: None,
             overrules_real_clock: false,
         }
@@ -281,14 +281,15 @@ impl<'a> Scenario<'_, 'a> {
     fn doubt_result(&mut self, result: &TestResult, counted: &Counted) -> bool {
         let mut overrules_real_clock = false;
         for Question { id, topic, text, answers, .. } in &result.questions {
-            let mut doubt = Doubt { id: id.clone(), ..Doubt::new(*topic, &[], text) };
+            let mut doubt = Doubt { id: id.clone(), ..Doubt::new(*topic, &[id], text) };
             for answer in answers {
                 let role =
                     if answer.choice == ACCEPT { Role::Provisional } else { Role::IfDifferent };
                 doubt = doubt.or(&answer.choice, &answer.meaning, role);
             }
             if *topic == Topic::Disputed {
-                let doubt = doubt.formerly(&[&self.row.student.id, &counted.work.digest, text]);
+                let key = result.dispute_key.as_ref().unwrap_or(text);
+                let doubt = doubt.formerly(&[&self.row.student.id, &counted.work.digest, key]);
                 match self.choose(doubt.or_else(Role::IfBetter)) {
                     // A run on the real clock that did not take place might have passed.
                     Some(choice) if choice == answers.len() => self.suppose_untested(counted.when),
@@ -317,7 +318,11 @@ impl<'a> Scenario<'_, 'a> {
                      work: is it worth nothing? If not, download again, or give `points` in the \
                      exceptions."
                 );
-                let doubt = Doubt::new(Topic::Class, &[&self.row.id, "taken over", content], &text);
+                let doubt = Doubt::new(
+                    Topic::Class,
+                    &[&self.row.id, stored_keys::TAKEN_OVER, content],
+                    &text,
+                );
                 let doubt = doubt.or_else(Role::IfBetter).or_accept("it gets 0");
                 self.doubt_completeness(doubt, When::DaysLate(0));
             }
@@ -354,7 +359,7 @@ impl<'a> Scenario<'_, 'a> {
             .or_else(Role::IfDifferent)
             .or_else(Role::IfBetter)
             .or_accept("the earlier grade stands")
-            .shared_as(&text("{} submissions", ""));
+            .shared_as(&["upload-gone"], &text("{} submissions", ""));
         match self.choose(doubt) {
             Some(0) => counted.when = When::Never,
             // A new download may have later work.
@@ -370,7 +375,7 @@ impl<'a> Scenario<'_, 'a> {
         let digest = counted
             .and_then(|counted| row.ledger.hand_in(&counted.hand_in))
             .map_or("", HandIn::subject);
-        let statement = format!("points {points}");
+        let statement = stored_keys::manual_points(points);
         if self.subject_of(statement.clone(), digest) == digest {
             return;
         }

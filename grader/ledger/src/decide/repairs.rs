@@ -8,7 +8,7 @@ use super::scenario::{Candidate, Scenario};
 use super::selection::Selected;
 use super::times::Stated;
 use crate::doubt::{Doubt, Role};
-use crate::grade::Need;
+use crate::grade::{Need, Rule};
 use crate::hand_in::Source;
 
 /// The answer by which a repair counts although the student has handed in again.
@@ -61,7 +61,7 @@ impl<'a> Scenario<'_, 'a> {
         let changed = harmless::line(&remarks::listed(&changed).unwrap_or_default());
         let which =
             if is_current || original.is_empty() { "" } else { "an earlier upload counts, " };
-        *selected = Selected::new(candidate, read, "it is the course's repair");
+        *selected = Selected::new(candidate, read, Rule::Repair);
         selected.notes.push(format!("{which}repaired by the course: {changed}"));
         Ok(())
     }
@@ -85,10 +85,12 @@ impl<'a> Scenario<'_, 'a> {
             let score = scheme.score(&result.counts).rounded();
             format!(" (it had {} of {} points)", score.points, score.of)
         });
+        let states_points = earned.is_some();
         let meaning = format!("grade the repair, with its own time{}", earned.unwrap_or_default());
-        let doubt = Doubt::new(Topic::Upload, &[REPAIR, name, original, today], text)
+        let mut doubt = Doubt::new(Topic::Upload, &[REPAIR, name, original, today], text)
             .or(REPAIR, &meaning, Role::IfDifferent)
             .or_accept("grade today's upload");
+        doubt.choices[0].states_points = states_points;
         Doubt { files: vec![repair.hand_in.work().path.clone()], ..doubt }
     }
 

@@ -243,8 +243,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
         let is_same = |raised: &&Raised| {
             raised.doubt.id == doubt.id
                 || (doubt.topic == Topic::Untested
-                    && raised.doubt.text == doubt.text
-                    && raised.doubt.choices == doubt.choices)
+                    && raised.doubt.has_same_problem(&doubt)
+                    && raised.doubt.has_same_choices(&doubt))
         };
         if let Some(raised) = self.raised.iter().find(is_same) {
             return raised.choice;

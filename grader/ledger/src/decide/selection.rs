@@ -11,7 +11,7 @@ use reports::units::plural;
 
 use super::scenario::{Candidate, Read, Scenario};
 use crate::doubt::{Doubt, Role};
-use crate::grade::Need;
+use crate::grade::{Need, Rule};
 use crate::hand_in::{Source, WorkKind};
 use crate::history::short;
 use crate::penalty::When;
@@ -22,8 +22,7 @@ use crate::policy::Counts;
 pub(super) struct Selected<'a> {
     pub(super) candidate: Candidate<'a>,
     pub(super) read: Read<'a>,
-    /// The rule by which it counts, as a clause.
-    pub(super) rule: &'static str,
+    pub(super) rule: Rule,
     /// Sentences on the choice.
     pub(super) notes: Vec<String>,
     /// The work that has to be run before it is certain that this counts.
@@ -31,7 +30,7 @@ pub(super) struct Selected<'a> {
 }
 
 impl<'a> Selected<'a> {
-    pub(super) fn new(candidate: Candidate<'a>, read: Read<'a>, rule: &'static str) -> Self {
+    pub(super) fn new(candidate: Candidate<'a>, read: Read<'a>, rule: Rule) -> Self {
         Self { candidate, read, rule, notes: Vec::new(), rival: None }
     }
 }
@@ -115,6 +114,10 @@ impl<'a> Scenario<'_, 'a> {
         let is_accepted = |one: &Candidate<'_>| self.cost(one.when).is_accepted();
         let (accepted, too_late): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_accepted);
 
+        let rule = match counts {
+            Counts::Latest => Rule::Latest,
+            Counts::Best => Rule::Best,
+        };
         let mut others = Vec::new();
         let mut best: Option<Selected<'a>> = None;
         for candidate in accepted {
@@ -124,7 +127,7 @@ impl<'a> Scenario<'_, 'a> {
                 break;
             }
             let read = self.read(&candidate)?;
-            let next = Selected::new(candidate, read, rule(counts));
+            let next = Selected::new(candidate, read, rule);
             match (&mut best, self.worth(&next)) {
                 _ if !read.work.is_solution() => others.push(next),
                 (None, _) if counts == Counts::Latest => return Ok(Some(next)),
@@ -144,13 +147,12 @@ impl<'a> Scenario<'_, 'a> {
         for candidate in too_late {
             let read = self.read(&candidate)?;
             if read.work.is_solution() {
-                return Ok(Some(Selected::new(candidate, read, "there is no earlier work")));
+                return Ok(Some(Selected::new(candidate, read, Rule::OnlyLateWork)));
             }
-            others.push(Selected::new(candidate, read, ""));
+            others.push(Selected::new(candidate, read, Rule::NoSolution));
         }
         let starter = others.iter().position(|one| one.read.work.kind == WorkKind::Starter);
-        let rule = "there is no other work";
-        Ok(others.into_iter().nth(starter.unwrap_or(0)).map(|one| Selected { rule, ..one }))
+        Ok(others.into_iter().nth(starter.unwrap_or(0)))
     }
 
     /// The points of `selected` after the penalty, if it has a result.
@@ -193,13 +195,5 @@ impl<'a> Scenario<'_, 'a> {
         let is_team = uploads.iter().any(|one| one.account != selected.account);
         let all = plural(count, if is_team { "upload" } else { "attempt" });
         Some(format!("of {all}{}, the {which} counts", if is_team { " of the team" } else { "" }))
-    }
-}
-
-/// The reason why a hand-in is the one that `counts`, as a clause.
-pub(super) fn rule(counts: Counts) -> &'static str {
-    match counts {
-        Counts::Latest => "it is the latest work that can get points",
-        Counts::Best => "it gives the most points",
     }
 }

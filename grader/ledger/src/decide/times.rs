@@ -13,8 +13,9 @@ use reports::units::plural;
 use super::scenario::{Candidate, RowContext, Scenario};
 use crate::doubt::{Doubt, Role, id_of};
 use crate::hand_in::Source;
-use crate::penalty::{Deadline, When};
-use crate::policy::{Student, SubmissionStatus};
+use crate::penalty::{Deadline, Timing, When};
+use crate::policy::{GraceDoubt, GraceProblem, Student, SubmissionStatus};
+use crate::stored_keys::{self, ListedTime, TimeFacts};
 
 /// What the tables say about the newest upload of an account.
 #[derive(Clone, Copy, Default)]
@@ -52,29 +53,36 @@ impl<'a> Stated<'a> {
     }
 }
 
-/// The key of a time among a student's statements. The keys of later times sort later.
-fn instant(at: &Zoned) -> String {
-    format!("submitted {}", at.timestamp())
-}
-
-/// The key of a time in the list. It also has the time as it is written, which stays when the
-/// class's time zone is corrected.
-fn listed(at: &Zoned) -> String {
-    format!("listed {} {}", at.timestamp(), at.datetime())
+/// Returns a clause that explains why the grace days are uncertain.
+fn explain_grace_doubt(GraceDoubt { lab, problem }: &GraceDoubt) -> String {
+    match problem {
+        GraceProblem::UnderReview => format!("{lab} is under review for the student"),
+        GraceProblem::Unfinished => format!("{lab} is not graded to the end"),
+        GraceProblem::UnmatchedRows => format!(
+            "{lab} has no row for the student, and has days for others who are not in this class"
+        ),
+    }
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// A doubt about the time of the work with this `digest`. Stored answers rest on `key`.
-    fn time_doubt(&self, key: &str, digest: &str, stated: Stated<'_>, text: &str) -> Doubt {
+    /// Creates a doubt about the time of the work with this `digest`.
+    fn time_doubt(
+        &self,
+        facts: &TimeFacts<'_>,
+        digest: &str,
+        stated: Stated<'_>,
+        text: &str,
+    ) -> Doubt {
         let row = &self.row.id;
         let due = self.deadline.late.map(|late| late.due.timestamp().to_string());
         let time = stated.time().map(|time| time.timestamp().to_string());
         let [due, time] = [due, time].map(Option::unwrap_or_default);
-        let times = if key == "draft" { ["", ""] } else { [&*due, &time] };
-        let by_text = id_of(&[row, text]);
-        Doubt::new(Topic::Late, &[row, key, digest, times[0], times[1]], text)
-            .formerly(&[&by_text, digest, &due, &time])
-            .formerly(&[row, text])
+        let times =
+            if matches!(facts, TimeFacts::Draft { .. }) { ["", ""] } else { [&*due, &time] };
+        let former_key = facts.former_key();
+        Doubt::new(Topic::Late, &[row, &facts.key(), digest, times[0], times[1]], text)
+            .formerly(&[&id_of(&[row, &former_key]), digest, &due, &time])
+            .formerly(&[row, &former_key])
     }
 
     /// Sets the grace days that are left, which an earlier lab may have changed or left open.
@@ -98,14 +106,16 @@ impl<'a> Scenario<'_, 'a> {
             }
         }
         self.basis.grace_spent = Some(spent);
-        if let Some(why) = &student.grace.doubt {
+        if let Some(cause) = &student.grace.doubt {
+            let key = stored_keys::grace_doubt(cause);
+            let why = explain_grace_doubt(cause);
             let text =
                 format!("Its grace days are not certain, because {why}: can you settle that?");
-            let doubt = Doubt::new(Topic::Late, &[&student.id, "grace", why], &text)
+            let doubt = Doubt::new(Topic::Late, &[&student.id, "grace", &key], &text)
                 .or_else(Role::IfDifferent)
                 .or_else(Role::IfDifferent)
                 .or_accept("take the days that the earlier labs show now")
-                .shared_as(&text);
+                .shared_as(&["grace", &key], &text);
             spent = self.choose(doubt).map_or(spent, |choice| [0, allowed][choice]);
         }
         self.deadline.grace_left = allowed.saturating_sub(spent);
@@ -118,16 +128,17 @@ impl<'a> Scenario<'_, 'a> {
         let listed = listed.filter(|due| **due != late.due && *due != own);
         // An extension is meant to overrule the class's due time, unless it is the earlier one.
         let of_class = (*own < late.due).then_some(&late.due);
-        for (source, other) in [("the list", listed), ("grader.toml", of_class)] {
+        for (is_other_listed, other) in [(true, listed), (false, of_class)] {
             let Some(other) = other else { continue };
+            let source = if is_other_listed { "the list" } else { "grader.toml" };
             let text = format!(
                 "It counts as due on {}, but {source} says {}: is the first right? If not, \
                  correct `due` in the exceptions.",
                 shown(own),
                 shown(other)
             );
-            let key = format!("two dues {} {}", own.timestamp(), other.timestamp());
-            let doubt = self.time_doubt(&key, upload.digest(), stated, &text);
+            let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed };
+            let doubt = self.time_doubt(&facts, upload.digest(), stated, &text);
             let doubt = doubt.or_else(Role::IfDifferent).or_accept("the first due time counts");
             if self.choose(doubt).is_some() {
                 self.deadline = Deadline { due: Some(other), ..self.deadline };
@@ -169,18 +180,21 @@ impl<'a> Scenario<'_, 'a> {
         }
         // Partners may hand in within one minute, so the list's time is noted for each account.
         let is_partners = upload.account != row.student.accounts[0];
-        let whose = if is_partners { format!(" for {}", upload.account) } else { String::new() };
+        let whose =
+            if is_partners { stored_keys::partner_suffix(upload.account) } else { String::new() };
         if let Some(time) = stated.listed {
-            self.subject_of(listed(&time.with_time_zone(zone.clone())) + &whose, digest);
+            let listed = ListedTime::new(&time.with_time_zone(zone.clone()));
+            self.subject_of(listed.key() + &whose, digest);
         }
-        let statement = instant(time) + if upload.is_excepted { "" } else { &whose };
+        let time_key = stored_keys::submitted_time(time);
+        let statement = time_key.clone() + if upload.is_excepted { "" } else { &whose };
         let is_own = self.subject_of(statement, digest) == digest;
         let text = format!(
             "Its files have changed, but its time is still {}: does that hold? If not, download \
              the list again, or correct `submitted`.",
             shown(time)
         );
-        let doubt = Doubt::new(Topic::Late, &[&row.id, &instant(time), digest], &text)
+        let doubt = Doubt::new(Topic::Late, &[&row.id, &time_key, digest], &text)
             .or_else(Role::IfDifferent)
             .or_else(Role::IfDifferent)
             .or_accept("it holds for the new files, too");
@@ -200,13 +214,10 @@ impl<'a> Scenario<'_, 'a> {
     /// `time`.
     fn earlier_time(&self, digest: &str, time: &Zoned) -> Option<Timestamp> {
         let statements = self.row.ledger.statements.get(&self.row.student.id)?;
-        let written = time.datetime().to_string();
         let own = statements.iter().filter(|(_, subject)| *subject == digest);
-        let own =
-            own.filter_map(|(statement, _)| statement.strip_prefix("listed ")?.split_once(' '));
-        let times = own
-            .filter(|(_, other)| !other.starts_with(&written))
-            .filter_map(|(at, _)| at.parse().ok());
+        let listed = own.filter_map(|(key, _)| ListedTime::parse(key));
+        let times =
+            listed.filter(|other| other.written != time.datetime()).map(|other| other.instant);
         times.min().filter(|first| *first < time.timestamp())
     }
 
@@ -224,11 +235,12 @@ impl<'a> Scenario<'_, 'a> {
             upload.when = When::At(first);
             return;
         }
-        let facts = [&*self.row.id, upload.digest(), &instant(later)];
+        let facts = [&*self.row.id, upload.digest(), &stored_keys::submitted_time(later)];
         let text = "The list has a later time for it than before, but its files are the same: is \
                     the download as new as the list? If not, download it again.";
         let doubt = Doubt::new(Topic::Untested, &facts, text)
-            .formerly(&[facts[0], facts[1], &shown(later)])
+            .formerly(&[facts[0], facts[1], &stored_keys::local_time(later)])
+            .with_problem_key("later-time")
             .or_else(Role::IfBetter);
         let keep = "the same files came again, and keep their first time";
         let choice = self.choose(if is_platforms {
@@ -248,7 +260,7 @@ impl<'a> Scenario<'_, 'a> {
     fn explains_later_time(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
         let RowContext { ledger, student, .. } = *self.row;
         let digest = upload.digest();
-        let prefix = format!("relisted {digest} ");
+        let prefix = stored_keys::relisted_prefix(digest);
         let today = format!("{prefix}{}", later.datetime());
         let statements = ledger.statements.get(&student.id).into_iter().flatten();
         let before = statements.filter(|(key, _)| key.starts_with(&prefix) && **key != today);
@@ -288,9 +300,9 @@ impl<'a> Scenario<'_, 'a> {
              count? If not, give `submitted` in the exceptions.",
             shown(listed)
         );
-        let time = upload.hand_in.handed_in.time.map(|time| time.to_string()).unwrap_or_default();
-        let key = format!("two times {time} {}", by_platform == When::MarkedLate);
-        let doubt = self.time_doubt(&key, upload.digest(), stated, &text);
+        let uploaded = upload.hand_in.handed_in.time;
+        let facts = TimeFacts::TwoTimes { listed, by_platform, uploaded };
+        let doubt = self.time_doubt(&facts, upload.digest(), stated, &text);
         if self
             .choose(doubt.or_else(Role::IfDifferent).or_accept("the list's time counts"))
             .is_some()
@@ -308,22 +320,23 @@ impl<'a> Scenario<'_, 'a> {
                 if has_package && (late.has_cost() || self.cost(upload.when).is_late) =>
             {
                 let platform = upload.hand_in.handed_in.platform.map(|name| name.to_string());
-                let (guess, if_accepted) = if self.cost(upload.when).is_late {
+                let platform = platform.unwrap_or_default();
+                let is_late = self.cost(upload.when).is_late;
+                let (guess, if_accepted) = if is_late {
                     ("is it one day", "one day for all")
                 } else {
                     ("did it come within its extension", "all came within their extensions")
                 };
                 let text = format!(
-                    "{} marks this work as late, and does not say by how much: {guess}? If \
-                     not, give a table of times, with `id` and `submitted`, as --exceptions.",
-                    platform.unwrap_or_default()
+                    "{platform} marks this work as late, and does not say by how much: {guess}? If \
+                     not, give a table of times, with `id` and `submitted`, as --exceptions."
                 );
                 let due = late.due.timestamp().to_string();
                 Doubt::new(Topic::Late, &["marked", &row.student.id, upload.digest(), &due], &text)
                     .or_else(Role::IfDifferent)
                     .or_else(Role::IfDifferent)
                     .or_accept(if_accepted)
-                    .shared_as(&text)
+                    .shared_as(&["marked", &platform, &is_late.to_string()], &text)
             }
             // A platform's list has the time of all that was handed in before it was downloaded.
             (When::Unknown, _)
@@ -331,7 +344,7 @@ impl<'a> Scenario<'_, 'a> {
             {
                 let text = "Others have a time, but nothing says when this was handed in: was it \
                             on time? If not, give `submitted` in the exceptions.";
-                self.time_doubt("untimed", upload.digest(), stated, text)
+                self.time_doubt(&TimeFacts::NoTime, upload.digest(), stated, text)
                     .or_else(Role::IfDifferent)
                     .or_else(Role::IfDifferent)
                     .or_accept("it was on time")
@@ -357,7 +370,7 @@ impl<'a> Scenario<'_, 'a> {
                 "{platform} has it as a draft that was not submitted: does it count? If not, give \
                  `points` in the exceptions."
             );
-            let doubt = self.time_doubt("draft", digest, stated, &text);
+            let doubt = self.time_doubt(&TimeFacts::Draft { platform }, digest, stated, &text);
             if self.choose(doubt.or_else(Role::IfDifferent).or_accept("it counts")).is_some() {
                 upload.when = When::Never;
                 // A draft in a new attempt hides the attempt that was submitted.
@@ -377,8 +390,8 @@ impl<'a> Scenario<'_, 'a> {
                  can be given as `due` in the exceptions.",
                 status.unknown.join(" - ")
             );
-            let key = format!("remark {}", status.unknown.join("\0"));
-            let doubt = self.time_doubt(&key, digest, stated, &text).or_else(Role::IfDifferent);
+            let facts = TimeFacts::UnknownRemarks { platform, remarks: &status.unknown };
+            let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             // Beside a known status, a remark can only be about the time.
             let other = if status.is_submitted { by_status } else { When::Never };
             (doubt.or_accept("it changes nothing"), other)
@@ -388,25 +401,34 @@ impl<'a> Scenario<'_, 'a> {
                  right?",
                 self.deadline.explain(upload.when, platform).unwrap_or_default()
             );
-            let key = format!("unmarked {}", days.unwrap_or_default());
-            let doubt = self.time_doubt(&key, digest, stated, &text).or_else(Role::IfDifferent);
+            let facts = TimeFacts::LateButNotMarked(Timing {
+                deadline: self.deadline,
+                when: upload.when,
+                platform,
+                saves_grace_days: false,
+            });
+            let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             let for_many = format!(
                 "{platform} does not call the work of {{}} students late, but it counts as late: \
                  are `due` and `time-zone` right?"
             );
-            (doubt.or_accept("the penalty stands").shared_as(&for_many), by_status)
+            let doubt = doubt.or_accept("the penalty stands");
+            (doubt.shared_as(&["unmarked", platform], &for_many), by_status)
         } else if days == Some(0) && status.is_late {
             let text = format!(
                 "{platform} calls it late, but it counts as on time: are `due` and `time-zone` \
                  right?"
             );
-            let doubt =
-                self.time_doubt("overdue", digest, stated, &text).or_else(Role::IfDifferent);
+            let facts = TimeFacts::MarkedButOnTime { platform };
+            let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             let for_many = format!(
                 "{platform} calls the work of {{}} students late, but it counts as on time: are \
                  `due` and `time-zone` right?"
             );
-            (doubt.or_accept("it was on time").shared_as(&for_many), by_status)
+            (
+                doubt.or_accept("it was on time").shared_as(&["overdue", platform], &for_many),
+                by_status,
+            )
         } else {
             return;
         };
@@ -428,11 +450,11 @@ impl<'a> Scenario<'_, 'a> {
             has_other_due: false,
         };
         if let Some(time) = stated.excepted.filter(|_| self.deadline.late.is_some()) {
-            self.subject_of(instant(time), digest);
+            self.subject_of(stored_keys::submitted_time(time), digest);
         }
         let is_submitted = status.is_some_and(|status| status.is_submitted);
-        let mut ask = |key: &str, topic, text: &str, if_accepted: &str| {
-            let doubt = Doubt { topic, ..self.time_doubt(key, digest, stated, text) };
+        let mut ask = |facts: TimeFacts<'_>, topic, text: &str, if_accepted: &str| {
+            let doubt = Doubt { topic, ..self.time_doubt(&facts, digest, stated, text) };
             self.doubt_completeness(
                 doubt.or_else(Role::IfBetter).or_accept(if_accepted),
                 When::DaysLate(0),
@@ -444,7 +466,8 @@ impl<'a> Scenario<'_, 'a> {
                 "The {source} says that work was submitted, and the download has none: can you \
                  download it again?"
             );
-            ask("lacking", Topic::Upload, &text, "nothing was handed in");
+            let facts = TimeFacts::MissingUpload { is_submitted };
+            ask(facts, Topic::Upload, &text, "nothing was handed in");
         } else if let Some(status) = status.filter(|status| digest.is_empty() && status.is_reopened)
         {
             let text = format!(
@@ -453,7 +476,8 @@ impl<'a> Scenario<'_, 'a> {
                  exceptions.",
                 status.platform
             );
-            ask("reopened", Topic::Upload, &text, "it gets 0");
+            let facts = TimeFacts::Reopened { platform: status.platform };
+            ask(facts, Topic::Upload, &text, "it gets 0");
         }
         let Deadline { late, due, .. } = row.deadline();
         let is_running = |due: &&Zoned| {
@@ -461,8 +485,8 @@ impl<'a> Scenario<'_, 'a> {
         };
         if let Some(due) = due.filter(is_running) {
             let text = format!("Its extension runs until {}: can the grade wait?", shown(due));
-            let key = format!("extended {}", due.timestamp());
-            ask(&key, Topic::Time, &text, "no, nothing was handed in");
+            let facts = TimeFacts::RunningExtension { due };
+            ask(facts, Topic::Time, &text, "no, nothing was handed in");
         }
     }
 }

@@ -12,6 +12,7 @@ use super::outcome::{Outcome, at_most, evaluate};
 use super::scenario::{RowContext, Supposition};
 use crate::doubt::{Choice, Doubt, Role};
 use crate::grade::{Grade, Need, other_report};
+use crate::penalty::Timing;
 
 /// Works that are run for one row, besides those that may count without a ruling.
 const MAX_OTHER_RUNS: usize = 10;
@@ -40,13 +41,15 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     let of_roster = of_roster.filter(|asked| asked.topic == Topic::Student || !has_points_by_hand);
     questions.splice(0..0, of_roster.cloned());
     let other_needs = weighing.needs;
-    let lateness = base.counted.as_ref().filter(|_| base.has_package()).and_then(|counted| {
-        if base.deadline.cost(counted.when).grace_days > base.adjustment.cost.grace_days {
-            let days = plural(base.adjustment.days_late?, "day");
-            return Some(format!("handed in {days} late; work without points uses no grace days"));
-        }
-        let platform = counted.handed_in.platform.map(|platform| platform.to_string());
-        base.deadline.explain(counted.when, &platform.unwrap_or_default())
+    let package = base.counted.as_ref().filter(|_| base.has_package());
+    let platform = package.and_then(|counted| counted.handed_in.platform);
+    let platform = platform.map(|platform| platform.to_string()).unwrap_or_default();
+    let timing = package.map(|counted| Timing {
+        deadline: base.deadline,
+        when: counted.when,
+        platform: &platform,
+        saves_grace_days: base.deadline.cost(counted.when).grace_days
+            > base.adjustment.cost.grace_days,
     });
     let used = if has_points_by_hand { 0 } else { base.adjustment.cost.grace_days };
     let mut basis = base.basis;
@@ -57,7 +60,7 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
         points: base.points.filter(|_| base.needs.is_empty()),
         grace: row.policy.grace_days.map(|_| GraceDays::new(used, base.deadline.grace_left - used)),
         counted: base.counted.map(Box::new),
-        adjustment: base.adjustment.explained(lateness, row.exception),
+        adjustment: base.adjustment.explained(timing.as_ref(), row.exception),
         needs: base.needs.into_iter().chain(other_needs).collect(),
         questions,
         doubts: base.raised.into_iter().map(|raised| raised.doubt).collect(),
@@ -139,7 +142,7 @@ impl<'r, 'a> Weighing<'r, 'a> {
                 Role::RuledOut => "you chose against it".to_owned(),
                 _ => self.words(outcome, own != Verdict::Same, is_combined),
             };
-            if !answer.meaning.ends_with(" points)") {
+            if !choice.states_points {
                 answer.meaning = format!("{} ({words})", answer.meaning);
             }
             let is_graded = choice.role != Role::RuledOut && outcome.status.is_some();

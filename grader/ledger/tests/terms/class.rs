@@ -55,7 +55,12 @@ fn result(passes: usize) -> TestResult {
     };
     let suite = json!({"suite": "s", "tests": (0..TESTS).map(test).collect::<Vec<_>>()});
     let counts: SuiteCounts = serde_json::from_value(suite).expect("counts");
-    TestResult { status: Status::Graded, counts: vec![counts], questions: Vec::new() }
+    TestResult {
+        status: Status::Graded,
+        counts: vec![counts],
+        questions: Vec::new(),
+        dispute_key: None,
+    }
 }
 
 /// The digest says how many tests the work passes, which only the simulated tests read.

@@ -10,8 +10,9 @@ use protocol::harmless;
 use reports::class::{self, HandedIn};
 
 use crate::platform::{Identity, IndexFile, Platform};
+use crate::unpack::refusal::Refusal;
 use crate::upload::{Person, Upload};
-use crate::{Error, Result};
+use crate::{Error, Result, stored_keys};
 use metadata::{ExportEntry, METADATA_FILE};
 
 pub(super) static PLATFORM: Platform = Platform {
@@ -57,7 +58,9 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
     let mut superseded = BTreeSet::new();
     for (folder, submission) in metadata {
         let index = indices.get(Path::new(&folder)).copied().unwrap_or_else(|| {
-            let refusal = Some(format!("the export has no folder {}", harmless::line(&folder)));
+            let name = harmless::line(&folder);
+            let problem = format!("the export has no folder {name}");
+            let refusal = Some(Refusal::new(&stored_keys::missing_folder(&name), &problem, ""));
             uploads
                 .push(Upload { rejection_reason: refusal, ..Upload::new(folder.clone().into()) });
             uploads.len() - 1

@@ -13,6 +13,7 @@ use crate::doubt::{Doubt, Role};
 use crate::hand_in::Source;
 use crate::history::{CLOCK_ERROR, Commit, History, short};
 use crate::penalty::{Cost, When};
+use crate::stored_keys;
 
 /// The answer by which commits have the times that are written in them.
 const WRITTEN: &str = "written";
@@ -95,19 +96,19 @@ impl<'a> Scenario<'_, 'a> {
         let mut commits = own.map(|(commit, _)| commit).chain(&history.commits);
         let Some(commit) = commits.find(is_rebased) else { return };
         let id = short(&commit.id);
-        // Stored answers hash this sentence. To reword the question, change only the shown text.
-        let fact = format!(
-            "Commit {id} was written on time, and rebased or amended later: which time counts?"
-        );
         let when = if self.cost_at(commit.authored).is_late { "earlier" } else { "on time" };
-        let doubt =
-            Doubt::new(Topic::Commit, &[&self.row.id, &fact], &fact.replace("on time", when))
-                .or(WRITTEN, "when it was written", Role::IfBetter)
-                .or_accept("when it was last changed")
-                .shared_as(
-                    "{} students have commits that were rebased or amended after the due time: \
+        let text = format!(
+            "Commit {id} was written {when}, and rebased or amended later: which time counts?"
+        );
+        let key = stored_keys::rebased_commit(id);
+        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &key], &text)
+            .or(WRITTEN, "when it was written", Role::IfBetter)
+            .or_accept("when it was last changed")
+            .shared_as(
+                &["rebased"],
+                "{} students have commits that were rebased or amended after the due time: \
                  which time counts?",
-                );
+            );
         if self.choose(doubt).is_some() {
             dates.own = history.commits.iter().map(|commit| Some(commit.authored)).collect();
         }
@@ -198,6 +199,10 @@ impl<'a> Scenario<'_, 'a> {
                 "Commit {id} is a pull request that was squashed after the due time, and the \
                  clone lacks its commits: {advice}"
             );
+            let for_many = format!(
+                "Pull requests of {{}} students were squashed after the due time, and the clones \
+                 lack their commits: {advice}"
+            );
             let doubt = Doubt::new(Topic::Commit, &[name, "squashed", id], &text)
                 .or(
                     EARLIER,
@@ -205,10 +210,7 @@ impl<'a> Scenario<'_, 'a> {
                     Role::IfBetter,
                 )
                 .or_accept("no, it has the time of the merge")
-                .shared_as(&format!(
-                    "Pull requests of {{}} students were squashed after the due time, and the \
-                     clones lack their commits: {advice}"
-                ));
+                .shared_as(&["squashed"], &for_many);
             if self.choose(doubt).is_some() {
                 dates.own[at] = None;
             }
@@ -259,10 +261,11 @@ impl<'a> Scenario<'_, 'a> {
                  staff? To say so for good, add the address to `staff` in [class]."
             );
             let text = format!("The late commit {} is {rest}", short(id));
+            let for_many = format!("{{}} students have late commits {rest}");
             let doubt = Doubt::new(Topic::Commit, &[name, "staff", email], &text)
                 .or("staff", "yes, it has the time of the work that it changes", Role::IfBetter)
                 .or_accept("no, it is the student's late work")
-                .shared_as(&format!("{{}} students have late commits {rest}"));
+                .shared_as(&["staff", author, email], &for_many);
             if self.choose(doubt).is_some() {
                 for at in places {
                     dates.own[at] = None;
@@ -296,9 +299,9 @@ impl<'a> Scenario<'_, 'a> {
             |at: &usize| is_new[*at] && self.cost_at(times[*at]) < self.cost_at(floor);
         let backdated: Vec<usize> = (0..times.len()).filter(is_backdated).collect();
         backdated.first()?;
-        // Stored answers hash this sentence, so the id must keep it.
         let text = "Its history was rewritten after a late commit was graded: which time counts?";
-        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &floor.to_string(), text], text)
+        let facts = [&*self.row.id, &floor.to_string(), stored_keys::REWRITTEN_HISTORY];
+        let doubt = Doubt::new(Topic::Commit, &facts, text)
             .or(WRITTEN, "those that the commits have now", Role::IfBetter)
             .or_accept("that of the late commit, or a later one");
         if self.choose(doubt).is_some() {

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use super::frontier::{Join, frontier};
 use crate::decide::scenario::{Candidate, Scenario};
-use crate::doubt::{BranchRuling, Line};
+use crate::doubt::{BranchRuling, Doubt, Line};
 use crate::grade::Need;
 use crate::hand_in::{Source, commit_key};
 use crate::history::{Branch, Commit, History, local, short};
@@ -432,11 +432,12 @@ impl<'a> Scenario<'_, 'a> {
 
 /// Whether `candidate` has files in doubt that none of `known` has.
 fn has_new_doubts(candidate: &Candidate<'_>, known: &[Candidate<'_>]) -> bool {
-    let texts = |one: &Candidate<'_>| -> Vec<String> {
-        let reading = &one.hand_in.readings[0];
-        let doubts = reading.doubts.iter().chain(reading.which_work.as_deref());
-        doubts.filter(|doubt| !doubt.is_silent).map(|doubt| doubt.text.clone()).collect()
-    };
-    let known: Vec<String> = known.iter().flat_map(texts).collect();
-    texts(candidate).iter().any(|text| !known.contains(text))
+    let known: Vec<&Doubt> = known.iter().flat_map(file_doubts).collect();
+    file_doubts(candidate).any(|doubt| !known.iter().any(|other| other.has_same_problem(doubt)))
+}
+
+/// Returns the doubts about the files of `candidate` that the instructor may be asked about.
+fn file_doubts<'a>(candidate: &Candidate<'a>) -> impl Iterator<Item = &'a Doubt> + use<'a> {
+    let reading = &candidate.hand_in.readings[0];
+    reading.doubts.iter().chain(reading.which_work.as_deref()).filter(|doubt| !doubt.is_silent)
 }

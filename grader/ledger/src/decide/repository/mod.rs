@@ -16,6 +16,7 @@ use crate::grade::Need;
 use crate::hand_in::Source;
 use crate::history::{CLOCK_ERROR, History};
 use crate::penalty::When;
+use crate::stored_keys;
 use lines::Repository;
 
 /// The part that repositories add to the hand-ins of a team.
@@ -124,13 +125,13 @@ impl<'a> Scenario<'_, 'a> {
         } else if *is_single_branch && !has_solution {
             let text = "The clone has only one branch, and no work on it: can you clone it again, \
                         without --depth and --single-branch?";
-            ("one branch", text)
+            (stored_keys::SINGLE_BRANCH, text)
         } else {
             return;
         };
         let oldest = all.last().map_or("", |commit| &commit.id);
         let doubt = Doubt::new(Topic::Commit, &[&self.row.id, fact, oldest], text);
         let doubt = doubt.or_else(Role::IfBetter).or_accept("the commits that it has count");
-        self.doubt_completeness(doubt.shared_as(text), When::DaysLate(0));
+        self.doubt_completeness(doubt.shared_as(&["partial-clone", fact], text), When::DaysLate(0));
     }
 }

@@ -15,6 +15,7 @@ use crate::decide::scenario::Scenario;
 use crate::doubt::{ACCEPT, BranchOffer, BranchRuling, Doubt, ForMany, Line, Role, answer};
 use crate::grade::Need;
 use crate::history::{Commit, local, short};
+use crate::stored_keys;
 
 impl<'a> Scenario<'_, 'a> {
     /// The commits of the line that counts in `repository`.
@@ -105,7 +106,7 @@ impl<'a> Scenario<'_, 'a> {
                 _ => false,
             };
         let chosen = all.iter().position(is_chosen);
-        let absence = |line: &LineOfWork<'_>| format!("gone {}", line.answer);
+        let absence = |line: &LineOfWork<'_>| stored_keys::deleted_branch(&line.answer);
         let was_gone = |line| ruling.is_some_and(|ruling| ruling.weighed.contains(&absence(line)));
         let gone = chosen.filter(|at| all[*at].is_gone && !was_gone(&all[*at]));
         let has_work = |line: &LineOfWork<'_>| line.line != Line::Files && line.has_solution();
@@ -176,6 +177,7 @@ impl<'a> Scenario<'_, 'a> {
 fn for_many(name: &str) -> ForMany {
     let name = &protocol::harmless::line(name);
     ForMany {
+        key: vec!["branch".to_owned(), name.clone()],
         text: format!(
             "{{}} students have other work on the branch {name} than is checked out: which counts? \
              To settle that for good, set `branch` in [class]."
@@ -219,7 +221,7 @@ fn doubt_about_lines(
     };
     let mut keys: Vec<String> = lines.iter().map(|line| line.digests.concat()).collect();
     keys[1..].sort();
-    let gone = gone.map(|name| format!("gone {name}")).unwrap_or_default();
+    let gone = gone.map(stored_keys::deleted_branch).unwrap_or_default();
     let facts = [&*repository.name(), "lines", &keys.join(" "), &gone];
     let files = vec![repository.history.path.clone()];
     Doubt { files, ..Doubt::new(Topic::Commit, &facts, &text) }
