@@ -9,6 +9,9 @@ use crate::part::PartError;
 
 /// The inputs that a result depends on (seed, settings, versions), keyed by name. A missing entry
 /// is treated as an empty string.
+///
+/// Shards and classes store the names as keys, so a name must never be reworded. Messages show the
+/// names through `label`.
 pub type Terms = BTreeMap<String, String>;
 
 /// Builds `Terms` from name-value pairs.
@@ -26,9 +29,22 @@ pub fn difference(old: &Terms, new: &Terms) -> Option<String> {
     let value = |terms: &Terms, key: &str| terms.get(key).cloned().unwrap_or_default();
     let key = old.keys().chain(new.keys()).find(|key| value(old, key) != value(new, key))?;
     if COURSE_HASH_KEYS.contains(&key.as_str()) {
-        return Some(format!("{key} have changed"));
+        return Some("the course's tests have changed".to_owned());
     }
-    Some(format!("{key} was {:?} and is {:?}", value(old, key), value(new, key)))
+    Some(format!("{} was {:?} and is {:?}", label(key), value(old, key), value(new, key)))
+}
+
+/// Returns the words that messages use for the entry with the stored name `key`.
+fn label(key: &str) -> &str {
+    match key {
+        "version" => "the grader's version",
+        COMPILER => "the compiler",
+        "the toolkit" => "the toolkit's version",
+        "the toolkit's content" => "the hash of the toolkit's files",
+        "the submission's content" => "the hash of the submission's files",
+        "the judge" => "the hash of the grader's test program for Go",
+        other => other,
+    }
 }
 
 /// Checks that the inputs `actual`, with which `file` was produced, equal the `expected` inputs.

@@ -5,6 +5,8 @@ use crate::model::{FailureGroup, Report, TestReport};
 use crate::units::plural;
 
 /// The value of the failure's `step` field in every test of a lab that does not build.
+///
+/// Reports store this string to mark such tests, so it must not be reworded.
 pub const STEP: &str = "building the lab";
 
 /// A lab that does not build, with the tests that fail as a result.

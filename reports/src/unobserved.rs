@@ -1,7 +1,7 @@
 //! Reports the properties that the checkers could not observe in a run. Also defines how a test is
 //! scored if the submission's design prevented the observation.
 
-use protocol::{NOT_REACHED, NOT_SHOWN, Observation, Watched};
+use protocol::record::{NEVER_CHECKED, NOT_REACHED, NOT_SHOWN};
 use raft_trace::{AFTER_A_VIOLATION, Property};
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,22 @@ pub enum Unobserved {
     Withhold,
 }
 
+/// Returns the text that users see for a stored `reason` why a property was not observed.
+///
+/// Five reasons are codes on which conclusions depend, so their stored strings never change. Any
+/// other reason is shown as it was stored.
+#[doc(hidden)]
+pub fn reason_text(reason: &str) -> &str {
+    match reason {
+        NOT_SHOWN => "the servers do not report the events that this check needs",
+        NOT_REACHED => "the test could not create the situation that this check needs",
+        NEVER_CHECKED => "the run had no event that could violate the property",
+        NOT_REPORTED_REASON => "the run ended before it reported the result of this check",
+        AFTER_A_VIOLATION => "the checks stopped at the first violation",
+        other => other,
+    }
+}
+
 /// Returns the reason why `property` was not observed in some run, or `None` if there is no reason
 /// worth reporting.
 ///
@@ -31,10 +47,8 @@ pub enum Unobserved {
 /// checkers could not follow. `NOT_REACHED` (the test could not create the situation that it needs)
 /// is reported only if no run confirmed the property.
 fn unobserved_reason(property: &PropertyReport) -> Option<&str> {
-    let never_checked = Watched::default();
     let is_relevant = |reason: &&str| {
-        ![NOT_SHOWN, NOT_REPORTED_REASON, AFTER_A_VIOLATION].contains(reason)
-            && never_checked.observation(None) != Observation::NotObserved(reason)
+        ![NOT_SHOWN, NOT_REPORTED_REASON, AFTER_A_VIOLATION, NEVER_CHECKED].contains(reason)
     };
     property.avoidable.as_deref().or_else(|| {
         if property.reasons.iter().any(|entry| entry.reason == NOT_REACHED) {
@@ -52,9 +66,11 @@ pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Opt
     let hidden: Vec<(&str, &str)> = properties
         .filter_map(|entry| Some((entry.property.as_str(), unobserved_reason(entry)?)))
         .collect();
-    // Compare reasons without their suffix ` (server …)`, because the suffix only says where one
-    // example occurred.
-    let cause = |reason: &'a str| reason.split(" (server ").next();
+    // Compare reasons without a final parenthesis, which only says where one example occurred.
+    let cause = |reason: &'a str| match reason.rsplit_once(" (") {
+        Some((cause, _)) if reason.ends_with(')') => cause,
+        _ => reason,
+    };
     let frequency =
         |reason: &&'a str| hidden.iter().filter(|(_, other)| cause(other) == cause(reason)).count();
     let reason = hidden.iter().map(|(_, reason)| *reason).max_by_key(frequency)?;
@@ -69,7 +85,7 @@ pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Opt
         more => format!(" and {more} more"),
     };
     names.truncate(MAX_LISTED_PROPERTIES);
-    Some(format!("{}{more}, because {reason}", names.join(", ")))
+    Some(format!("{}{more}, because {}", names.join(", "), reason_text(reason)))
 }
 
 impl TestReport {
@@ -90,5 +106,23 @@ impl Report {
         };
         let tests = self.tests().filter(has_hidden).count() as u64;
         Some(format!("not checked in {}: {description}", plural(tests, "test")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reasons_that_releases_stored_are_still_recognized() {
+        for stored in [
+            "the servers do not report the events that would show it",
+            "the test could not bring about the situation that it needs",
+            "nothing was seen that could have violated it",
+            "the run ended before it could report this",
+            "the checks end at the first violation",
+        ] {
+            assert_ne!(reason_text(stored), stored);
+        }
     }
 }

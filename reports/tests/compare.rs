@@ -147,6 +147,16 @@ fn new_failures_are_told() {
 }
 
 #[test]
+fn a_failure_that_another_version_words_differently_is_not_new() {
+    let before = report_with_failures(50, 50);
+    let mut after = before.clone();
+    after.suites[0].tests[0].failures[0].message = "the same failure in other words".into();
+    assert_eq!(compare(&before, &after).tests[0].new_failures.len(), 1);
+    after.tool.version = "99.0.0".into();
+    assert_eq!(compare(&before, &after).tests[0].new_failures, [""; 0]);
+}
+
+#[test]
 fn tests_come_go_and_are_not_known() {
     let two = build_report(vec![part2_suite(2)], 1, [passed_run(0, 0), passed_run(1, 0)], false);
     let changes = |before: &Report, after: &Report| -> Vec<Change> {

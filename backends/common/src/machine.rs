@@ -75,6 +75,9 @@ const THREAD_ERROR_PATTERNS: &[&str] = &[
 const THREAD_ADVICE: &str = "allow more processes (`ulimit -u`, or the limit of the container or \
                             the service), or lower --jobs";
 
+const INSTALL_RUST_ADVICE: &str =
+    "install a stable Rust toolchain (https://rustup.rs) and have its `cargo` and `rustc` in PATH";
+
 /// Minimum free disk space, in bytes, for temporary files and programs.
 const MIN_FREE_BYTES: u64 = 64 << 20;
 
@@ -89,10 +92,6 @@ const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
     (
         &["No space left on device", "Disk quota exceeded", "disk is full"],
         "free some disk space, or name another folder with CARGO_TARGET_DIR and TMPDIR",
-    ),
-    (
-        &["cannot run rustc: Permission denied", "cannot run cargo: Permission denied"],
-        "the Rust in PATH belongs to another user; install one for this user (https://rustup.rs)",
     ),
     (
         &["Read-only file system", "Permission denied"],
@@ -117,16 +116,8 @@ const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
          the container",
     ),
     (
-        &[
-            "cannot run rustc",
-            "cannot run cargo",
-            "`rustc -vV`",
-            "E0514",
-            "incompatible version of rustc",
-            "requires rustc",
-        ],
-        "install a stable Rust toolchain (https://rustup.rs) and have its `cargo` and `rustc` in \
-         PATH",
+        &["`rustc -vV`", "E0514", "incompatible version of rustc", "requires rustc"],
+        INSTALL_RUST_ADVICE,
     ),
 ];
 
@@ -158,6 +149,19 @@ pub fn fault(action: impl Display, reason: impl Display) -> Stop {
         message += advice;
     }
     Stop::new(MACHINE, message)
+}
+
+/// Creates an error that blames the machine, because the `tool` of the Rust toolchain could not be
+/// run. The message contains the `reason` and advice.
+#[doc(hidden)]
+pub fn cannot_run_rust_tool(tool: &str, reason: impl Display) -> Stop {
+    let reason = format!("{reason:#}");
+    let advice = if reason.starts_with("Permission denied") {
+        "the Rust in PATH belongs to another user; install one for this user (https://rustup.rs)"
+    } else {
+        advice(&reason).unwrap_or(INSTALL_RUST_ADVICE)
+    };
+    Stop::new(MACHINE, format!("cannot run {tool}: {reason}; {advice}"))
 }
 
 /// Checks the machine's resource limits, available threads and temporary folder. First raises the

@@ -57,10 +57,8 @@ impl Crash<'_> {
             FailureMode::Exited(status) => status.code().is_some_and(|code| code != 0),
             FailureMode::TimedOut(_) => true,
         };
-        let traceback = Traceback::parse(self.printed_lines, self.sources).filter(|traceback| {
-            may_have_traceback
-                || traceback.root_cause().0.description.starts_with("raised SystemExit")
-        });
+        let traceback = Traceback::parse(self.printed_lines, self.sources)
+            .filter(|traceback| may_have_traceback || traceback.root_cause().0.is_exit);
         let cause = traceback.as_ref().map(Traceback::root_cause);
         let frames = cause.map_or(&[][..], |(exception, _)| &exception.frames);
         let location = frames.first().map(|frame| frame.location.clone());

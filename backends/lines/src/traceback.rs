@@ -16,6 +16,8 @@ pub(super) struct Exception {
     /// A phrase that follows the server's name in the failure message, such as `raised IndexError:
     /// list index out of range`.
     pub(super) description: String,
+    /// Whether the exception is a request to exit, like Python's `SystemExit`.
+    pub(super) is_exit: bool,
     /// The stack frames of the exception that are in the student's code, innermost first.
     pub(super) frames: Vec<Frame>,
 }

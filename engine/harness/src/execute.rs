@@ -9,7 +9,7 @@ use labkit::{Context, Tally};
 use labrpc::Network;
 use labrt::host;
 use labrt::trace;
-use labrt::waits::explained;
+use labrt::waits::{explained, has_culprit};
 use labrt::world::{self, Config, End, Outcome};
 use nix::sys::resource::{UsageWho, getrusage};
 use node::program::NODE;
@@ -88,14 +88,18 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let (outcome, context) = run_in_world(config, submission, work, adapt);
     let tally = context.map(Context::tally).unwrap_or_default();
     let traffic = |counter| context.map_or(0, |context| context.traffic(counter));
-    let stats = outcome.stats;
+    let mut stats = outcome.stats;
     let is_verdict = matches!(outcome.end, End::Verdict(_));
     let failure =
         blame::attribute_failure(outcome.end, stats.time, context).map(|failure| match &nodes {
             Some(nodes) if is_verdict && outcome::is_lack_of_progress(failure.kind) => {
                 // Explain the failure with the nodes' threads, because the judge's threads are only
                 // waiting for the nodes.
-                let (message, details) = explained(failure.message, &nodes.threads(), stats.time);
+                let threads = nodes.threads();
+                if has_culprit(&threads, stats.time) {
+                    stats.clue = None;
+                }
+                let (message, details) = explained(failure.message, &threads, stats.time);
                 Failure { message, details, ..failure }
             }
             None if is_verdict && has_command && outcome::is_lack_of_progress(failure.kind) => {

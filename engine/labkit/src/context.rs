@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use labapi::Submission;
 use labrpc::Network;
-use labrt::diagnosis::has_branched;
+use labrt::diagnosis::{dismiss_clues, has_branched};
 use labrt::waits::{self, Thread, explained};
 use protocol::trace::TraceEvent;
 use protocol::{Lead, Locks};
@@ -458,8 +458,11 @@ impl Context {
             Some(node_threads) => node_threads(),
             None => vec![server_threads(waits::here())],
         };
-        let (message, details) =
-            explained(message.into(), &threads_by_node, labrt::world::elapsed());
+        let now = labrt::world::elapsed();
+        if waits::has_culprit(&threads_by_node, now) {
+            dismiss_clues();
+        }
+        let (message, details) = explained(message.into(), &threads_by_node, now);
         Failure { details, ..self.failure(message) }
     }
 

@@ -35,6 +35,12 @@ pub fn add_clue(clue: Clue) {
     context::current_sim().inspect(|sim| sim.add_clue(clue));
 }
 
+/// Keeps all clues out of the run's failure. Call this if the failure already specifies its cause.
+#[doc(hidden)]
+pub fn dismiss_clues() {
+    context::current_sim().inspect(|sim| sim.dismiss_clues());
+}
+
 /// Returns whether `location` is in the submission's source code.
 pub fn is_submissions(location: &Location<'_>) -> bool {
     source_paths::is_submission_code(location.file())

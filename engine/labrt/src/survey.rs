@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use crate::os::threads::{self, ThreadId};
 use crate::waits::Thread;
 #[cfg(target_os = "linux")]
-use crate::waits::Wait;
+use crate::waits::{ACCEPT_WAIT, LOCK_WAIT, READ_WAIT, Wait};
 
 /// Tracks how long each thread of this process has been idle. The precision depends on how often
 /// `look` is called.
@@ -119,9 +119,9 @@ fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
         ("api/src/process/remote", "reduce", "the test's reduce function"),
         ("condvar", "wait", "a condition variable"),
         ("barrier", "wait", "others at a barrier"),
-        ("mutex", "lock", "a lock"),
-        ("rwlock", "read", "a lock"),
-        ("rwlock", "write", "a lock"),
+        ("mutex", "lock", LOCK_WAIT),
+        ("rwlock", "read", LOCK_WAIT),
+        ("rwlock", "write", LOCK_WAIT),
         ("mpmc", "send", "a channel to take its message"),
         ("mpsc", "send", "a channel to take its message"),
         ("channel", "send", "a channel to take its message"),
@@ -132,12 +132,12 @@ fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
         ("thread", "join", "the end of a thread"),
         ("thread", "park", "being unparked"),
         ("process", "wait", "the end of a process"),
-        ("net", "accept", "somebody to connect"),
+        ("net", "accept", ACCEPT_WAIT),
         ("net", "connect", "a connection"),
-        ("net", "read", "something to read"),
-        ("net", "recv", "something to read"),
+        ("net", "read", READ_WAIT),
+        ("net", "recv", READ_WAIT),
         ("net", "write", "somebody to read what it writes"),
-        ("io", "read", "something to read"),
+        ("io", "read", READ_WAIT),
         ("io", "write", "the end of a write"),
     ];
     let is_match = |(path_part, name, _): &&(&str, &str, &str)| {
@@ -153,10 +153,10 @@ mod tests {
     #[test]
     fn a_function_says_what_is_awaited_in_it() {
         for (file, function, expected) in [
-            ("library/std/src/sync/poison/mutex.rs", "lock", Some("a lock")),
+            ("library/std/src/sync/poison/mutex.rs", "lock", Some(LOCK_WAIT)),
             ("library/std/src/sync/mpsc/mod.rs", "send", Some("a channel to take its message")),
             ("library/std/src/thread/functions.rs", "sleep_ms", Some("the end of a sleep")),
-            ("library/std/src/os/unix/net/listener.rs", "accept", Some("somebody to connect")),
+            ("library/std/src/os/unix/net/listener.rs", "accept", Some(ACCEPT_WAIT)),
             ("library/core/src/ops/function.rs", "call_once", None),
         ] {
             assert_eq!(

@@ -24,6 +24,14 @@ const MAX_NAMES_PER_LINE: usize = 3;
 /// A thread is blamed if it waits at least this long while it holds a lock that other threads need.
 const LONG_WAIT: Duration = Duration::from_secs(1);
 
+/// Description of a wait for a lock. This description and the next two also determine the order in
+/// which waits are listed, so the code that describes a thread must use these constants.
+pub(crate) const LOCK_WAIT: &str = "a lock";
+/// Description of a wait for input from a socket or a file.
+pub(crate) const READ_WAIT: &str = "data to read";
+/// Description of a wait for a client on a listening socket.
+pub(crate) const ACCEPT_WAIT: &str = "an incoming connection";
+
 /// The kinds of wait that are typical of an idle thread.
 const IDLE_WAITS: [WaitFor; 4] =
     [WaitFor::Sleep, WaitFor::Condvar, WaitFor::Receive, WaitFor::Select];
@@ -169,6 +177,12 @@ pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (Str
     (with_culprit.unwrap_or(message), told(worlds, now))
 }
 
+/// Returns whether [`explained`] blames a thread that waits while it holds a lock.
+#[doc(hidden)]
+pub fn has_culprit(worlds: &[Vec<Thread>], now: Duration) -> bool {
+    describe_culprit("", worlds, now).is_some()
+}
+
 /// Describes a thread that has waited for a long time while it holds a lock that other threads
 /// need. If `message` starts with the name of a server, threads of that server are preferred.
 fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
@@ -257,8 +271,8 @@ impl WaitCause<'_> {
     /// stall.
     fn rank(&self) -> u8 {
         match self.threads[0].wait.as_ref().map(|wait| &*wait.what) {
-            Some("somebody to connect") => 2,
-            Some("a lock" | "something to read") => 1,
+            Some(ACCEPT_WAIT) => 2,
+            Some(LOCK_WAIT | READ_WAIT) => 1,
             // Rank these threads as unimportant, because every server has idle threads that wait
             // for work.
             Some(reason)
@@ -448,13 +462,13 @@ mod tests {
     #[test]
     fn what_explains_most_comes_first() {
         let world = vec![
-            waiting_thread("listener", "somebody to connect", 9),
-            waiting_thread("handler", "something to read", 8),
+            waiting_thread("listener", ACCEPT_WAIT, 9),
+            waiting_thread("handler", READ_WAIT, 8),
             waiting_thread("main", "a lock", 7),
             waiting_thread("handler", "a channel to take its message", 6),
         ];
         let lines = told(&[world], NOW);
-        let order = ["a channel to take", "something to read", "a lock", "somebody to connect"];
+        let order = ["a channel to take", READ_WAIT, "a lock", ACCEPT_WAIT];
         assert_eq!(lines.len(), order.len());
         for (line, reason) in lines.iter().zip(order) {
             assert!(line.contains(reason), "{lines:?}");

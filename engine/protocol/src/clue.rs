@@ -5,7 +5,10 @@ use serde::{Deserialize, Serialize};
 use crate::{Failure, FailureKind};
 
 /// The separator in a failure message between the observed facts and the hint about which code to
-/// inspect.
+/// inspect. Reports print the hint on a separate line.
+///
+/// The separator is part of the format of a message. Stored reports contain it, and so do the
+/// messages of a course's own lab. It must not be reworded.
 pub const LOOK_AT: &str = ". Look at ";
 
 /// The phrase that every diagnosis uses for a thread that blocks while it holds a lock.
@@ -29,14 +32,13 @@ impl Clue {
     /// to inspect.
     ///
     /// This only applies to a failed check, a lack of progress, or an exceeded limit on time, RPCs
-    /// or bytes. Other failures already state their cause, and are returned unchanged. A failure
-    /// whose message contains `WAITS_WITH_LOCK` is also returned unchanged.
+    /// or bytes. Other failures already state their cause, and are returned unchanged.
     pub fn explain(&self, mut failure: Failure) -> Failure {
         use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
         let Self { fact, code } = self;
         let is_symptom =
             matches!(failure.kind, Check | Liveness | TimeLimit | RpcLimit | ByteLimit);
-        if is_symptom && !failure.message.contains(WAITS_WITH_LOCK) {
+        if is_symptom {
             let symptom = failure.message.split(LOOK_AT).next().unwrap_or_default();
             failure.message = format!("{symptom}; {fact}{LOOK_AT}{code}");
         }

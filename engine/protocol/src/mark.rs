@@ -73,11 +73,13 @@ impl Mark {
             }
             (None, Some(_), _) => None,
             (_, None, _) => Some(self.explain_pass(is_same_run, clock)),
+            // The trace hash takes precedence over the failure hash, because the failure hash
+            // changes when a release rewords the message.
+            (_, _, Some(true)) => verdict("This is the run that failed, with the same trace hash."),
             (Some(old_hash), Some(new_hash), _) if old_hash != new_hash => verdict(
                 "It fails in another way than the run that the line names. That failure may still \
                  be there.",
             ),
-            (_, _, Some(true)) => verdict("This is the run that failed, with the same trace hash."),
             (_, _, Some(false)) => verdict(
                 "It fails in the same way, but in another run: the code, the compiler or the \
                  toolkit has changed.",
@@ -222,6 +224,13 @@ mod tests {
         // This value must never change, because replay commands that were already printed contain
         // such marks.
         assert_eq!(mark_for("no leader").to_string(), "cdef2f");
+    }
+
+    #[test]
+    fn a_reworded_failure_with_the_same_trace_is_the_same_run() {
+        let compare = |replay: &str| mark("3fa91c").compare(mark(replay), Clock::Sim);
+        assert_eq!(compare("3fa977"), compare("3fa91c"));
+        assert_ne!(compare("000077"), compare("00001c"));
     }
 
     #[test]

@@ -41,10 +41,21 @@ pub struct Watched {
 
 /// The value of [`Watched::not_observed`] if the property depends on events that a correct solution
 /// need not report. An exploration can still pass if a property is unobserved only for this reason.
+///
+/// Reports store this string as a code, so it must not be reworded. Users see another text.
 pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
 
 /// The value of [`Watched::not_observed`] if the test could not create the situation that it needs.
+///
+/// Reports store this string as a code, so it must not be reworded. Users see another text.
 pub const NOT_REACHED: &str = "the test could not bring about the situation that it needs";
+
+/// The reason in [`Observation::NotObserved`] if no event of the run could have violated the
+/// property.
+///
+/// Reports store this string as a code, so it must not be reworded. Users see another text.
+#[doc(hidden)]
+pub const NEVER_CHECKED: &str = "nothing was seen that could have violated it";
 
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +77,7 @@ impl Watched {
         match (&self.not_observed, self.checks) {
             _ if self.violated || violated == Some(&self.property) => Observation::Violated,
             (Some(reason), _) => Observation::NotObserved(reason),
-            (None, 0) => Observation::NotObserved("nothing was seen that could have violated it"),
+            (None, 0) => Observation::NotObserved(NEVER_CHECKED),
             (None, 1..) => Observation::Held,
         }
     }

@@ -133,14 +133,14 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let skips_comparison = is_explained && previous_mark.is_same_run(line.mark) != Some(false);
     let print_line = || screen.print(&format_comparison(previous_mark, &line, screen));
     let print_comparison = || if skips_comparison { Ok(()) } else { print_line() };
-    let Some(RecordedFailure { report_name: report, failure }) = &recorded else {
+    let Some(recorded) = &recorded else {
         return print_comparison().map(|()| exit_code(&result));
     };
     let switches = (!switches.is_empty()).then(|| switches.join(" "));
     let env_note = switches.map(|switches| format!("the report's run did not have {switches}"));
     let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(&source));
     let (verdict, code) =
-        summary::compare_with_report(report, failure, &result, planned.clock, change_reason);
+        summary::compare_with_report(recorded, &result, planned.clock, change_reason);
     if !is_explained || code != exit::PASSED {
         screen.print(&format!("{verdict}\n"))?;
     }

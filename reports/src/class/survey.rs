@@ -105,11 +105,12 @@ fn failure_key(failure: &FailureGroup) -> FailureKey {
     (failure.kind, failure.property.clone(), message)
 }
 
-/// Returns the part of a failed check's message before the first semicolon, which describes the
-/// expected result. The rest contains the actual result and the likely cause, which differ between
-/// submissions.
+/// Returns the part of a failed check's message before the first semicolon or full stop, which
+/// usually describes the expected result. The rest contains the actual result and the likely cause,
+/// which differ between submissions.
 fn expected_part(message: &str) -> &str {
-    message.split_once(';').map_or(message, |(expected, _)| expected)
+    let end = [";", ". "].iter().filter_map(|separator| message.find(separator)).min();
+    &message[..end.unwrap_or(message.len())]
 }
 
 /// Adds the affected submission `entry` to the group with `key`, and returns the group. A new group

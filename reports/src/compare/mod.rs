@@ -195,11 +195,12 @@ impl Comparison {
     /// the accepted probability of reporting random noise as a change.
     pub fn of(before: &Report, after: &Report, alpha: f64) -> Self {
         let notes = session_differences(before, after);
+        let is_same_version = before.tool.long_version() == after.tool.long_version();
         let old_tests: BTreeMap<&str, (&SuiteReport, &TestReport)> = tests_by_id(before).collect();
         let mut compared = Vec::new();
         for (id, (suite, test)) in tests_by_id(after) {
             compared.push(match old_tests.get(id) {
-                Some((_, old_test)) => compare_test(old_test, test, suite),
+                Some((_, old_test)) => compare_test(old_test, test, suite, is_same_version),
                 None => unmatched_test(test, Change::New),
             });
         }
@@ -299,7 +300,12 @@ fn unmatched_test(test: &TestReport, change: Change) -> Compared {
 
 /// Compares a test that appears in both reports. The result is provisional, because
 /// `classify_rate_changes` later checks significance across all tests.
-fn compare_test(old_test: &TestReport, new_test: &TestReport, suite: &SuiteReport) -> Compared {
+fn compare_test(
+    old_test: &TestReport,
+    new_test: &TestReport,
+    suite: &SuiteReport,
+    is_same_version: bool,
+) -> Compared {
     use TestVerdict::{Fail, NotImplemented, Pass, Undetermined};
     let change = match (old_test.verdict, new_test.verdict) {
         (Undetermined, _) | (_, Undetermined) => Change::Unknown,
@@ -323,7 +329,7 @@ fn compare_test(old_test: &TestReport, new_test: &TestReport, suite: &SuiteRepor
         after: Some(run_counts(new_test)),
         p_value,
         costs: Vec::new(),
-        new_failures: new_failures(old_test, new_test),
+        new_failures: new_failures(old_test, new_test, is_same_version),
     }
 }
 
@@ -352,15 +358,24 @@ fn compare_time_limits(before: &Report, after: &Report) -> Vec<Compared> {
 }
 
 /// Describes each failure that occurs in `new_test` but not in `old_test`.
-fn new_failures(old_test: &TestReport, new_test: &TestReport) -> Vec<String> {
+///
+/// Two versions of the grader may word the same failure differently. Unless `is_same_version`,
+/// failures are therefore compared only by their kind and property.
+fn new_failures(
+    old_test: &TestReport,
+    new_test: &TestReport,
+    is_same_version: bool,
+) -> Vec<String> {
+    let failure_key = |failure: &FailureGroup| {
+        if is_same_version {
+            return Key::of(&failure.as_failure());
+        }
+        let property = failure.property.clone();
+        Key::of(&Failure { property, ..Failure::new(failure.kind, "") })
+    };
     let old_keys: Vec<Key> = old_test.failures.iter().map(failure_key).collect();
     let new = new_test.failures.iter().filter(|failure| !old_keys.contains(&failure_key(failure)));
     new.map(|failure| format!("{}: {}", failure.title(), cut(&failure.message))).collect()
-}
-
-fn failure_key(failure: &FailureGroup) -> Key {
-    let FailureGroup { kind, property, message, location, .. } = failure.clone();
-    Key::of(&Failure { kind, message, property, step: None, location, details: Vec::new() })
 }
 
 /// Updates the `change` field of each test whose failure rate changed significantly.

@@ -11,6 +11,7 @@ use super::{render_report_page, render_template};
 use crate::class::Status;
 use crate::model::Report;
 use crate::plain_text::sanitize_line;
+use crate::score::Adjusted;
 
 /// Maximum number of lines of compiler output that a page shows.
 const MAX_COMPILER_LINES: usize = 2_000;
@@ -41,8 +42,9 @@ struct UngradedPage {
 
 impl Heading {
     /// Writes the student, the points and the explanations of the points into the page header
-    /// `head`. `summary` follows the points in the headline.
-    fn apply_to_header(&self, head: &mut Header, summary: &str) {
+    /// `head`. `summary` follows the points in the headline. `adjusted` is the course's adjustment
+    /// of the points, which the header should mention only once.
+    fn apply_to_header(&self, head: &mut Header, summary: &str, adjusted: Option<&Adjusted>) {
         let id = &self.id;
         head.subject =
             sanitize_line(&self.name.as_ref().map_or(id.clone(), |name| format!("{name} ({id})")));
@@ -52,8 +54,12 @@ impl Heading {
         let reasons = self.reasons.iter().map(|reason| Remark::new(is_bad, reason));
         let report_remarks = std::mem::replace(&mut head.remarks, reasons.collect());
         let is_duplicate = |remark: &Remark| {
-            let text =
-                remark.text().split_once(" points count: ").map_or(remark.text(), |parts| parts.1);
+            let text = match adjusted {
+                Some(adjusted) if remark.text() == sanitize_line(&adjusted.to_string()) => {
+                    &adjusted.why
+                }
+                _ => remark.text(),
+            };
             self.reasons.iter().any(|reason| reason.contains(text))
         };
         head.remarks.extend(report_remarks.into_iter().filter(|remark| !is_duplicate(remark)));
@@ -65,7 +71,8 @@ pub fn graded(heading: &Heading, report: &Report, timelines: &Timelines) -> Stri
     let mut page = ReportView::from_report(report, timelines);
     let review = if heading.status == Status::Review { "under review; " } else { "" };
     let verdicts = format!("{review}{}", page.head.headline);
-    heading.apply_to_header(&mut page.head, &verdicts);
+    let adjusted = report.score.as_ref().and_then(|score| score.adjusted.as_ref());
+    heading.apply_to_header(&mut page.head, &verdicts, adjusted);
     render_report_page(page, report)
 }
 
@@ -82,7 +89,7 @@ pub fn ungraded(heading: &Heading, details: &str) -> String {
         remarks: Vec::new(),
     };
     let prefix = if heading.status == Status::Review { "under " } else { "" };
-    heading.apply_to_header(&mut head, &format!("{prefix}{}", heading.status));
+    heading.apply_to_header(&mut head, &format!("{prefix}{}", heading.status), None);
     let lines: Vec<String> = details.lines().map(str::to_owned).collect();
     let mut shown_lines = sanitize_lines(&lines, MAX_COMPILER_LINES);
     if lines.len() > MAX_COMPILER_LINES {

@@ -21,6 +21,7 @@ use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs, run_statistics};
 use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
+use crate::unobserved::reason_text;
 use crate::verdict::TestVerdict;
 
 /// Maximum number of lines of a failure's details that are shown. The limit is needed because a
@@ -492,7 +493,9 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
         }
     }
     parts.push(plural(property.checks, "check"));
-    parts.extend(property.reasons.iter().map(|Reason { reason, .. }| reason.clone()));
+    parts.extend(
+        property.reasons.iter().map(|Reason { reason, .. }| reason_text(reason).to_owned()),
+    );
     PropertyRow {
         name: sanitize_line(&property.property),
         standing: property.standing.to_string(),

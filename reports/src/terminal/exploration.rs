@@ -8,6 +8,7 @@ use super::{Options, Page};
 use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
 use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
+use crate::unobserved::reason_text;
 use crate::verdict::PropertyVerdict;
 
 /// Maximum number of lines shown from a violation's details or history. The last lines are shown,
@@ -97,8 +98,9 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
         let PropertyReport { property, standing, held, violated, checks, reasons, .. } = result;
         let details = match standing {
             PropertyVerdict::NotObserved => {
-                let first_reason =
-                    reasons.first().map(|reason| format!(": {}", plain(&reason.reason)));
+                let first_reason = reasons
+                    .first()
+                    .map(|reason| format!(": {}", plain(reason_text(&reason.reason))));
                 format!("cannot tell{}", first_reason.unwrap_or_default())
             }
             PropertyVerdict::Violated => plural(*violated, "run"),

@@ -9,6 +9,7 @@ use super::text::TextStyle;
 use crate::groups::shape;
 use crate::model::SuiteReport;
 use crate::units::{count, plural};
+use crate::unobserved::reason_text;
 use crate::verdict::PropertyVerdict;
 
 /// Width of the column for the labels "held", "held in part", "not observed" and "violated", in
@@ -108,7 +109,7 @@ fn aggregate_properties(suite: &SuiteReport) -> Vec<(&str, SuiteProperty<'_>)> {
             }
             for reason in &property.reasons {
                 let source = totals.reasons.entry(shape(&reason.reason)).or_insert_with(|| {
-                    ReasonSource { reason: &reason.reason, runs: 0, tests: Vec::new() }
+                    ReasonSource { reason: reason_text(&reason.reason), runs: 0, tests: Vec::new() }
                 });
                 source.runs += reason.runs;
                 source.tests.push(test.short_id());

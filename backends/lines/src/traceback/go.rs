@@ -49,7 +49,7 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
     let start = start - notes.count();
     Some(Traceback {
         start_line: start,
-        chain: vec![Exception { description, frames: frames.unwrap_or_default() }],
+        chain: vec![Exception { description, is_exit: false, frames: frames.unwrap_or_default() }],
     })
 }
 

@@ -18,7 +18,8 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
         let mut threads = lines[start..].split(|line| line.is_empty());
         let main = threads
             .find(|thread| thread.first().is_some_and(|line| line.starts_with("\"main\"")))?;
-        let exception = Exception { description: "was stopped".into(), frames: frames(main) };
+        let exception =
+            Exception { description: "was stopped".into(), is_exit: false, frames: frames(main) };
         // The thread dump starts one line before its heading, with the date.
         return Some(Traceback { start_line: start.saturating_sub(1), chain: vec![exception] });
     };
@@ -28,6 +29,7 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
         causes.filter_map(|(index, line)| Some((index, line.strip_prefix("Caused by: ")?)));
     let chain = [(start, message)].into_iter().chain(causes).map(|(index, message)| Exception {
         description: format!("threw {}", without_package(message)),
+        is_exit: false,
         frames: frames(&lines[index + 1..]),
     });
     Some(Traceback { start_line: start, chain: chain.collect() })

@@ -45,6 +45,7 @@ fn last_exception(lines: &[&str]) -> Option<(usize, Exception)> {
         start,
         Exception {
             description: format!("raised {message}"),
+            is_exit: message.starts_with("SystemExit"),
             frames: student_frames(calls.collect()),
         },
     ))

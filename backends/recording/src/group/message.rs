@@ -103,9 +103,7 @@ impl Group {
             (Some(_), _) => {
                 "has a term or an entry that no log can have, such as one of term 0".to_owned()
             }
-            (None, Unread::Unreadable(reason)) if reason.ends_with("outside its range") => {
-                reason.clone()
-            }
+            (None, Unread::Unreadable(reason)) if unread.is_out_of_range() => reason.clone(),
             (None, _) => return None,
         };
         if has_plausible_numbers(&request) && !matches!(request, Request::Other(_)) {

@@ -3,6 +3,8 @@
 //! This module also detects one such mistake, which is a thread that sleeps or blocks while other
 //! threads wait for its lock.
 
+use std::cell::Cell;
+
 use protocol::clue::{Clue, WAITS_WITH_LOCK};
 
 use super::task::{Slot, Status, WaitFor};
@@ -18,7 +20,9 @@ const HARMFUL_TIME_DIVISOR: u64 = 5;
 
 #[derive(Default)]
 pub(super) struct Clues {
-    pub(super) first: Option<Clue>,
+    first: Option<Clue>,
+    /// Whether a failure already specifies its cause, so that a clue would only distract from it.
+    is_dismissed: Cell<bool>,
     /// Whether a clue was ever recorded. This stays `true` after the clue has been taken out of
     /// `first`.
     has_clue: bool,
@@ -28,6 +32,16 @@ pub(super) struct Clues {
 }
 
 impl Clues {
+    /// Removes and returns the first clue. Returns `None` if the clues were dismissed.
+    pub(super) fn take(&mut self) -> Option<Clue> {
+        self.first.take().filter(|_| !self.is_dismissed.get())
+    }
+
+    /// Keeps all clues of this run, including later ones, out of the run's failure.
+    pub(super) fn dismiss(&self) {
+        self.is_dismissed.set(true);
+    }
+
     fn add(&mut self, clue: Clue) {
         if !std::mem::replace(&mut self.has_clue, true) {
             self.first = Some(clue);
@@ -90,5 +104,9 @@ impl SimCore {
 impl Sim {
     pub(crate) fn add_clue(&self, clue: Clue) {
         self.core.borrow_mut().clues.add(clue);
+    }
+
+    pub(crate) fn dismiss_clues(&self) {
+        self.core.borrow().clues.dismiss();
     }
 }

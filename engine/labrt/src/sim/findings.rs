@@ -11,7 +11,7 @@ use super::task::{Slot, Status, Task, WaitFor};
 use crate::group::Group;
 use crate::os::{Frames, source_paths};
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::waits::{Thread, explained, told};
+use crate::waits::{Thread, explained, has_culprit, told};
 use crate::world::EndReason;
 
 /// Explains why a thread that already holds a read lock can block when it takes the same read lock
@@ -26,7 +26,11 @@ impl SimCore {
     /// Creates a failure whose details describe what all threads are waiting for, grouped by cause.
     fn failure_with_waits(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
         let now = Duration::from_nanos(self.now);
-        let (message, details) = explained(message, &[self.threads(None)], now);
+        let threads = [self.threads(None)];
+        if has_culprit(&threads, now) {
+            self.clues.dismiss();
+        }
+        let (message, details) = explained(message, &threads, now);
         RuntimeFailure::new(kind, message).with_details(details)
     }
 

@@ -109,6 +109,6 @@ impl Sim {
 
     pub(crate) fn take_diagnostics(&self) -> (Vec<ThreadStep>, Option<Clue>) {
         let mut core = self.core.borrow_mut();
-        (std::mem::take(&mut core.probe_state.pending_steps), core.clues.first.take())
+        (std::mem::take(&mut core.probe_state.pending_steps), core.clues.take())
     }
 }

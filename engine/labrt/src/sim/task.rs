@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::coroutine::Worker;
 use crate::group::Group;
 use crate::os::Frames;
-use crate::waits::Call;
+use crate::waits::{Call, LOCK_WAIT};
 
 /// An index into the table of threads.
 pub(crate) type Slot = u32;
@@ -76,7 +76,7 @@ impl WaitFor {
             Self::Delay => "its turn",
             Self::Pause => "being resumed",
             Self::Sleep => "the end of a sleep",
-            Self::Lock(_) => "a lock",
+            Self::Lock(_) => LOCK_WAIT,
             Self::Condvar => "a condition variable",
             Self::Send => "a channel to take its message",
             Self::Receive => "a message from a channel",

@@ -245,7 +245,7 @@ impl BuildRequest<'_> {
         });
         drop(activity);
         match end {
-            Err(error) => Err(machine::fault("cannot run cargo", error)),
+            Err(error) => Err(machine::cannot_run_rust_tool("cargo", error)),
             Ok(End::Interrupted | End::TimedOut | End::Stopped) => Err(interrupt.stop()),
             Ok(End::Exited(status)) if status.success() => Ok(output.built),
             Ok(End::Exited(_)) => {

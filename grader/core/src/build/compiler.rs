@@ -35,7 +35,7 @@ impl Compiler {
     /// Returns the compiler's version, as `rustc --version` prints it.
     pub fn version(&self) -> Result<String> {
         let output = Command::new(self.tool("rustc")).arg("--version").output();
-        let output = output.map_err(|error| machine::fault("cannot run rustc", error))?;
+        let output = output.map_err(|error| machine::cannot_run_rust_tool("rustc", error))?;
         Ok(harmless::line(String::from_utf8_lossy(&output.stdout).trim()))
     }
 }
@@ -78,7 +78,7 @@ fn requested_version() -> Option<&'static str> {
 /// if `rustup_name` is `None`.
 fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Result<Compiler> {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let to_error = |reason: String| machine::fault("cannot run rustc", reason);
+    let to_error = |reason: String| machine::cannot_run_rust_tool("rustc", reason);
     let output = Command::new(&rustc)
         .args(["--print", "sysroot"])
         .envs(

@@ -351,7 +351,7 @@ impl Builder<'_> {
         command
             .args(unit.dependencies.iter().flat_map(|(name, file)| extern_arguments(name, file)));
         let output = command.args(option("--out-dir", folder)).args(&unit.arguments).output();
-        let output = output.map_err(|error| machine::fault("cannot run rustc", error))?;
+        let output = output.map_err(|error| machine::cannot_run_rust_tool("rustc", error))?;
         if output.status.success() {
             let [from, to] = [folder, out].map(|folder| library_file(folder, &unit.name));
             return if work_folder.is_some() {

@@ -140,8 +140,7 @@ impl ToolInvocation<'_> {
         interrupt: &Interrupt,
         mut on_line: impl FnMut(Line) -> ControlFlow<()>,
     ) -> Result<ToolExit> {
-        let failed =
-            |reason: String| machine::fault(format_args!("cannot run {}", self.tool), reason);
+        let failed = |reason: String| machine::cannot_run_rust_tool(self.tool, reason);
         let job = self.job().map_err(|error| failed(error.to_string()))?;
         let mut first_error_line = None;
         let end =

@@ -211,7 +211,7 @@ fn warning_as_failure(result: &RunResult) -> Option<Failure> {
 }
 
 /// After a crash in a Go lab, the judge prints this heading and then repeats the test's last
-/// output.
+/// output. The heading is a marker in the log, and must equal the one in `judge.go`.
 const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, it printed:";
 
 /// Prefixes of the first line of a traceback in Python, Java and Go. They are used to omit the

@@ -16,6 +16,7 @@ use crate::exit::{NO_TESTS, Result, SETUP, Stop};
 use crate::files::current_folder;
 use crate::history::SessionSummary;
 use crate::plan::BaseConfig;
+use crate::session::metadata::tool_info;
 use crate::terminal;
 
 /// The original failure of a replayed run, as recorded in a report.
@@ -24,6 +25,9 @@ pub(super) struct RecordedFailure {
     /// stored session.
     pub(super) report_name: String,
     pub(super) failure: FailureGroup,
+    /// Whether this version of the grader wrote the report. Another version may word the same
+    /// failure differently.
+    pub(super) is_from_this_version: bool,
 }
 
 /// Finds the failure that `args` selects in a report, and parses the failure's replay command.
@@ -77,7 +81,9 @@ pub(super) fn find_failure(
     recorded.trace.clone_from(&args.trace);
     recorded.log.clone_from(&args.log);
     recorded.html.clone_from(&args.html);
-    Ok((recorded, RecordedFailure { report_name: name, failure: failure.clone() }))
+    let is_from_this_version = report.tool.long_version() == tool_info().long_version();
+    let failure = failure.clone();
+    Ok((recorded, RecordedFailure { report_name: name, failure, is_from_this_version }))
 }
 
 /// Returns the `Mark` (a short fingerprint of the run) for a failure of `test`. It is computed

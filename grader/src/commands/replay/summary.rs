@@ -4,9 +4,10 @@ use std::fmt::Write;
 
 use protocol::mark::Mark;
 use protocol::{Clock, Failure, Observation, Record};
-use reports::model::FailureGroup;
+use reports::unobserved::reason_text;
 use runner::RunResult;
 
+use super::recorded_failure::RecordedFailure;
 use crate::exit;
 use crate::terminal::Screen;
 
@@ -122,30 +123,32 @@ fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> 
         }
     }
     let held = (!held.is_empty()).then(|| format!("held: {}", held.join(", ")));
-    let unobserved = unobserved
-        .into_iter()
-        .map(|(reason, names)| format!("not observed: {} ({reason})", names.join(", ")));
+    let unobserved = unobserved.into_iter().map(|(reason, names)| {
+        format!("not observed: {} ({})", names.join(", "), reason_text(reason))
+    });
     held.into_iter().chain(unobserved).collect()
 }
 
-/// Compares a replayed run with the failure `expected` from the report called `name`. Returns a
-/// message and the exit code.
+/// Compares a replayed run with the failure that a report has `recorded`. Returns a message and the
+/// exit code.
 ///
-/// On the real clock, the failure messages may differ, because no two runs are identical.
+/// The failure messages are not compared on the real clock, where no two runs are identical, or if
+/// another version of the grader wrote the report.
 /// `change_reason` is the explanation to show if the failure is the same but the trace hash
 /// differs.
 pub(super) fn compare_with_report(
-    name: &str,
-    expected: &FailureGroup,
+    recorded: &RecordedFailure,
     result: &RunResult,
     clock: Clock,
     change_reason: &str,
 ) -> (String, u8) {
+    let RecordedFailure { report_name: name, failure: expected, is_from_this_version } = recorded;
     let reported = format!("{name} says: {}: {}", expected.title(), expected.message);
     let Some(failure) = result.failure() else {
         return (format!("it passes now; {reported}"), exit::NOT_REPRODUCED);
     };
-    let is_same_message = failure.message == expected.message || clock == Clock::Real;
+    let are_messages_comparable = *is_from_this_version && clock == Clock::Sim;
+    let is_same_message = !are_messages_comparable || failure.message == expected.message;
     let is_same_kind = failure.kind == expected.kind && failure.property == expected.property;
     if !is_same_kind || !is_same_message {
         return (format!("it fails in another way now; {reported}"), exit::NOT_REPRODUCED);

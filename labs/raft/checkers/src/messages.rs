@@ -51,6 +51,14 @@ pub enum Unread {
     Unreadable(String),
 }
 
+impl Unread {
+    /// Returns whether the message is unreadable because a number in it is out of range.
+    #[doc(hidden)]
+    pub fn is_out_of_range(&self) -> bool {
+        matches!(self, Self::Unreadable(reason) if reason.ends_with(OUT_OF_RANGE_SUFFIX))
+    }
+}
+
 /// Specifies how to parse the requests or the replies of one RPC method. It is needed if an
 /// implementation does not use the lab's standard message types.
 #[derive(Clone, Debug, Default)]
@@ -424,8 +432,11 @@ impl<'a> FieldReader<'a> {
     }
 }
 
+/// The end of every reason that `out_of_range_error` returns.
+const OUT_OF_RANGE_SUFFIX: &str = "that is out of range";
+
 fn out_of_range_error(part: Part) -> String {
-    format!("has a `{}` outside its range", part.names()[0])
+    format!("has a `{}` {OUT_OF_RANGE_SUFFIX}", part.names()[0])
 }
 
 /// The arguments of AppendEntries. Each command is hashed during deserialization, without being
