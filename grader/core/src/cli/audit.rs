@@ -8,62 +8,81 @@ use regex_lite::Regex;
 use super::batch::{BatchArgs, ShardArgs};
 use super::values::{Count, TimeSpan};
 
-/// `grader audit`.
+/// The arguments of `grader audit`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub struct AuditArgs {
-    /// Audit only this lab: raft, kv, weather, bank, mapreduce or a course's [default: the
-    /// course's, or all]
+    /// Audit only this lab
+    ///
+    /// The lab is raft, kv, weather, bank, mapreduce, or one of your course's own labs. By default,
+    /// the audit covers your course's labs, or all built-in labs if the course has no labs of its
+    /// own.
     #[arg(long, value_name = "LAB")]
     pub lab: Option<String>,
-    /// Audit only entries whose LAB/NAME matches this regular expression
+    /// Audit only the solutions that match this regular expression
+    ///
+    /// An audit runs the suites on solutions with known bugs, and on correct solutions. The
+    /// expression is matched against `LAB/NAME` of each solution, as in `--only raft/counts`.
     #[arg(long, value_name = "REGEX")]
     pub only: Option<Regex>,
-    /// Run each suite at most this many times against a bug; fewer are enough once it is clear that
-    /// the bug is caught [default: 50]
+    /// Maximum runs of each suite against each bug [default: 50]
+    ///
+    /// The audit moves on to the next bug as soon as it is 95 % sure that the suites catch the
+    /// current bug.
     #[arg(long, short = 'n', env = "GRADER_COUNT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub count: Option<Count>,
-    /// Always make all of these runs, for more exact rates
+    /// Do all --count runs, even after a bug is clearly caught
+    ///
+    /// This takes longer, but measures more exactly how often each test catches each bug.
     #[arg(long)]
     pub exhaustive: bool,
-    /// Like --count, for suites that only run in real time [default: 3]
+    /// Like --count, for suites that need the real clock [default: 3]
     #[arg(long, value_name = "N", allow_hyphen_values = true)]
     pub real_count: Option<Count>,
-    /// Run each suite this many times against each correct solution [default: 20]
+    /// Runs of each suite against each correct solution
+    ///
+    /// The default is 20, or the value of --count if that is smaller.
     #[arg(long, value_name = "N", allow_hyphen_values = true)]
     pub variants_count: Option<Count>,
-    /// Afterwards, explore every faulty Raft until it fails, for at most this long: 60s, 10m, or a
-    /// number of seconds
+    /// Also explore each buggy solution, for at most this long
+    ///
+    /// After the suites, the audit runs random fault scenarios on each buggy Raft or key/value
+    /// service, as `grader explore` does. The search stops when a run fails or gives a warning.
+    /// Write the time as `60s`, `10m` or a number of seconds.
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     pub explore: Option<TimeSpan>,
-    /// Build everything that the entries need, but audit nothing
+    /// Build the solutions and the suites, but run no tests
     #[arg(long)]
     pub no_run: bool,
-    /// The part of the entries that is audited.
+    /// The option that selects a shard of the audit.
     #[command(flatten)]
     pub shard: ShardArgs,
-    /// Balance the shards by the time that each entry took in an earlier audit: the JSON that it
-    /// wrote, the same for all shards
+    /// Balance the shards with the timings of an earlier audit
+    ///
+    /// FILE is the JSON report of the earlier audit. Give the same file to all shards.
     #[arg(long, value_name = "FILE", requires = "parts")]
     pub costs: Option<PathBuf>,
-    /// Take over what other audits found, from the JSON that they wrote; what is still missing is
-    /// audited now
+    /// Merge the JSON reports of shards or of a stopped audit
+    ///
+    /// Any solution that is missing from these reports is audited now.
     #[arg(long, value_name = "FILE", num_args = 1.., value_delimiter = ',')]
     pub merge: Vec<PathBuf>,
-    /// How many at a time, and from which seed.
+    /// The options for the number of parallel runs and the base seed.
     #[command(flatten)]
     pub batch: BatchArgs,
-    /// Whether servers have processes of their own.
+    /// The option that gives each server a separate process.
     #[command(flatten)]
     pub isolation: super::batch::IsolationArgs,
-    /// Write the audit as JSON to this file; - means standard output, and messages then go to
-    /// standard error [default for a shard: audit-K-of-N.json]
+    /// Write the audit's results as JSON to this file
+    ///
+    /// Use `-` for standard output. Messages then go to standard error. With --shard, the default
+    /// is `audit-K-of-N.json`.
     #[arg(long, env = "GRADER_JSON", value_name = "FILE", hide_env_values = true)]
-    #[arg(help_heading = "Reports")]
     pub json: Option<PathBuf>,
-    /// Write the audit as a self-contained web page to this file; - means standard output
+    /// Write the audit's results as a web page to this file
+    ///
+    /// The page is a single, self-contained file. Use `-` for standard output.
     #[arg(long, env = "GRADER_HTML", value_name = "FILE", hide_env_values = true)]
-    #[arg(help_heading = "Reports")]
     pub html: Option<PathBuf>,
 }

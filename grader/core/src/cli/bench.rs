@@ -6,16 +6,18 @@ use clap::Args;
 
 use super::SubmissionArgs;
 
-/// `grader bench`.
+/// The arguments of `grader bench`.
 #[derive(Debug, Args)]
 pub struct BenchArgs {
-    /// Which submission.
+    /// The options that select the submission.
     #[command(flatten)]
     pub submission: SubmissionArgs,
-    /// Use this `mapreduce` executable instead of building one
+    /// Use this `mapreduce` executable instead of building it
     #[arg(long, env = "GRADER_MAPREDUCE", value_name = "FILE", hide_env_values = true)]
     pub mapreduce: Option<PathBuf>,
-    /// Write the figures as JSON to this file; - means standard output
+    /// Write the measurements as JSON to this file
+    ///
+    /// Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
 }

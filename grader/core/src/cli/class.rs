@@ -9,126 +9,173 @@ use super::batch::ShardArgs;
 use super::values::TimeSpan;
 use super::{GoArgs, TestArgs};
 
-const NO_RUN: &str = "Read the uploads and show the questions about them, but run nothing. With \
-                      --shard, also build what the runs need";
+const NO_RUN: &str = "Read the uploads and show any questions, but run no tests";
+const NO_RUN_DETAILS: &str = "With --shard, this option also builds everything that the runs need.";
 
-/// `grader class`. It is graded whole, whatever fails.
+/// The arguments of `grader class`. This command always runs all selected tests, even after a
+/// failure.
 #[derive(Debug, Args)]
 #[command(mut_arg("fail_fast", |arg| arg.hide(true)))]
 #[command(mut_arg("no_fail_fast", |arg| arg.hide(true)))]
 #[command(mut_arg("no_tests", |arg| arg.hide(true)))]
 #[command(mut_arg("no_run", |arg| arg.help(NO_RUN)))]
+#[command(mut_arg("no_run", |arg| arg.long_help(format!("{NO_RUN}\n\n{NO_RUN_DETAILS}"))))]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub struct ClassArgs {
-    /// The download from a course platform, packed or not; or a folder with a folder, a
-    /// repository or an archive for each student
-    #[arg(value_name = "DIR")]
+    /// Folder or archive with the submissions of the class
+    ///
+    /// This is either the download from a course platform such as Canvas (as an archive or
+    /// unpacked), or a folder that contains one folder, repository or archive for each student.
+    #[arg(value_name = "SUBMISSIONS")]
     pub folder: PathBuf,
-    /// The suites and tests to run, or the lab, as for `grader run` [default: all, where there are
-    /// tests for one lab only]
+    /// The lab, suites or tests to grade
+    ///
+    /// Give a lab (`raft`), a suite ID (`part2`) or any part of a test's name (`figure8`). If all
+    /// available tests belong to one lab, you can omit the names to grade that whole lab.
     #[arg(value_name = "NAME", value_delimiter = ',')]
     pub names: Vec<String>,
-    /// The students, as CSV or .xlsx: the platform's gradebook, roster or worksheet, or any table
-    /// with ids, logins, addresses, names or a column `path`; other columns are copied to the
-    /// summary
+    /// List of the students, as a CSV or .xlsx file
+    ///
+    /// Use the gradebook, roster or grading worksheet from your course platform. Any other table
+    /// works too, if it has a column with IDs, logins, e-mail addresses or names, or a column
+    /// `path` with the path of each submission. Other columns are copied to the summary.
     #[arg(long, env = "GRADER_LIST", value_name = "FILE", hide_env_values = true)]
     pub list: Option<PathBuf>,
-    /// Exceptions for single students, as CSV or .xlsx: a column that says whose they are, and any
-    /// of `submitted` (when it was handed in), `due` (an extension), `points` (set by hand),
-    /// `bonus` and `reason`
+    /// Table of extensions and manual grades, as a CSV or .xlsx file
+    ///
+    /// The table needs a column that identifies the student, such as `id`. The optional columns are
+    /// `submitted` (the time of submission), `due` (an extended deadline), `points` (a final grade
+    /// that you set), `bonus` (extra points) and `reason` (a remark that the student sees).
     #[arg(long, env = "GRADER_EXCEPTIONS", value_name = "FILE", hide_env_values = true)]
     pub exceptions: Option<PathBuf>,
-    /// Grade only these submissions now, by their ids in the summary; separate them with commas or
-    /// repeat the flag
+    /// Grade only these submissions
+    ///
+    /// Use the IDs from the summary. Separate several IDs with commas, or repeat the option.
     #[arg(long, value_name = "ID", conflicts_with = "shard")]
     pub only: Vec<String>,
-    /// Grade these submissions again, although they have a grade
+    /// Test these submissions again, even if they are already graded
     #[arg(long, value_name = "ID")]
     pub again: Vec<String>,
-    /// Run every hand-in of these students, and show its time, its points, and which one counts
+    /// Test all uploads of these students, and explain their grades
+    ///
+    /// For each upload or commit, the output shows its time, its points, and whether it determines
+    /// the grade.
     #[arg(long, value_name = "ID", conflicts_with = "no_run")]
     pub explain: Vec<String>,
-    /// The grades folders of the term's earlier labs, whose grace days are used up; kept for later
-    /// calls
+    /// Grades folders of earlier labs, for counting grace days
+    ///
+    /// Grace days are late days without a penalty, which each student has for the whole term. The
+    /// days that a student used in these labs are not available for this lab. `grader` remembers
+    /// the folders, so you need this option only once.
     #[arg(long, value_name = "DIR", value_delimiter = ',')]
     pub earlier: Vec<PathBuf>,
-    /// Answer a question about a row under review, as its list of questions shows; all=accept
-    /// accepts every open one. Answers are kept for later calls
+    /// Answer a question about a grade that is under review
+    ///
+    /// If `grader` cannot decide something, such as which student an upload belongs to, it prints a
+    /// question and the --answer option for each choice. `--answer all=accept` accepts the
+    /// provisional result of every open question. `grader` remembers your answers.
     #[arg(long, value_name = "QUESTION=CHOICE")]
     pub answer: Vec<String>,
-    /// Copy the work of these submissions to repairs/ID in the folder for reports, and stop. Edit
-    /// it there; from the next call on, it counts in place of the upload
+    /// Copy these submissions so that you can fix them, and exit
+    ///
+    /// Each copy goes to `repairs/ID` in the grades folder. Edit the copy, and then run your usual
+    /// `grader class` command. The copy is then graded instead of the student's upload.
     #[arg(long, value_name = "ID")]
     pub repair: Vec<String>,
-    /// For a regrading into another --out: take over the answers, the repairs and the record of
-    /// exports from this earlier folder of reports
+    /// Reuse the answers and repairs from an earlier grades folder
+    ///
+    /// Use this option when you regrade the same assignment into a new --out folder. It also copies
+    /// the stored uploads, the list of students and the history of exports. The earlier folder is
+    /// not changed.
     #[arg(long, value_name = "DIR")]
     pub take_over: Option<PathBuf>,
-    /// The part of the class that is graded.
+    /// The option that selects a shard of the class.
     #[command(flatten)]
     pub shard: ShardArgs,
-    /// Balance the shards by the time that each submission took in an earlier grading: the folder
-    /// with its reports, the same for all shards
+    /// Balance the shards with the timings of an earlier grading
+    ///
+    /// DIR is the grades folder of the earlier grading. Give the same folder to all shards.
     #[arg(long, value_name = "DIR", requires = "parts")]
     pub costs: Option<PathBuf>,
-    /// Take over what other machines graded into these folders; what is still missing is graded now
+    /// Merge the grades folders that the shards wrote
+    ///
+    /// Any submission that is missing from these folders is graded now.
     #[arg(long, value_name = "DIR", num_args = 1.., value_delimiter = ',')]
     pub merge: Vec<PathBuf>,
-    /// Folder for reports and progress [default: DIR-grades, beside DIR; DIR-grades-K-of-N for a
-    /// shard]
+    /// The grades folder, in which reports and progress are stored
+    ///
+    /// The default is a folder next to SUBMISSIONS, with `-grades` added to the name. With --shard,
+    /// `-grades-K-of-N` is added instead.
     #[arg(long, short, env = "GRADER_OUT", value_name = "DIR", hide_env_values = true)]
     pub out: Option<PathBuf>,
-    /// Also write web pages: index.html about the class, and for each submission report.html, and
-    /// student.html without hidden tests
+    /// Also write the reports as web pages
+    ///
+    /// `index.html` gives an overview of the class. Each submission gets `report.html` for you, and
+    /// `student.html` for the student. `student.html` omits the hidden tests.
     #[arg(long, env = "GRADER_CLASS_HTML", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub html: Option<bool>,
-    /// Time limit for the tests of one submission: 90s, 10m, or a number of seconds. Tests that
-    /// have not run by then give no points [default: 10m]
+    /// Time limit for all tests of one submission [default: 10m]
+    ///
+    /// Tests that have not run within this time give no points. Write the time as `90s`, `10m` or a
+    /// number of seconds.
     #[arg(long, env = "GRADER_SUBMISSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub submission_time: Option<TimeSpan>,
-    /// Time limit for the whole class. No submission is started after it; run the command again to
-    /// continue
+    /// Time limit for grading the whole class
+    ///
+    /// After this time, `grader` does not start on any more submissions. Run the same command again
+    /// to continue. This is not the assignment's due date, which is `due` under `[late]` in
+    /// grader.toml.
     #[arg(long, env = "GRADER_DEADLINE", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub deadline: Option<TimeSpan>,
-    /// Accept that submissions are missing: grade the class even if hardly any of those listed are
-    /// found, and let "no submission" replace earlier grades
+    /// Accept that submissions are missing from the download
+    ///
+    /// With this option, the class is graded even if very few of the listed students have a
+    /// submission. If a submission was graded earlier but is now missing, its grade is replaced by
+    /// "no submission".
     #[arg(long)]
     pub accept_missing: bool,
-    /// Grades for a platform.
+    /// The options for exporting grades to a course platform.
     #[command(flatten)]
     pub export: ExportArgs,
-    /// For single files in Rust.
+    /// The option that specifies the starter package.
     #[command(flatten)]
     pub starter: StarterArgs,
-    /// For labs in Go.
+    /// The options for labs in Go.
     #[command(flatten)]
     pub go: GoArgs,
-    /// Which tests, how often and how.
+    /// The options that select the tests and control how they are run.
     #[command(flatten)]
     pub tests: TestArgs,
 }
 
-/// The export of a class's grades.
+/// The options for exporting the grades of a class to a course platform.
 #[derive(Debug, Args)]
 pub struct ExportArgs {
-    /// Write a class's grades for this platform's import, to canvas.csv or moodle.csv beside the
-    /// summary, and the students' feedback to a zip file
+    /// Export the grades of a class for this course platform
+    ///
+    /// This writes `canvas.csv` or `moodle.csv` to the grades folder, and a zip file with feedback
+    /// for the students. The class must be graded with the platform's own gradebook or worksheet as
+    /// its list of students (`grader class --list`).
     #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
     pub export: Vec<Gradebook>,
-    /// The assignment in Canvas's gradebook that gets the grades, by its title or its id [default:
-    /// its only assignment, if that has no grades]
+    /// Title or ID of the Canvas assignment that gets the grades
+    ///
+    /// You can omit this option if the gradebook contains only one assignment, and that assignment
+    /// has no grades yet.
     #[arg(long, value_name = "NAME")]
     pub assignment: Option<String>,
 }
 
-/// The package that students began with.
+/// The option that specifies the starter package.
 #[derive(Clone, Debug, Default, Args)]
 pub struct StarterArgs {
-    /// The folder that students began with; it supplies the files that they do not hand in
-    /// [default: that of `grader new`]
+    /// Folder with the starter code that the students were given
+    ///
+    /// If a student submits only some files, such as `raft.py`, the other files are taken from this
+    /// folder. The default is the starter that `grader new` creates.
     #[arg(long, env = "GRADER_STARTER", value_name = "DIR", hide_env_values = true)]
     pub starter: Option<PathBuf>,
 }
@@ -136,9 +183,9 @@ pub struct StarterArgs {
 /// A course platform that can import the exported grades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Gradebook {
-    /// For Grades > Import
+    /// Write a file for "Grades > Import" in Canvas
     Canvas,
-    /// For an assignment's "Upload grading worksheet"
+    /// Write a file for "Upload grading worksheet" in Moodle
     Moodle,
 }
 
@@ -152,8 +199,8 @@ impl Gradebook {
 /// The rule that selects which of a student's uploads determines the grade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum UploadSelection {
-    /// The latest that is not too late for any points
+    /// The latest upload that is early enough to get points
     Latest,
-    /// The one with the most points after any penalty
+    /// The upload with the most points after any late penalty
     Best,
 }

@@ -15,29 +15,39 @@ Examples:
 
 Type the command as you would for one machine, with all of its options.";
 
-/// `grader cluster`.
+/// The arguments of `grader cluster`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ClusterArgs {
-    /// What starts the shards: slurm, kubernetes, github or gitlab
-    #[arg(hide_possible_values = true)]
+    /// Where to run the shards: slurm, kubernetes, github or gitlab
+    #[arg(value_name = "SERVICE", hide_possible_values = true)]
     pub engine: ClusterService,
-    /// What is shared: `run`, `class`, `explore` or `audit`, with its options
+    /// The `grader` command to split into shards, with its options
+    ///
+    /// The command must be `run`, `class`, `explore` or `audit`.
     #[arg(value_name = "COMMAND", required = true)]
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     pub command: Vec<OsString>,
-    /// Number of shards
+    /// Number of shards to split the work into
+    ///
+    /// A shard is a share of the work that runs as a separate job. A final job merges the results
+    /// of all shards.
     #[arg(long, value_name = "N", default_value = "8", allow_hyphen_values = true)]
     #[arg(value_parser = value_parser!(u64).range(1..=Shard::MOST))]
     pub shards: u64,
-    /// Folder for the files [default: slurm or kubernetes; for github and gitlab the current
-    /// folder, which is that of the repository]
+    /// Folder for the generated files
+    ///
+    /// The default is `slurm` for Slurm, and `kubernetes` for Kubernetes. For GitHub and GitLab,
+    /// the default is the current folder, which should be the root of the repository.
     #[arg(long, short, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Start the jobs, too, show how far they are, and print the result; for slurm
+    /// Also submit the jobs and wait for the result (Slurm only)
+    ///
+    /// `grader` shows the progress of the jobs, and prints the report at the end. If you press
+    /// Ctrl-C, the jobs keep running.
     #[arg(long)]
     pub submit: bool,
-    /// Options of every command, which hold for all shards.
+    /// The global options from the command line, which are passed on to all shards.
     #[arg(skip)]
     pub global: Vec<OsString>,
 }

@@ -9,13 +9,16 @@ use clap::Args;
 pub const DOCUMENTED_CRATES: [&str; 7] =
     ["labrt", "labrpc", "labapi", "contracts", "linearizability", "labkit", "raft-suite"];
 
-/// `grader docs`.
+/// The arguments of `grader docs`.
 #[derive(Debug, Args)]
 pub struct DocsArgs {
-    /// The crate to open. Solutions use contracts, labrt and labrpc; a course's labs also the rest
+    /// The crate whose documentation to open
+    ///
+    /// To write a solution, you need `contracts`, `labrt` and `labrpc`. The other crates are for
+    /// instructors who write their own labs.
     #[arg(value_name = "CRATE", value_parser = DOCUMENTED_CRATES, default_value = "contracts")]
     pub name: String,
-    /// Write the pages of all crates to this folder, and open nothing
+    /// Write all documentation to this folder instead of opening it
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
 }

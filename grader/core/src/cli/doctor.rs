@@ -2,10 +2,13 @@
 
 use clap::{Args, ValueEnum};
 
-/// `grader doctor`.
+/// The arguments of `grader doctor`.
 #[derive(Debug, Args)]
 pub struct DoctorArgs {
-    /// The languages to check [default: that of the current folder, or else all]
+    /// The programming languages to check
+    ///
+    /// By default, `grader` checks the language of the current folder and of your settings. If
+    /// neither specifies a language, it checks every language that does not need a long build.
     #[arg(value_name = "LANGUAGE", value_delimiter = ',', ignore_case = true)]
     pub languages: Vec<LanguageName>,
 }

@@ -5,15 +5,18 @@ use std::path::PathBuf;
 use clap::builder::BoolishValueParser;
 use clap::{Args, Subcommand};
 
-/// How a lab in Go is graded.
+/// The options for labs in Go.
 #[derive(Clone, Debug, Default, Args)]
 pub struct GoArgs {
-    /// For a lab in Go: folder with the course's own tests and other files, laid out like the
-    /// module; they are used in place of the submission's
+    /// Folder with the course's own test files (Go labs only)
+    ///
+    /// The folder must have the same layout as the Go module. Its tests and other files replace the
+    /// submission's files of the same name.
     #[arg(long, env = "GRADER_TESTS", value_name = "DIR", hide_env_values = true)]
     pub tests: Option<PathBuf>,
-    /// For a lab in Go: look for data races with Go's race detector, which needs a C compiler. Runs
-    /// take several times as long
+    /// Run the tests with Go's race detector (Go labs only)
+    ///
+    /// The race detector needs a C compiler, and makes runs several times slower.
     #[arg(long, env = "GRADER_RACE", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub race: Option<bool>,
@@ -22,25 +25,28 @@ pub struct GoArgs {
 /// The subcommands of `grader go`.
 #[derive(Debug, Subcommand)]
 pub enum GoCommand {
-    /// Download a Go that fits, and print its folder (60 MB; 230 MB on the disk)
+    /// Download Go and print its folder (a 60 MB download that takes 230 MB on disk)
     Install {
-        /// One of the supported versions, such as 1.27
+        /// The version of Go to install, such as 1.27
+        ///
+        /// The version must be one that `grader` supports.
         #[arg(default_value = go_labs::build::install::VERSION)]
         version: String,
     },
-    /// Make autograder.zip for Gradescope from the course's tests and the settings in grader.toml
+    /// Create a Gradescope autograder from the course's tests and grader.toml
     Gradescope(GradescopeArgs),
 }
 
-/// `grader go gradescope`.
-#[allow(rustdoc::broken_intra_doc_links, reason = "these comments are the help, as typed")]
+/// The arguments of `grader go gradescope`.
 #[derive(Debug, Args)]
 pub struct GradescopeArgs {
-    /// Folder with the course's tests and other files, laid out like the module [default: `tests`
-    /// in [go] of grader.toml]
+    /// Folder with the course's own test files
+    ///
+    /// The folder must have the same layout as the Go module. The default is the setting `tests`
+    /// under `[go]` in grader.toml.
     #[arg(long, env = "GRADER_TESTS", value_name = "DIR", hide_env_values = true)]
     pub tests: Option<PathBuf>,
-    /// File to write
+    /// Write the autograder to this zip file
     #[arg(long, short, value_name = "FILE", default_value = "autograder.zip")]
     pub out: PathBuf,
 }

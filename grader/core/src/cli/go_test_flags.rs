@@ -9,20 +9,21 @@ const SUPPORTED_FLAGS: [&str; 5] = ["count", "failfast", "race", "run", "vlevel"
 
 /// Options of `go test` that `grader` does not have, each with a hint on what to use instead.
 const UNSUPPORTED_FLAGS: [(&str, &str); 10] = [
-    ("bench", "`grader` runs tests only"),
-    ("json", "here, --json FILE writes the report"),
-    ("list", "here, `grader list` lists the tests"),
+    ("bench", "Remove the option, because `grader` does not run Go benchmarks"),
+    ("json", "Use `--json FILE` to write the report as JSON"),
+    ("list", "Run `grader list` to list the tests"),
     ("p", JOBS_HINT),
     ("parallel", JOBS_HINT),
     ("short", TEST_FLAGS_HINT),
-    ("shuffle", "here, each test runs in a process of its own, so their order does not matter"),
-    ("skip", "here, --test takes a regular expression for the tests to run"),
+    ("shuffle", "Remove the option. Each test runs in its own process, so order does not matter"),
+    ("skip", "Use `--test REGEX` to select the tests that you want to run"),
     ("test.v", TEST_FLAGS_HINT),
-    ("timeout", "here, --session-time limits all runs together, and --time-limit each run"),
+    ("timeout", "Use --session-time to limit the total time, or --time-limit to limit each run"),
 ];
 
-const JOBS_HINT: &str = "here, --jobs NUMBER says how many tests run at once";
-const TEST_FLAGS_HINT: &str = "a lab's tests get it from `flags` under [go] in grader.toml";
+const JOBS_HINT: &str = "Use `--jobs N` to set how many tests run in parallel";
+const TEST_FLAGS_HINT: &str =
+    "To pass `-test.short` or `-test.v` to the tests, add it to `flags` under [go] in grader.toml";
 
 /// Converts a `go test` option such as `-count` to its `grader` form, `--count`. Returns any other
 /// argument unchanged.
@@ -38,7 +39,7 @@ pub(super) fn translate(word: OsString) -> Result<OsString> {
         return Ok(format!("--{option}").into());
     }
     match UNSUPPORTED_FLAGS.iter().find(|(flag, _)| *flag == name) {
-        Some((_, hint)) => bail!("-{name} is an option of `go test`; {hint}"),
+        Some((_, hint)) => bail!("`-{name}` is an option of `go test`, not of `grader`. {hint}"),
         None => Ok(word),
     }
 }
@@ -60,8 +61,8 @@ mod tests {
         ] {
             assert_eq!(translated(word).expect(word), expected);
         }
-        let message = "-timeout is an option of `go test`; here, --session-time limits all runs \
-                   together, and --time-limit each run";
+        let message = "`-timeout` is an option of `go test`, not of `grader`. Use --session-time \
+                       to limit the total time, or --time-limit to limit each run";
         assert_eq!(translated("-timeout=30s").expect_err("another").to_string(), message);
     }
 }

@@ -4,23 +4,26 @@ use clap::Args;
 
 use super::SubmissionArgs;
 
-/// `grader list`.
+/// The arguments of `grader list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// The suites and tests to list: a suite's id (part2), or any part of a test's name (figure8)
+    /// The suites or tests to list
+    ///
+    /// A suite is a group of tests. Give a suite ID (`part2`) or any part of a test's name
+    /// (`figure8`).
     #[arg(value_name = "NAME", value_delimiter = ',')]
     pub names: Vec<String>,
-    /// Which submission.
+    /// The options that select the submission.
     #[command(flatten)]
     pub submission: SubmissionArgs,
-    /// List only this suite; repeat for more
+    /// List only this suite (can be repeated)
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
     #[arg(value_delimiter = ',')]
     pub suites: Vec<String>,
     /// Also list the steps of each test
     #[arg(long)]
     pub steps: bool,
-    /// Print JSON, with steps and limits
+    /// Print the list as JSON, with each test's steps and limits
     #[arg(long, conflicts_with = "steps")]
     pub json: bool,
 }

@@ -7,41 +7,58 @@ use clap::Args;
 use reports::trace::model::Level;
 use reports::trace::select::Topic;
 
-/// The events that a replay shows.
+/// The options that print the log of a replay and filter its events.
 #[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Log")]
 pub struct LogArgs {
-    /// Show what happened in the run, with one column per server; --log=FILE writes it to a file
+    /// Show the events of the run, with one column per server
+    ///
+    /// Use `--log=FILE` to write the log to a file. The log needs the simulated clock.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "-")]
     pub log: Option<PathBuf>,
-    /// Show only these servers: 0,2
+    /// Show only these servers, such as `0,2`
     #[arg(long = "server", value_name = "N", requires = "log", value_delimiter = ',')]
     pub servers: Vec<usize>,
-    /// Show the submission's own log messages down to this level [default: debug]
+    /// Most detailed log level to show [default: debug]
+    ///
+    /// This applies to the messages that the submission itself logs.
     #[arg(long, requires = "log", value_name = "error|warn|info|debug|trace")]
     #[arg(value_parser = parse_level, hide_possible_values = true)]
     pub level: Option<Level>,
-    /// Of the submission's log, show only messages with these targets: `raft::election`
+    /// Show only the submission's log messages with these targets
+    ///
+    /// In Rust, a message's target is usually the module that logged it, such as `raft::election`.
+    /// Printed lines have the target `print`.
     #[arg(long = "target", value_name = "TARGET", requires = "log", value_delimiter = ',')]
     pub targets: Vec<String>,
-    /// Start at this virtual time, in seconds
+    /// Start the log at this simulated time, in seconds
+    ///
+    /// On the screen, a long log normally shows only the part around the failure. Use `--from 0` to
+    /// see the whole log.
     #[arg(long, value_name = "SECONDS", requires = "log", allow_hyphen_values = true)]
     #[arg(value_parser = parse_seconds_as_ns)]
     pub from: Option<u64>,
-    /// Stop at this virtual time, in seconds
+    /// End the log at this simulated time, in seconds
     #[arg(long, value_name = "SECONDS", requires = "log", allow_hyphen_values = true)]
     #[arg(value_parser = parse_seconds_as_ns)]
     pub to: Option<u64>,
-    /// Show only these topics: elections, rpcs, applies, faults, log
+    /// Show only these kinds of events
+    ///
+    /// The kinds are `elections` (roles, terms and votes), `rpcs` (requests and replies), `applies`
+    /// (commands that are accepted, committed and applied), `faults` (crashes, disconnections, and
+    /// lost or late messages) and `log` (the submission's own log messages).
     #[arg(long, value_name = "TOPIC", requires = "log", value_delimiter = ',')]
     #[arg(value_parser = parse_topic)]
     pub only: Vec<Topic>,
-    /// Also show what is usually left out: requests that change nothing, prompt replies, and when
-    /// failed calls return
+    /// Also show the routine events that are normally hidden
+    ///
+    /// These events are requests that change nothing, replies that arrive quickly, and the return
+    /// of each failed call.
     #[arg(long, requires = "log")]
     pub all: bool,
-    /// Width of the log in characters [default: that of the terminal, or 120]
+    /// Width of the log, in characters
+    ///
+    /// The default is the width of the terminal, or 120 if there is no terminal.
     #[arg(long, value_name = "N", requires = "log", allow_hyphen_values = true)]
     #[arg(value_parser = parse_width)]
     pub width: Option<usize>,
@@ -59,7 +76,7 @@ fn parse_seconds_as_ns(text: &str) -> Result<u64> {
 fn parse_width(text: &str) -> Result<usize> {
     match text.parse() {
         Ok(columns @ 20..=10_000) => Ok(columns),
-        _ => bail!("expected a number of columns from 20 to 10000"),
+        _ => bail!("expected a width from 20 to 10000 characters"),
     }
 }
 

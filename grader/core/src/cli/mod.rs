@@ -78,20 +78,19 @@ pub fn version() -> String {
     format!("{} ({})", env!("CARGO_PKG_VERSION"), commit().unwrap_or("unknown commit"))
 }
 
-/// Grades distributed-systems labs: builds a submission, runs every test many times, and reports
-/// which tests pass, which fail, and which are flaky, and how often.
+/// Grades distributed-systems labs. `grader` builds a submission, runs each test as often as you
+/// choose, and reports which tests pass, fail or are flaky (fail only in some runs).
 #[derive(Debug, Parser)]
 #[command(name = "grader", version = version(), max_term_width = 100)]
-#[command(
-    after_help = "`grader help COMMAND` lists a command's options. The manual is in docs/ of the \
-                  release archive, and in toolkit/docs/ of a starter in Rust. Begin with \
-                  student.md, student-go.md or instructor.md. Exit codes are in grader.md."
-)]
+#[command(after_help = "Run `grader help COMMAND` to see the options of a command.\n\n\
+                  The manual is in the folder docs/ of the release archive, and in toolkit/docs/ \
+                  of a Rust starter package. Start with student.md, student-go.md (for labs in \
+                  Go) or instructor.md. The exit codes are listed in grader.md.")]
 pub struct Cli {
-    /// The command.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
-    /// Options of every command.
+    /// The options that every command accepts.
     #[command(flatten)]
     pub global: GlobalArgs,
 }
@@ -128,22 +127,15 @@ where
 pub fn report_parse_error(error: &clap::Error) -> u8 {
     match error.kind() {
         ErrorKind::ValueValidation | ErrorKind::InvalidValue | ErrorKind::ArgumentConflict => {
-            let text = error.to_string();
-            let line = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-            let valid = match error.get(ContextKind::ValidValue) {
-                Some(ContextValue::Strings(valid)) if !valid.is_empty() => {
-                    format!(": expected one of {}", valid.join(", "))
-                }
-                _ => String::new(),
-            };
-            terminal::complain(&format!("{line}{valid}{}", env_var_suffix(error)));
+            let problem = describe_invalid_argument(error);
+            terminal::complain(&format!("{problem}{}", env_var_suffix(error)));
         }
         ErrorKind::MissingRequiredArgument
         | ErrorKind::MissingSubcommand
         | ErrorKind::InvalidSubcommand
         | ErrorKind::UnknownArgument => {
             terminal::complain(&format!(
-                "{}; see `{} --help`",
+                "{}. Run `{} --help` for usage",
                 describe_usage_error(error),
                 command_name(error)
             ));
@@ -154,15 +146,37 @@ pub fn report_parse_error(error: &clap::Error) -> u8 {
     error.exit_code() as u8
 }
 
-/// Returns a suffix such as ` (from GRADER_COUNT)` if the invalid value came from an environment
-/// variable. Otherwise returns an empty string.
+/// Describes the invalid value or the conflicting arguments in `error`, in one line.
+fn describe_invalid_argument(error: &clap::Error) -> String {
+    let text = error.to_string();
+    let mut line = text.lines().next().unwrap_or_default().trim_start_matches("error: ").to_owned();
+    // Replace clap's single quotes with backticks, which all other messages use.
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::PriorArg] {
+        if let Some(ContextValue::String(word)) = error.get(kind) {
+            line = line.replacen(&format!("'{word}'"), &format!("`{word}`"), 1);
+        }
+    }
+    match (error.get(ContextKind::ValidValue), error.get(ContextKind::PriorArg)) {
+        (Some(ContextValue::Strings(valid)), _) if !valid.is_empty() => {
+            format!("{line}: expected one of {}", valid.join(", "))
+        }
+        // If several arguments conflict, clap lists them below the first line.
+        (_, Some(ContextValue::Strings(others))) => {
+            format!("{} `{}`", line.trim_end_matches(':'), others.join("` or `"))
+        }
+        _ => line,
+    }
+}
+
+/// Returns a suffix that names the environment variable from which the invalid value came. Returns
+/// an empty string if the value did not come from a variable.
 fn env_var_suffix(error: &clap::Error) -> String {
     let text = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
     let (argument, value) = (text(ContextKind::InvalidArg), text(ContextKind::InvalidValue));
     let flag = argument.split_whitespace().next().and_then(|flag| flag.strip_prefix("--"));
     let variable = flag.map(|flag| format!("GRADER_{}", flag.to_uppercase().replace('-', "_")));
     match variable.filter(|name| std::env::var(name).is_ok_and(|actual| actual == value)) {
-        Some(name) => format!(" (from {name})"),
+        Some(name) => format!(" (the value comes from the environment variable {name})"),
         None => String::new(),
     }
 }
@@ -175,9 +189,10 @@ fn describe_usage_error(error: &clap::Error) -> String {
         _ => Vec::new(),
     };
     let (problem, suggestions) = match error.kind() {
-        ErrorKind::MissingSubcommand => return "a command is missing".to_owned(),
+        ErrorKind::MissingSubcommand => return "no command was given".to_owned(),
         ErrorKind::MissingRequiredArgument => {
-            return format!("missing: {}", context_values(ContextKind::InvalidArg).join(" "));
+            let missing = context_values(ContextKind::InvalidArg).join("` and `");
+            return format!("this command needs `{missing}`");
         }
         ErrorKind::InvalidSubcommand => {
             let word = context_values(ContextKind::InvalidSubcommand).concat();
@@ -185,13 +200,13 @@ fn describe_usage_error(error: &clap::Error) -> String {
             let is_top_level = command_name(error) == "grader";
             let suggestions =
                 if is_top_level { help::suggest_commands(&word, similar) } else { similar };
-            (format!("there is no command {word}"), suggestions)
+            (format!("there is no command `{word}`"), suggestions)
         }
         _ => {
             let flag = context_values(ContextKind::InvalidArg).concat();
             let suggestions = help::suggest_command_for_flag(&flag).into_iter();
             (
-                format!("unexpected argument {flag}"),
+                format!("unexpected argument `{flag}`"),
                 suggestions.chain(context_values(ContextKind::SuggestedArg)).collect(),
             )
         }
@@ -199,7 +214,9 @@ fn describe_usage_error(error: &clap::Error) -> String {
     if suggestions.is_empty() {
         problem
     } else {
-        format!("{problem} (did you mean {}?)", suggestions.join(" or "))
+        // Some suggestions already have backticks.
+        let names: Vec<&str> = suggestions.iter().map(|name| name.trim_matches('`')).collect();
+        format!("{problem} (did you mean `{}`?)", names.join("` or `"))
     }
 }
 
@@ -233,7 +250,10 @@ impl SubmissionSources {
         if let [first, second, ..] = names[..] {
             return Err(Cli::command().error(
                 ErrorKind::ArgumentConflict,
-                format!("--{first} and --{second} exclude each other: each names what is graded"),
+                format!(
+                    "--{first} and --{second} cannot be used together, because both select the \
+                     code to test. Remove one of the two options"
+                ),
             ));
         }
         let is_selected = |id| names.is_empty() || names.contains(&id);
@@ -248,57 +268,57 @@ impl SubmissionSources {
 pub enum Command {
     /// Build a submission, run its tests and report the results
     Run(RunArgs),
-    /// Run the tests again after each change to the submission, until Ctrl-C
+    /// Rerun the tests each time the submission changes, until you press Ctrl-C
     Watch(RunArgs),
-    /// Grade a folder of submissions; run it again to continue where it stopped
+    /// Grade the submissions of a whole class, or resume an unfinished grading
     Class(ClassArgs),
-    /// List the suites and their tests
+    /// List the test suites and their tests
     List(ListArgs),
-    /// Search for a schedule and faults that break a cluster, and shrink what is found
+    /// Search for bugs with random faults, and reduce each failure to a small example
     Explore(ExploreArgs),
-    /// Repeat one run exactly, usually one that failed
+    /// Repeat one run of a test exactly, to debug a failure
     Replay(ReplayArgs),
     /// Show a saved report, or convert it to other formats
     Report(ReportArgs),
-    /// Join the parts of a session that several machines made with --shard
+    /// Combine the results of `grader run --shard` from several machines
     Merge(MergeArgs),
-    /// Write what a cluster or a CI service needs to share the work of one command
+    /// Generate scripts that split a command across a compute cluster or CI jobs
     Cluster(ClusterArgs),
-    /// Compare two reports: what got better or worse, beyond noise
+    /// Compare two reports, and show which tests got significantly better or worse
     Compare(CompareArgs),
-    /// List past sessions
+    /// List the stored results (sessions) of earlier `grader run` commands
     History(HistoryArgs),
-    /// Show a past session, or convert its report to other formats
+    /// Show the report of an earlier `grader run`, or convert it to other formats
     Show(ShowArgs),
-    /// Measure how fast the toolkit is on this machine
+    /// Measure how fast `grader` builds submissions and runs tests on this machine
     Bench(BenchArgs),
-    /// Check the suites: do they catch known bugs, and accept correct solutions?
+    /// Check that the test suites catch known bugs and pass correct solutions
     Audit(AuditArgs),
-    /// Talk to a server written in any language, and say what it does wrong
+    /// Check that a server in any language follows the JSON-lines protocol of `grader`
     Check(CheckArgs),
-    /// Check whether a history from Jepsen, or in its format, is linearizable
+    /// Check whether a history of operations in Jepsen's format is linearizable
     Linearizable(LinearizableArgs),
-    /// Create a starter package for a lab
+    /// Create a package with the starter code for a lab
     New(NewArgs),
-    /// Add or renew the dev container, CI files and autograders in an existing folder
+    /// Add or update the dev container, CI files and autograders in an existing folder
     Setup(SetupArgs),
-    /// Repair a package's link to the toolkit, after a move to another machine or grader
+    /// Relink a package to the lab libraries after you change machines or update grader
     Link(LinkArgs),
-    /// Open the documentation of the crates that solutions and labs are written with
+    /// Open the API documentation of the Rust crates that solutions and labs use
     Docs(DocsArgs),
-    /// Check what this machine has for grading, and say how to get what is missing
+    /// Check that this machine can build and run tests, and show how to fix problems
     Doctor(DoctorArgs),
-    /// Install Go, and make autograders for labs in Go
+    /// Install Go, or create an autograder for a lab in Go
     #[command(subcommand)]
     Go(GoCommand),
-    /// Print a script that completes commands and options in your shell
+    /// Print a tab-completion script for your shell
     Completions(CompletionsArgs),
-    /// Write manual pages
+    /// Write man pages for all commands to a folder
     Man(ManArgs),
     /// Build the program that a package's `cargo test` runs, and print its path
     #[command(hide = true)]
     TestProgram(LinkArgs),
-    /// Build the toolkit ahead of its use, for the scripts that install and release it
+    /// Prebuild the toolkit (used by the install and release scripts)
     #[command(hide = true, subcommand)]
     Toolkit(ToolkitCommand),
 }
@@ -335,38 +355,56 @@ impl Command {
     }
 }
 
-/// Options of every command.
+/// The options that every command accepts.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Global options")]
 pub struct GlobalArgs {
-    /// When to use colours; `NO_COLOR` is respected
+    /// When to use colours in the output [default: auto]
+    ///
+    /// `auto` respects the environment variable `NO_COLOR`.
     #[arg(long, global = true, env = "GRADER_COLOR", value_name = "WHEN", hide_env_values = true)]
     pub color: Option<Color>,
-    /// In reports, also show what each test cost and which properties held
+    /// Show more detail in reports
+    ///
+    /// This adds the resources that each test used, and the properties (such as election safety)
+    /// that held.
     #[arg(short, long, global = true, env = "GRADER_VERBOSE", hide_env_values = true)]
     #[arg(value_parser = BoolishValueParser::new(), conflicts_with = "quiet")]
     pub(crate) verbose: bool,
-    /// Print failures and the verdict, and nothing else: no progress, no heading
+    /// Print only the failures and the final verdict
     #[arg(short, long, global = true, env = "GRADER_QUIET", hide_env_values = true)]
     #[arg(value_parser = BoolishValueParser::new())]
     pub quiet: bool,
-    /// Settings file [default: the nearest grader.toml, from the current folder upwards]
+    /// Read the settings from this file
+    ///
+    /// By default, `grader` uses the first `grader.toml` that it finds in the current folder or in
+    /// a parent folder.
     #[arg(long, global = true, env = "GRADER_CONFIG", value_name = "FILE", hide_env_values = true)]
     pub config: Option<PathBuf>,
-    /// Use the settings under [profile.NAME] in the settings file, which win over the others there
+    /// Use this profile from the settings file
+    ///
+    /// The settings under `[profile.NAME]` override the other settings in the file.
     #[arg(long, global = true, env = "GRADER_PROFILE", value_name = "NAME")]
     #[arg(hide_env_values = true)]
     pub profile: Option<String>,
-    /// Folder in which past sessions are kept [default: ~/.local/state/grader/history]
+    /// Folder that stores the results of earlier `grader run` commands
+    ///
+    /// The default is `~/.local/state/grader/history`.
     #[arg(long, global = true, env = "GRADER_HISTORY", value_name = "DIR", hide_env_values = true)]
     pub history: Option<PathBuf>,
-    /// How to show progress: bars (press a key to see what each worker is doing), plain lines, or
-    /// nothing [default: bars on a terminal, plain lines elsewhere]
+    /// How to show progress [default: auto]
+    ///
+    /// `bar` shows progress bars, `plain` prints lines of text, and `none` shows no progress.
+    /// `auto` means `bar` on a terminal, and `plain` otherwise. While the bars are shown, press a
+    /// key to see which tests are running.
     #[arg(long, global = true, env = "GRADER_PROGRESS", value_name = "auto|bar|plain|none")]
     #[arg(hide_env_values = true, hide_possible_values = true)]
     pub progress: Option<ProgressMode>,
-    /// How strictly to confine a submission: `require` refuses to run unless every protection is
-    /// available, `auto` uses those that the machine has, `off` uses none [default: auto]
+    /// How strictly to sandbox the submission [default: auto]
+    ///
+    /// The sandbox limits what the submission's code can do on this machine. `auto` uses every
+    /// protection that the machine supports. `require` refuses to run unless all protections are
+    /// available. `off` turns the sandbox off.
     #[arg(
         long,
         global = true,
@@ -376,7 +414,10 @@ pub struct GlobalArgs {
     )]
     #[arg(hide_possible_values = true)]
     pub sandbox: Option<SandboxMode>,
-    /// Folder of the toolkit [default: the one that came with this command]
+    /// Use the toolkit in this folder
+    ///
+    /// The toolkit is the set of crates that tests and submissions are built with. The default is
+    /// the toolkit that came with this `grader`.
     #[arg(long, global = true, env = "GRADER_TOOLKIT", value_name = "DIR", hide_env_values = true)]
     pub toolkit: Option<PathBuf>,
 }
@@ -392,35 +433,45 @@ impl GlobalArgs {
     }
 }
 
-/// Which submission.
+/// The options that select the submission.
 #[derive(Clone, Debug, Default, Args)]
 pub struct SubmissionArgs {
-    /// Folder, zip or tar.gz file of the submission: a Rust package with `pub fn submission()`, a
-    /// Go package with the course's tests, or servers with a `node.toml` [default: the current
-    /// folder; at the root of a clone of the toolkit, its reference solutions]
+    /// The submission to test [default: the current folder]
+    ///
+    /// Give a folder, a zip file or a tar.gz file. It must contain a Rust package with
+    /// `pub fn submission()`, a Go package for the course's tests, or servers in any language with
+    /// a `node.toml`. At the root of a clone of the toolkit's repository, the default is the
+    /// reference solutions.
     #[arg(
         short = 'S',
         long,
         env = "GRADER_SUBMISSION",
-        value_name = "DIR",
+        value_name = "PATH",
         hide_env_values = true
     )]
     pub submission: Option<PathBuf>,
-    /// For single files in Rust.
+    /// The option that specifies the starter package.
     #[command(flatten)]
     pub starter: StarterArgs,
-    /// For labs in Go.
+    /// The options for labs in Go.
     #[command(flatten)]
     pub go: GoArgs,
-    /// Servers in any language: the command that starts one, such as 'python3 raft.py'; it is
-    /// started in the submission's folder
+    /// Command that starts one server, such as 'python3 raft.py'
+    ///
+    /// Use this option for servers in any language that follow the JSON-lines protocol (see
+    /// languages.md in the manual). The command runs in the submission's folder.
     #[arg(long, env = "GRADER_NODE", value_name = "COMMAND", hide_env_values = true)]
     #[arg(conflicts_with_all = ["harness", "reference"])]
     pub node: Option<String>,
-    /// Build nothing: run this test program, which was built from a package before
+    /// Run this prebuilt test program instead of building a submission
+    ///
+    /// The program must have been built from a submission's package earlier.
     #[arg(long, env = "GRADER_HARNESS", value_name = "FILE", hide_env_values = true)]
     pub harness: Option<PathBuf>,
-    /// Use the course's reference solution, or else those in a clone of the toolkit
+    /// Test the reference solution instead of a submission
+    ///
+    /// The reference solution is your course's known-good solution. If the course has none,
+    /// `grader` uses the solutions in a clone of the toolkit's repository.
     #[arg(long)]
     pub reference: bool,
 }
@@ -432,41 +483,64 @@ impl SubmissionArgs {
     }
 }
 
-/// The world in which a test runs.
+/// The options for the conditions of each run: the clock, the scheduling policy, the isolation,
+/// logging and limits.
 #[derive(Debug, Default, Args)]
-#[command(next_help_heading = "Run conditions")]
 pub struct WorldArgs {
-    /// Run on the simulated clock, or in real time on real threads [default: sim]
+    /// Use the simulated clock or the real clock [default: sim]
+    ///
+    /// With `sim`, time and threads are simulated, so a run does not wait for its timers and can be
+    /// replayed exactly. With `real`, the test runs in real time on the operating system's threads,
+    /// and every run is different.
     #[arg(long, env = "GRADER_CLOCK", value_name = "sim|real", hide_env_values = true)]
     pub clock: Option<Clock>,
-    /// How the simulated scheduler picks the next thread: `fifo`; `random` or `random:N` (delay a
-    /// thread at one in N decisions; 0 for never); `pct` or `pct:D:L` (D priority changes over L
-    /// steps) [default: random]
+    /// How the simulator chooses the next thread [default: random]
+    ///
+    /// `fifo` runs threads in the order in which they became ready.
+    ///
+    /// `random` chooses any ready thread, and sometimes delays a thread. `random:N` adds a delay at
+    /// about one in N scheduling decisions, and `random:0` adds no delays.
+    ///
+    /// `pct` (probabilistic concurrency testing) gives the threads random priorities. `pct:D:L`
+    /// changes a priority D times within the first L steps.
     #[arg(long, env = "GRADER_POLICY", value_name = "POLICY", hide_env_values = true)]
     pub policy: Option<Policy>,
-    /// Whether servers have processes of their own.
+    /// The option that gives each server a separate process.
     #[command(flatten)]
     pub isolation: batch::IsolationArgs,
-    /// How much to log: 0 nothing, 1 info, 2 debug, 3 to 10 the submission's trace messages, 11 and
-    /// above the network's as well [default: 0]
+    /// How much to log, from 0 (nothing) to 11 [default: 0]
+    ///
+    /// Level 1 logs the submission's errors, warnings and info messages. Level 2 adds its debug
+    /// messages, and levels 3 to 10 add its trace messages. Levels 11 and above also log the
+    /// network's messages.
     #[arg(long, env = "GRADER_VLEVEL", value_name = "N", hide_env_values = true)]
     pub vlevel: Option<u8>,
-    /// Fail a run after this many seconds on its clock [default: the test's own limit]
+    /// Fail a run that takes longer than this many seconds
+    ///
+    /// The limit is in simulated seconds, unless you use `--clock real`. By default, each test uses
+    /// its own limit.
     #[arg(long, env = "GRADER_TIME_LIMIT", value_name = "SECONDS", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub time_limit: Option<Seconds>,
-    /// Fail a run that sends more RPCs than this [default: the test's own limit]
+    /// Fail a run that sends more than N RPCs
+    ///
+    /// By default, each test uses its own limit.
     #[arg(long, env = "GRADER_RPC_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     #[arg(value_parser = values::parse_amount)]
     pub rpc_limit: Option<u64>,
-    /// Fail a run that sends more bytes than this [default: the test's own limit]
+    /// Fail a run that sends more than N bytes
+    ///
+    /// By default, each test uses its own limit.
     #[arg(long, env = "GRADER_BYTE_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     #[arg(value_parser = values::parse_amount)]
     pub byte_limit: Option<u64>,
-    /// Fail a run in which more threads than this poll in a loop instead of waiting; 0 allows none.
-    /// Simulated clock only [default: no limit, just a warning]
+    /// Fail a run in which more than N threads busy-wait
+    ///
+    /// A thread busy-waits if it polls in a loop instead of blocking. Use 0 to forbid busy-waiting.
+    /// This limit applies only on the simulated clock. By default, busy-waiting only causes a
+    /// warning.
     #[arg(long, env = "GRADER_BUSY_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     #[arg(value_parser = values::parse_amount)]
@@ -485,17 +559,24 @@ impl WorldArgs {
     }
 }
 
-/// Which tests to run, how often and how.
+/// The options that select the tests and control how they are run.
 #[derive(Debug, Default, Args)]
 pub struct TestArgs {
-    /// Names of suites and tests. Where they are given, the settings file selects none.
+    /// Names of suites and tests from the command line. If there are any, they replace the
+    /// selection in the settings file.
     #[arg(skip)]
     pub names: Vec<String>,
-    /// Run only this suite; repeat for more [default: every suite that the submission implements]
+    /// Run only this suite (can be repeated)
+    ///
+    /// A suite is a group of tests, such as `part2`. By default, `grader` runs every suite that the
+    /// submission implements.
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
     #[arg(value_delimiter = ',')]
     pub suites: Vec<String>,
-    /// Run only tests whose id or course name matches this regular expression
+    /// Run only the tests that match this regular expression
+    ///
+    /// The expression is matched against each test's ID, such as `part3/figure8`, and against the
+    /// name that the test has in the original course.
     #[arg(
         long,
         visible_alias = "run",
@@ -505,6 +586,8 @@ pub struct TestArgs {
     )]
     pub test: Option<String>,
     /// Run each test this many times [default: 1]
+    ///
+    /// Each run uses a different seed, so more runs can find rarer bugs.
     #[arg(long, short = 'n', env = "GRADER_COUNT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub count: Option<Count>,
@@ -513,43 +596,48 @@ pub struct TestArgs {
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     #[arg(overrides_with = "no_fail_fast")]
     pub fail_fast: Option<bool>,
-    /// Keep going after failures (the default)
+    /// Continue after a failure (this is the default)
     #[arg(long, visible_alias = "no-failfast", overrides_with = "fail_fast")]
     pub(crate) no_fail_fast: bool,
-    /// How many at a time, and from which seed.
+    /// The options for the number of parallel runs and the base seed.
     #[command(flatten)]
     pub batch: BatchArgs,
-    /// Afterwards, explore as `grader explore` does, for a time (10s) or a number of runs (500runs,
-    /// the same ones for everybody). A violation fails the test explore/any-scenario
-    #[arg(long, env = "GRADER_EXPLORE", value_name = "HOW LONG", hide_env_values = true)]
+    /// After the tests, search for bugs with random faults
+    ///
+    /// This is the same search as `grader explore`. Give a time, such as `10s`, or a number of
+    /// runs, such as `500runs`. For grading, use a number of runs, so that every submission gets
+    /// equally many. If the search finds a violation, the test `explore/any-scenario` fails.
+    #[arg(long, env = "GRADER_EXPLORE", value_name = "TIME|RUNS", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub explore: Option<ExploreLimit>,
-    /// Build everything that the runs need, but run nothing
+    /// Build the submission and the tests, but run nothing
     #[arg(long)]
     pub no_run: bool,
-    /// What to do when no test matches [default: fail]
+    /// What to do if no test is selected [default: fail]
     #[arg(long, env = "GRADER_NO_TESTS", value_name = "ACTION", hide_env_values = true)]
     pub no_tests: Option<NoTests>,
-    /// The world in which a test runs.
+    /// The options for the conditions of each run, such as the clock and the limits.
     #[command(flatten)]
     pub world: WorldArgs,
-    /// Fail a suite when one run of each of its selected tests takes more than this in total, in
-    /// seconds on the clock in use. Suites that a course times together count as one [default: the
-    /// course's own limit]
+    /// Fail a suite that takes longer than this many seconds
+    ///
+    /// The limit applies to the total time of one run of each selected test in the suite. It is in
+    /// simulated seconds, unless you use `--clock real`. If a course has one limit for several
+    /// suites, their times are added up. The default is the course's own limit.
     #[arg(long, env = "GRADER_SUITE_TIME_LIMIT", value_name = "SECONDS", hide_env_values = true)]
-    #[arg(help_heading = "Run conditions", allow_hyphen_values = true)]
+    #[arg(allow_hyphen_values = true)]
     pub suite_time_limit: Option<Seconds>,
 }
 
 /// How strictly the processes of a submission are sandboxed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum SandboxMode {
-    /// By all protections, or nothing is run.
+    /// Use all protections, and refuse to run if any protection is unavailable.
     Require,
-    /// By those that the machine offers.
+    /// Use the protections that the machine supports.
     #[default]
     Auto,
-    /// By none.
+    /// Use no protections.
     Off,
 }
 
@@ -566,11 +654,11 @@ impl From<SandboxMode> for confine::Mode {
 /// The action to take if no test matches the selection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum NoTests {
-    /// Exit with 0, silently.
+    /// Exit with code 0, without a warning.
     Pass,
-    /// Warn, and exit with 0.
+    /// Print a warning, and exit with code 0.
     Warn,
-    /// Report an error, and exit with 4.
+    /// Print an error, and exit with code 4.
     #[default]
     Fail,
 }
@@ -616,10 +704,25 @@ mod tests {
             let error = parse(line.split(' ')).expect_err("it does not fit");
             format!("{}; {}", describe_usage_error(&error), command_name(&error))
         };
-        assert_eq!(error_text("grader new raft"), "missing: <PATH>; grader new");
+        assert_eq!(error_text("grader new raft"), "this command needs `<PATH>`; grader new");
         assert_eq!(
             error_text("grader run --cuont 5"),
-            "unexpected argument --cuont (did you mean --count?); grader run"
+            "unexpected argument `--cuont` (did you mean `--count`?); grader run"
+        );
+    }
+
+    #[test]
+    fn invalid_and_conflicting_arguments_are_quoted() {
+        let error_text = |line: &str| {
+            describe_invalid_argument(&parse(line.split(' ')).expect_err("the line is invalid"))
+        };
+        assert_eq!(
+            error_text("grader run --count 0"),
+            "invalid value `0` for `--count <N>`: expected a whole number, 1 or more"
+        );
+        assert_eq!(
+            error_text("grader run --shard 1/2 --rerun-failed --confirm"),
+            "the argument `--shard <K/N>` cannot be used with `--rerun-failed` or `--confirm`"
         );
     }
 }

@@ -7,17 +7,19 @@ use clap::builder::BoolishValueParser;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use reports::format::{self, Format};
 
-/// Where reports go; `-` is standard output, which has room for one.
+/// The options that select report formats and their files. The file name `-` means standard output,
+/// which only one report can use.
 #[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Reports")]
 #[expect(clippy::doc_markdown, reason = "clap shows it as it is")]
 pub struct OutputArgs {
     #[command(flatten)]
     pub files: ReportFiles,
     /// How to report flaky tests in JUnit XML [default: fail]
+    ///
+    /// A test is flaky if some of its runs pass and others fail.
     #[arg(long, env = "GRADER_JUNIT_FLAKY", value_name = "VERDICT", hide_env_values = true)]
     pub(crate) junit_flaky: Option<JunitFlaky>,
-    /// In GitHub Actions: print annotations, and add to the summary of the step
+    /// Write annotations and a job summary for GitHub Actions
     #[arg(long, env = "GRADER_GITHUB", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub github: Option<bool>,
@@ -46,7 +48,11 @@ impl ReportFiles {
 impl Args for ReportFiles {
     fn augment_args(command: Command) -> Command {
         command.args(format::ALL.iter().map(|&Format { name, help, .. }| {
-            let flag = Arg::new(name).long(name).help(help);
+            let long_help = format!(
+                "{help}\n\nIf FILE is `-`, the report goes to standard output, and messages go to \
+                 standard error."
+            );
+            let flag = Arg::new(name).long(name).help(help).long_help(long_help);
             let variable = format!("GRADER_{}", name.to_uppercase().replace('-', "_"));
             let flag = flag.env(variable).hide_env_values(true);
             flag.value_name("FILE").value_parser(value_parser!(PathBuf))
@@ -73,10 +79,10 @@ impl FromArgMatches for ReportFiles {
 /// How a flaky test is reported in `JUnit` XML.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum JunitFlaky {
-    /// As failed.
+    /// Report a flaky test as failed.
     #[default]
     Fail,
-    /// As passed, with its failed runs listed.
+    /// Report a flaky test as passed, and list its failed runs.
     Pass,
 }
 

@@ -8,48 +8,62 @@ use clap::Args;
 
 use crate::language::Language;
 
-/// `grader new`.
+/// The arguments of `grader new`.
 #[derive(Debug, Args)]
 pub struct NewArgs {
-    /// The lab: raft, kv, weather, bank, mapreduce, all, or a course's; or `lab` for a new lab
+    /// The lab to create starter code for
+    ///
+    /// The built-in labs are raft, kv, weather, bank and mapreduce. You can also give `all`, or the
+    /// name of one of your course's own labs. Instructors can give the word `lab` to create a
+    /// template for a new lab.
     pub lab: String,
-    /// Folder for the package; it must be new or empty
+    /// Folder for the package, which must be new or empty
     pub path: PathBuf,
-    /// Name of the package [default: the folder's]
+    /// Name of the package [default: the name of the folder]
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
-    /// Write servers in this language instead of Rust: python, go or java
+    /// Use this language instead of Rust: python, go or java
     #[arg(long, value_name = "LANGUAGE")]
     pub language: Option<&'static Language>,
-    /// Also create files for automatic grading: github, gitlab, gradescope or classroom50; repeat
-    /// for more
-    #[arg(long, value_name = "WHERE", value_delimiter = ',')]
+    /// Also create the files for this CI or autograding service
+    ///
+    /// The service is github, gitlab, gradescope or classroom50. Repeat the option for several
+    /// services.
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
     pub ci: Vec<CiService>,
-    /// Add a rust-toolchain.toml that selects the Rust with which only the package's own code is
-    /// compiled; needs the release archive
+    /// Pin the Rust version that this `grader` was built with
+    ///
+    /// This adds a `rust-toolchain.toml` to the package. With that Rust version, `grader` can use
+    /// its precompiled libraries, and compiles only your own code. This option needs the prebuilt
+    /// `grader` from the release archive.
     #[arg(long, conflicts_with = "language")]
     pub pin_rust: bool,
 }
 
-/// `grader setup`.
+/// The arguments of `grader setup`.
 #[derive(Debug, Args)]
 pub struct SetupArgs {
-    /// Folder of the package, or of the course in Go
+    /// Folder of the package, or of the course's Go code
     #[arg(default_value = ".")]
     pub path: PathBuf,
-    /// Also add files for automatic grading: github, gitlab, gradescope or classroom50; repeat for
-    /// more. Those that are there are always renewed
-    #[arg(long, value_name = "WHERE", value_delimiter = ',')]
+    /// Also add the files for this CI or autograding service
+    ///
+    /// The service is github, gitlab, gradescope or classroom50. Repeat the option for several
+    /// services. The files of services that you added earlier are updated even without this option.
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
     pub ci: Vec<CiService>,
-    /// The lab whose suites are run, as for `grader new` [default: what the package implements]
+    /// The lab whose tests the CI jobs and autograders run
+    ///
+    /// Use the same lab names as for `grader new`. The default is the lab that you last gave with
+    /// this option, or otherwise the labs that the package implements.
     #[arg(long, value_name = "LAB")]
     pub lab: Option<String>,
 }
 
-/// `grader link`.
+/// The arguments of `grader link`.
 #[derive(Debug, Args)]
 pub struct LinkArgs {
-    /// The package's folder
+    /// Folder of the package
     #[arg(default_value = ".")]
     pub path: PathBuf,
 }

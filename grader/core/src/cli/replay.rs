@@ -10,59 +10,90 @@ use scenario::Scenario;
 use super::values::{Count, Seed, TimeSpan};
 use super::{LogArgs, SubmissionArgs, WorldArgs};
 
-/// `grader replay`.
+/// The arguments of `grader replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// The report with the failure to replay: a file written by `grader run --json`, or a session
-    /// as `grader show` names it [default: the latest session with a failure]
+    /// The report or session that contains the failure to replay
+    ///
+    /// Give a file that `grader run --json` wrote, or a session such as `latest` or `latest~1`. A
+    /// session is the stored result of one `grader run`. The default is the latest session that has
+    /// a failure. The replay uses the same submission and options as the failed run, unless you
+    /// override them.
     #[arg(conflicts_with = "seed")]
     pub report: Option<PathBuf>,
-    /// With --seed, the full id of the test to run. Without it, choose only among failures of tests
-    /// that match this regular expression
+    /// The test to replay
+    ///
+    /// With --seed, give the full ID of the test, such as `part3/figure8`. Without --seed, give a
+    /// regular expression. `grader` then chooses only among the failures of matching tests.
     #[arg(long, value_name = "TEST", group = "named")]
     pub test: Option<String>,
-    /// Run this scenario, as `grader explore` prints it, instead of a test
+    /// Run this scenario instead of a test (needs --seed)
+    ///
+    /// A scenario is a sequence of faults and client commands, in the format that `grader explore`
+    /// prints. For example: 'servers 3; until 3s; 1 submit; 1.002 crash leader; 2 start'.
     #[arg(long, value_name = "SCENARIO", conflicts_with = "report")]
     #[arg(requires = "seed", group = "named")]
     pub scenario: Option<Scenario>,
-    /// Replay this failure of the report, counted from 1 in the order shown [default: 1]
+    /// Replay failure number N of the report [default: 1]
+    ///
+    /// Failures are numbered from 1, in the order in which the report shows them.
     #[arg(long, value_name = "N", conflicts_with = "seed", allow_hyphen_values = true)]
     pub failure: Option<Count>,
-    /// Seed of the run: decimal, or hexadecimal with 0x
+    /// Seed of the run to replay (needs --test or --scenario)
+    ///
+    /// A seed is a number that determines the random choices of a run, such as the order of threads
+    /// and which messages are lost. Each failure in a report comes with a replay command that
+    /// contains its seed. Write the seed in decimal, or in hexadecimal with the prefix `0x`.
     #[arg(long, value_name = "SEED", requires = "named", allow_hyphen_values = true)]
     pub seed: Option<Seed>,
-    /// The mark of the run that failed, as its replay line has it. The replay then says whether it
-    /// is the same run
-    #[arg(long, value_name = "MARK", requires = "seed")]
+    /// Fingerprint of the failed run, to compare the replay with
+    ///
+    /// The fingerprint is optional, and does not change the run. The replay command that is printed
+    /// with a failure already includes it. In `3fa91c:2/50`, `3fa91c` is the fingerprint, and
+    /// `2/50` means that 2 of the test's 50 runs failed in this way.
+    ///
+    /// After you edit your code, the same seed may give a different run. `grader` uses the
+    /// fingerprint to tell you whether the replay was the same run, with the same failure.
+    #[arg(long, value_name = "FINGERPRINT", requires = "seed")]
     pub was: Option<Mark>,
-    /// Find the moment at which the failure became likely: continue the run from many moments with
-    /// other seeds, and show what happened there
+    /// Find the moment in the run at which the failure became likely
+    ///
+    /// `grader` repeats the run up to many different moments, and continues from each moment with
+    /// other seeds. It then shows the events after which many more of these runs fail.
     #[arg(long, conflicts_with_all = ["debug", "log"])]
     pub why: bool,
-    /// End the search of --why after this time: 60s, 10m, or a number of seconds [default: 60s]
+    /// Time limit for the search of --why [default: 60s]
+    ///
+    /// Write the time as `60s`, `10m` or a number of seconds.
     #[arg(long = "for", value_name = "TIME", requires = "why", allow_hyphen_values = true)]
     pub time: Option<TimeSpan>,
-    /// Make the run under gdb (Rust) or pdb (Python), without limits on wall time.
-    /// It needs a terminal, and runs the submission outside the sandbox
+    /// Replay the run in a debugger: gdb for Rust, pdb for Python
+    ///
+    /// This option needs a terminal, and turns off the limits on wall-clock time. The submission
+    /// runs outside the sandbox, so debug only code that you trust.
     #[arg(long)]
     pub debug: bool,
-    /// For a lab in Go: the day on which the simulated clock begins [default: the report's, or that
-    /// of new runs]
+    /// Start date of the simulated clock (Go labs only)
+    ///
+    /// The default is the date in the report, or otherwise the date that `grader run` uses.
     #[arg(long, value_name = "YYYY-MM-DD")]
     pub date: Option<StartDate>,
-    /// Write every event of the run to this file, as lines of JSON
+    /// Write all events of the run to this file, as JSON lines
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
-    /// Write a web page with a timeline of the run to this file, even if the run passes
+    /// Write a web page with a timeline of the run to this file
+    ///
+    /// The page is written even if the run passes.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
-    /// Which submission [default without --seed: the report's].
+    /// The options that select the submission. Without `--seed`, the defaults come from the report.
     #[command(flatten)]
     pub submission: SubmissionArgs,
-    /// The events that are shown.
+    /// The options that print the log and filter its events.
     #[command(flatten)]
     pub log: LogArgs,
-    /// The world in which the test runs [default without --seed: the report's].
+    /// The options for the conditions of the run. Without `--seed`, the defaults come from the
+    /// report.
     #[command(flatten)]
     pub world: WorldArgs,
 }

@@ -9,48 +9,64 @@ use super::batch::ShardArgs;
 use super::values::TimeSpan;
 use super::{OutputArgs, SubmissionArgs, TestArgs};
 
-/// `grader run`.
+/// The arguments of `grader run` and `grader watch`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// The suites and tests to run: a suite's id (part2), or any part of a test's name (figure8)
-    /// [default: all that the submission implements]
+    /// The suites or tests to run
+    ///
+    /// A suite is a group of tests. Give a suite ID (`part2`), a lab (`raft`), or any part of a
+    /// test's name (`figure8`). `grader list` shows the names. By default, `grader` runs the tests
+    /// of every part that the submission implements.
     #[arg(value_name = "NAME", value_delimiter = ',')]
     pub names: Vec<String>,
-    /// Which submission.
+    /// The options that select the submission.
     #[command(flatten)]
     pub submission: SubmissionArgs,
-    /// Which tests, how often and how.
+    /// The options that select the tests and control how they are run.
     #[command(flatten)]
     pub tests: TestArgs,
-    /// Run only the tests that did not pass in the latest session of this submission, with the same
-    /// number of runs and the same seeds; if all passed, run all tests
+    /// Run only the tests that did not pass last time
+    ///
+    /// The tests are taken from the latest `grader run` of this submission. They are run with the
+    /// same seeds and the same number of runs as before. If no test failed, all tests are run.
     #[arg(long, conflicts_with = "shard")]
     pub rerun_failed: bool,
-    /// In a lab in Go, try failures that strike at least half of a test's runs on the real clock,
-    /// as is always done where points are given
+    /// Recheck frequent failures on the real clock (Go labs only)
+    ///
+    /// If at least half of a test's simulated runs fail, the test is also run on the real clock. If
+    /// it never fails there, the test passes and is marked as disputed. `grader` does this check by
+    /// default when it awards points.
     #[arg(long, conflicts_with = "shard")]
     pub(crate) confirm: bool,
-    /// The part of the runs that is made.
+    /// The option that selects a shard of the runs.
     #[command(flatten)]
     pub shard: ShardArgs,
-    /// File for the runs of this shard [default: part-K-of-N.jsonl]
+    /// File for this shard's results [default: part-K-of-N.jsonl]
+    ///
+    /// Pass the files of all shards to `grader merge`.
     #[arg(long, env = "GRADER_PART", value_name = "FILE", hide_env_values = true)]
     #[arg(requires = "shard")]
     pub part: Option<PathBuf>,
-    /// Time limit for the whole session, including the build: 90s, 10m, or a number of seconds.
-    /// After it no run is started, and the report says what is missing
+    /// Time limit for building the submission and running all tests
+    ///
+    /// After this time, no more runs are started, and the report shows which tests are incomplete.
+    /// Write the time as `90s`, `10m` or a number of seconds.
     #[arg(long, env = "GRADER_SESSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub session_time: Option<TimeSpan>,
-    /// Where reports go.
+    /// The options that select report formats and their files.
     #[command(flatten)]
     pub outputs: OutputArgs,
-    /// Do not keep this session in the history
-    #[arg(long, env = "GRADER_NO_HISTORY", hide_env_values = true, help_heading = "Reports")]
+    /// Do not store the results in the history
+    ///
+    /// Normally, the results of each `grader run` are stored as a session, which `grader show`,
+    /// `grader replay` and `grader compare` can read later.
+    #[arg(long, env = "GRADER_NO_HISTORY", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub no_history: Option<bool>,
-    /// Folder for the logs of failed runs [default: a new one in the toolkit's target folder]
+    /// Folder for the logs of failed runs
+    ///
+    /// The default is a new folder under `target/grader/logs` of the toolkit.
     #[arg(long, env = "GRADER_LOGS", value_name = "DIR", hide_env_values = true)]
-    #[arg(help_heading = "Reports")]
     pub logs: Option<PathBuf>,
 }

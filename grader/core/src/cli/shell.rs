@@ -5,17 +5,21 @@ use std::path::PathBuf;
 use clap::Args;
 use clap_complete::Shell;
 
-/// `grader completions`.
+/// The arguments of `grader completions`.
 #[derive(Debug, Args)]
 pub struct CompletionsArgs {
-    /// The shell. For bash, save the script as ~/.local/share/bash-completion/completions/grader
+    /// The shell to print the completion script for
+    ///
+    /// For bash, save the script as `~/.local/share/bash-completion/completions/grader`.
     pub shell: Shell,
 }
 
-/// `grader man`.
+/// The arguments of `grader man`.
 #[derive(Debug, Args)]
 pub struct ManArgs {
-    /// The folder for the pages, such as ~/.local/share/man/man1. Each command gets one
+    /// Folder for the man pages, such as `~/.local/share/man/man1`
+    ///
+    /// Each command gets its own page.
     #[arg(value_name = "DIR")]
     pub folder: PathBuf,
 }

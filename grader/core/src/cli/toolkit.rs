@@ -7,17 +7,17 @@ use clap::Subcommand;
 /// The subcommands of `grader toolkit`.
 #[derive(Debug, Subcommand)]
 pub enum ToolkitCommand {
-    /// Build or unpack all that submissions are linked to
+    /// Build or unpack the libraries that submissions are linked against
     Build {
-        /// Also the suites, for a course's own labs
+        /// Also build the test suites, which a course's own labs need
         #[arg(long)]
         suites: bool,
     },
-    /// Write a copy of this command that brings the judge and those libraries along
+    /// Write a copy of `grader` that includes the compiled test program and libraries
     Pack {
-        /// The new executable
+        /// Path of the new executable
         out: PathBuf,
-        /// Do not compress them
+        /// Do not compress the included test program and libraries
         #[arg(long)]
         store: bool,
     },

@@ -47,7 +47,8 @@ impl FromStr for Seed {
             Some(digits) if !digits.starts_with('+') => u64::from_str_radix(digits, 16).ok(),
             _ => text.parse().ok(),
         };
-        number.map(Self).context("expected a number below 2^64, decimal or 0x and hexadecimal")
+        let message = "expected a whole number below 2^64, such as `42` or `0x2a`";
+        number.map(Self).context(message)
     }
 }
 
@@ -59,7 +60,7 @@ impl fmt::Display for Seed {
 
 /// Parses a non-negative integer, such as a limit on RPCs or bytes. Underscores are ignored.
 pub(crate) fn parse_amount(text: &str) -> Result<u64> {
-    text.replace('_', "").parse().ok().context("expected a whole number")
+    text.replace('_', "").parse().ok().context("expected a whole number, 0 or more")
 }
 
 /// A number of seconds that is greater than 0 and at most one year.
@@ -71,9 +72,12 @@ impl Seconds {
     const MAX: f64 = 31_536_000.0;
 
     fn new(seconds: f64) -> Result<Self> {
-        ensure!(seconds > 0.0, "expected seconds without a unit, above 0, such as 10");
+        ensure!(
+            seconds > 0.0,
+            "expected a positive number of seconds without a unit, such as `10`"
+        );
         let max = Self::MAX;
-        ensure!(seconds <= max, "expected at most {max} seconds, which is a year");
+        ensure!(seconds <= max, "expected at most {max} seconds (one year)");
         Ok(Self(seconds))
     }
 }
@@ -100,7 +104,7 @@ impl FromStr for TimeSpan {
         let span = seconds.or_else(|| humantime::parse_duration(text).ok());
         span.filter(|span| !span.is_zero())
             .map(Self)
-            .context("expected a time above 0: `60s`, `10m`, or a number of seconds")
+            .context("expected a positive duration, such as `60s`, `10m` or a number of seconds")
     }
 }
 
@@ -124,7 +128,7 @@ impl FromStr for ExploreLimit {
             None if text.parse::<f64>().is_ok() => None,
             None => text.parse().ok().map(|TimeSpan(time)| Self::Time(time)),
         };
-        limit.context("expected a time (`10s`) or a number of runs (`500runs`)")
+        limit.context("expected a duration such as `10s`, or a number of runs such as `500runs`")
     }
 }
 
@@ -146,14 +150,14 @@ impl FromStr for Probability {
 
     fn from_str(text: &str) -> Result<Self> {
         let chance = text.parse().ok().filter(|chance| *chance > 0.0 && *chance < 1.0);
-        chance.map(Self).context("expected a number above 0 and below 1")
+        chance.map(Self).context("expected a probability greater than 0 and less than 1")
     }
 }
 
 /// Parses the number of servers in a cluster.
 pub fn parse_server_count(text: &str) -> Result<usize> {
     let number = text.trim().parse().ok().filter(|number| (1..=MAX_SERVERS).contains(number));
-    number.with_context(|| format!("expected numbers of servers from 1 to {MAX_SERVERS}: `3,5,7`"))
+    number.with_context(|| format!("expected cluster sizes from 1 to {MAX_SERVERS}, such as `3,5`"))
 }
 
 /// The optional kinds of faults that an exploration injects, as given by `--faults`.
@@ -179,7 +183,7 @@ impl FromStr for Faults {
 impl<'de> Deserialize<'de> for Seed {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
-        #[serde(untagged, expecting = "expected a number below 2^64, or text with one")]
+        #[serde(untagged, expecting = "expected a whole number below 2^64, with or without quotes")]
         enum RawSeed {
             Number(u64),
             Text(String),

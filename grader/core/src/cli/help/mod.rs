@@ -1,4 +1,8 @@
-//! Groups the commands in `grader --help`, and suggests corrections for unknown commands and flags.
+//! Builds the help of `grader`, and suggests corrections for unknown commands and flags.
+
+mod layout;
+mod option_groups;
+mod pages;
 
 use std::fmt::Write;
 
@@ -17,7 +21,7 @@ const SYNONYMS: [(&str, &str); 4] =
 /// Returns the clap command with a help template that groups the subcommands by audience. By
 /// default, clap prints all subcommands in one list.
 pub(super) fn command_with_grouped_help() -> Command {
-    let command = Cli::command();
+    let command = layout::arrange_help(Cli::command());
     let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
     let others = visible_subcommands(&command).map(Command::get_name);
     let others: Vec<&str> = others

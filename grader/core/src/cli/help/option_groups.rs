@@ -1,0 +1,67 @@
+//! Groups the options of all commands by task, for the headings of `--help`.
+
+/// Each heading with the long names of its options, in the order in which `--help` shows them.
+///
+/// The table applies to every command. A command's `HelpPage` can move an option to the command's
+/// own group, which comes first. Every visible option must be in one of the two places.
+pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
+    (
+        "Choose and repeat tests",
+        &[
+            "suite",
+            "count",
+            "fail-fast",
+            "no-fail-fast",
+            "test",
+            "rerun-failed",
+            "seed",
+            "jobs",
+            "explore",
+            "no-run",
+            "no-tests",
+        ],
+    ),
+    ("Choose the submission", &["submission", "starter", "reference", "node", "harness"]),
+    ("Review grades", &["answer", "explain", "repair", "take-over"]),
+    ("Export grades", &["export", "assignment"]),
+    ("Shrink a failing scenario", &["no-shrink", "shrink-for", "shrink-runs"]),
+    (
+        "Filter the output of --log",
+        &["server", "from", "to", "only", "level", "target", "all", "width"],
+    ),
+    (
+        "Write reports",
+        &[
+            "out",
+            "html",
+            "json",
+            "markdown",
+            "csv",
+            "tap",
+            "junit",
+            "junit-flaky",
+            "github",
+            "gradescope",
+            "classroom50",
+            "github-classroom",
+            "logs",
+            "no-history",
+        ],
+    ),
+    ("Control how tests run", &["clock", "policy", "isolation", "vlevel"]),
+    (
+        "Set limits",
+        &[
+            "time-limit",
+            "rpc-limit",
+            "byte-limit",
+            "busy-limit",
+            "suite-time-limit",
+            "session-time",
+            "submission-time",
+            "deadline",
+        ],
+    ),
+    ("Labs in Go", &["tests", "race", "confirm", "date"]),
+    ("Use several machines", &["shard", "part", "costs", "merge"]),
+];
