@@ -5,8 +5,8 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     if std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system != "linux") {
         println!(
-            "cargo::error=the labs run only on Linux; on macOS and Windows, work in the starter \
-             package's dev container, as its README.md says"
+            "cargo::error=the labs run only on Linux. On macOS or Windows, use the dev container \
+             of the starter package. See the README.md in that package for instructions"
         );
     }
 }

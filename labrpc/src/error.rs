@@ -21,8 +21,11 @@ use labrt::diagnosis::{self, Clue};
 ///     Err(RpcError::Failed) => "try again".into(),
 ///     Err(RpcError::NoMethod(message) | RpcError::Codec(message)) => message,
 /// };
-/// assert_eq!(call("Raft.Vote"), "server \"1\" has no method \"Raft.Vote\"; it has Raft.Term");
-/// assert!(call("Raft.Term").starts_with("Raft.Term: reply cannot be decoded as "));
+/// assert_eq!(
+///     call("Raft.Vote"),
+///     "server \"1\" has no method \"Raft.Vote\". Registered RPC methods: Raft.Term"
+/// );
+/// assert!(call("Raft.Term").starts_with("cannot decode the reply of the RPC `Raft.Term` as "));
 /// network.delete_server("1");
 /// assert_eq!(call("Raft.Term"), "try again");
 /// ```
@@ -31,7 +34,7 @@ pub enum RpcError {
     /// No reply arrived. Possible causes are a lost request or reply, a disabled or unconnected
     /// client end, and a server that was removed. The caller cannot know whether the handler has
     /// run.
-    #[error("the call failed: no reply")]
+    #[error("the RPC failed, because no reply arrived")]
     Failed,
     /// The server is running, but has no such service or method. The error message lists the
     /// server's methods. This error is also returned if a method needs the sender's ID, but the
@@ -74,13 +77,14 @@ impl RpcError {
     pub fn keep_as_clue(&self, place: Option<&Location<'_>>) {
         let suspect = match self {
             Self::Failed => return,
-            Self::NoMethod(_) => "the method's name",
-            Self::Codec(_) => "the types",
+            Self::NoMethod(_) => "the method name",
+            Self::Codec(_) => "the argument and reply types",
         };
         if place.is_none_or(diagnosis::is_submissions) {
             let location_suffix = place.map(|place| format!(" at {place}")).unwrap_or_default();
             let code = format!(
-                "{suspect} in the call{location_suffix}, and where its handler is registered"
+                "{suspect} in the RPC call{location_suffix}, and in the code that registers the \
+                 RPC handler"
             );
             diagnosis::add_clue(Clue::new(format!("an RPC failed: {self}"), code));
         }
@@ -93,7 +97,7 @@ impl RpcError {
         cause: &postcard::Error,
     ) -> Self {
         Self::Codec(format!(
-            "{method}: {} of type {} cannot be encoded: {cause}",
+            "cannot encode the {} of the RPC `{method}` (type `{}`): {cause}",
             kind.noun(),
             type_name::<T>(),
         ))
@@ -106,7 +110,7 @@ impl RpcError {
         cause: &postcard::Error,
     ) -> Self {
         Self::Codec(format!(
-            "{method}: {} cannot be decoded as {}: {cause}",
+            "cannot decode the {} of the RPC `{method}` as the type `{}`: {cause}",
             kind.noun(),
             type_name::<T>(),
         ))

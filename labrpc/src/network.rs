@@ -95,7 +95,7 @@ impl Network {
         let name = name.into();
         let id = self.0.routing_table().make_end(name.clone());
         let Some(id) = id else {
-            panic!("the network has an end named {name:?} already");
+            panic!("the network already has a `ClientEnd` named {name:?}. Choose a different name");
         };
         record(TraceEvent::MakeEnd, id.0, 0, format_args!("{name}"));
         let network = self.0.clone();
@@ -165,7 +165,7 @@ impl Network {
                 TraceEvent::Disable,
                 id.0,
                 aborted.len(),
-                format_args!("{end}, cutting off {} calls", aborted.len()),
+                format_args!("{end}, aborting {} pending calls", aborted.len()),
             );
             aborted.fail_all();
         }
@@ -387,7 +387,12 @@ impl NetworkState {
 
     fn end_id(&self, name: &str) -> EndId {
         let id = self.routing_table().end_id(name);
-        id.unwrap_or_else(|| panic!("the network has no end named {name:?}"))
+        id.unwrap_or_else(|| {
+            panic!(
+                "the network has no `ClientEnd` named {name:?}. Create the `ClientEnd` with \
+                 `make_end` first"
+            )
+        })
     }
 
     /// Locks the table of one-way messages that may still get an answer.
@@ -465,7 +470,7 @@ impl ServerChange {
     /// instance.
     fn finish(self, event: TraceEvent, name: &str) {
         let aborted_count = self.aborted.len();
-        let text = format_args!("{name}, cutting off {aborted_count} calls");
+        let text = format_args!("{name}, aborting {aborted_count} pending calls");
         record(event, self.server.0, aborted_count, text);
         self.aborted.fail_all();
         drop(self.old_instance);

@@ -120,6 +120,6 @@ impl Request<'_> {
     }
 
     fn record_loss(&self, event: TraceEvent) {
-        record(event, self.call, 0, format_args!("the message does not arrive"));
+        record(event, self.call, 0, format_args!("the message was not delivered"));
     }
 }

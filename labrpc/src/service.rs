@@ -100,8 +100,10 @@ impl Service {
         name: &str,
         handle: impl Fn(usize, A) -> R + Send + Sync + 'static,
     ) -> Self {
-        let no_sender_message =
-            format!("{name} needs its sender; make the end with `ClientEnd::sent_by`");
+        let no_sender_message = format!(
+            "the RPC handler `{name}` needs the sender's ID, but the caller's `ClientEnd` has no \
+             ID. Set the ID with `ClientEnd::sent_by`"
+        );
         self.add_typed_method(name, move |sender, args| {
             Ok(handle(sender.ok_or_else(|| RpcError::NoMethod(no_sender_message.clone()))?, args))
         })

@@ -31,11 +31,12 @@ fn an_unknown_method_is_an_error_that_names_what_there_is() {
         assert!(matches!(messages[1], RpcError::NoMethod(_)));
         assert_eq!(
             messages[0].to_string(),
-            r#"server "doubler" has no method "Doubler.Triple"; it has Doubler.Double"#
+            "server \"doubler\" has no method \"Doubler.Triple\". Registered RPC methods: \
+             Doubler.Double"
         );
         assert_eq!(
             to_empty.call::<_, u64>(DOUBLE_METHOD, &1_u64).unwrap_err().to_string(),
-            r#"server "empty" has no method "Doubler.Double"; it has nothing"#
+            r#"server "empty" has no method "Doubler.Double". Registered RPC methods: none"#
         );
         assert_eq!(network.rpc_count("doubler"), 3, "the calls did arrive");
     });
@@ -50,16 +51,16 @@ fn a_message_of_another_type_is_an_error_that_names_method_and_type() {
         let end = connect_end(&network, "client", "doubler");
         let arguments = end.call::<_, u64>(DOUBLE_METHOD, &"many").unwrap_err();
         assert!(
-            arguments
-                .to_string()
-                .starts_with("Doubler.Double: arguments cannot be decoded as u64: "),
+            arguments.to_string().starts_with(
+                "cannot decode the arguments of the RPC `Doubler.Double` as the type `u64`: "
+            ),
             "{arguments}"
         );
         let reply = end.call::<_, (u64, u64)>(DOUBLE_METHOD, &1_u64).unwrap_err();
         assert!(
-            reply
-                .to_string()
-                .starts_with("Doubler.Double: reply cannot be decoded as (u64, u64): "),
+            reply.to_string().starts_with(
+                "cannot decode the reply of the RPC `Doubler.Double` as the type `(u64, u64)`: "
+            ),
             "{reply}"
         );
         assert!(matches!(reply, RpcError::Codec(_)));

@@ -86,7 +86,7 @@ fn changing_what_is_not_there() {
 }
 
 #[test]
-#[should_panic(expected = "the network has no end named \"nobody\"")]
+#[should_panic(expected = "the network has no `ClientEnd` named \"nobody\"")]
 fn connecting_an_unknown_end_is_the_drivers_bug() {
     Network::new().connect("nobody", "server");
 }

@@ -11,13 +11,13 @@ type LibraryError = Box<dyn std::error::Error + Send + Sync>;
 #[non_exhaustive]
 pub enum Error {
     /// The `no_new_privs` flag could not be set, so the process could gain new privileges.
-    #[error("cannot forgo new privileges: {0}")]
+    #[error("cannot prevent the process from gaining new privileges (`no_new_privs`): {0}")]
     Privileges(io::Error),
     /// The process runs as root and could not drop its capabilities.
-    #[error("cannot give up root's privileges: {0}")]
+    #[error("cannot drop the root privileges of the process: {0}")]
     Root(io::Error),
     /// The process could not switch to another user.
-    #[error("cannot become the user {id}: {error}")]
+    #[error("cannot switch to user ID {id}: {error}")]
     User {
         /// The user ID that the process tried to switch to.
         id: u32,
@@ -25,7 +25,7 @@ pub enum Error {
         error: io::Error,
     },
     /// A resource limit could not be set.
-    #[error("cannot limit {resource}: {error}")]
+    #[error("cannot set the resource limit `{resource}`: {error}")]
     Limit {
         /// Name of the rlimit resource, such as `Nofile`.
         resource: String,
@@ -33,16 +33,18 @@ pub enum Error {
         error: io::Error,
     },
     /// A private network namespace could not be set up.
-    #[error("this machine gives a program no network of its own: {0}")]
+    #[error(
+        "this machine does not allow a program to have a private network (a network namespace): {0}"
+    )]
     Network(io::Error),
     /// A private `/tmp` could not be mounted.
-    #[error("this machine gives a program no /tmp of its own: {0}")]
+    #[error("this machine does not allow a program to have a private `/tmp` folder: {0}")]
     Temp(io::Error),
     /// The parent-death signal could not be set, so the process could outlive its parent.
-    #[error("cannot ask to end with whoever started it: {0}")]
+    #[error("cannot configure the process to exit when its parent process exits: {0}")]
     Parent(io::Error),
     /// The parent process has already exited.
-    #[error("whoever started it has ended")]
+    #[error("the parent process has already exited")]
     Orphan,
     /// The landlock rules, which restrict file access, could not be created or enforced.
     #[error("landlock: {0}")]
@@ -54,16 +56,16 @@ pub enum Error {
     #[error("seccomp: {0}")]
     Seccomp(LibraryError),
     /// The process could not be prevented from reading the machine's clocks.
-    #[error("this machine cannot keep a clock from a program: {0}")]
+    #[error("this machine cannot prevent a program from reading the system clock: {0}")]
     Clocks(io::Error),
     /// The process could not open its own memory map in `/proc`, which some runtimes need to read.
-    #[error("its own entry in /proc cannot be read: {0}")]
+    #[error("the process cannot read its own memory map in `/proc`: {0}")]
     Entry(io::Error),
     /// The path of the current executable could not be determined.
-    #[error("no executable: {0}")]
+    #[error("cannot find the path of the current executable: {0}")]
     Executable(io::Error),
     /// The launcher could not execute the target program.
-    #[error("cannot start {}: {error}", program.display())]
+    #[error("cannot start the program `{}`: {error}", program.display())]
     Program {
         /// Path of the program that could not be executed.
         program: OsString,

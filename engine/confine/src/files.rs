@@ -18,13 +18,15 @@ pub enum Unreadable {
     #[error("is not a regular file")]
     NoFile,
     /// The path is a symlink, and the caller does not allow symlinks.
-    #[error("is a symbolic link; hand in the file itself")]
+    #[error(
+        "is a symbolic link, which is not allowed. Replace the link with the actual file or folder"
+    )]
     Link,
     /// The file is larger than the size limit. The value is that limit, in bytes.
-    #[error("is longer than {}", format_size(*.0))]
+    #[error("is larger than the size limit of {}", format_size(*.0))]
     TooLong(u64),
     /// The file is not valid UTF-8.
-    #[error("is not UTF-8 text")]
+    #[error("is not valid UTF-8 text")]
     NoText,
     /// The operating system returned an I/O error.
     #[error("cannot be read: {0}")]
@@ -114,10 +116,10 @@ mod tests {
         fs::write(&file, vec![b'x'; MAX_BYTES as usize]).expect("written");
         assert_eq!(bytes(&file, MAX_BYTES, Links::Refused).expect("read").len() as u64, MAX_BYTES);
         fs::write(&file, vec![b'x'; MAX_BYTES as usize + 1]).expect("written");
-        assert_eq!(error_message(&file), "is longer than 4 KiB");
+        assert_eq!(error_message(&file), "is larger than the size limit of 4 KiB");
         // Create a sparse file of 3 GiB, which uses no disk space.
         fs::File::create(&file).expect("made").set_len(3 << 30).expect("sparse");
-        assert_eq!(error_message(&file), "is longer than 4 KiB");
+        assert_eq!(error_message(&file), "is larger than the size limit of 4 KiB");
         fs::write(&file, [0xff]).expect("written");
         assert!(matches!(text(&file, MAX_BYTES, Links::Refused), Err(Unreadable::NoText)));
     }
@@ -144,7 +146,11 @@ mod tests {
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         fs::write(&file, "text").expect("written");
         symlink(&file, &link).expect("linked");
-        assert_eq!(error_message(&link), "is a symbolic link; hand in the file itself");
+        assert_eq!(
+            error_message(&link),
+            "is a symbolic link, which is not allowed. Replace the link with the actual file or \
+             folder"
+        );
         assert_eq!(text(&link, MAX_BYTES, Links::Followed).expect("read"), "text");
         let device_link = folder.path().join("endless");
         symlink("/dev/zero", &device_link).expect("linked");

@@ -80,7 +80,7 @@ pub fn obey_for_forks(config_json: &str) {
 
 fn parse_config(json: &[u8]) -> LaunchConfig {
     serde_json::from_slice(json).unwrap_or_else(|error| {
-        eprintln!("no order to confine a program: {error}");
+        eprintln!("cannot parse the sandbox configuration for the program: {error}");
         exit(FAILURE_EXIT_CODE)
     })
 }

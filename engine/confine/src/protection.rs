@@ -57,16 +57,16 @@ pub struct Protection {
 #[non_exhaustive]
 pub enum NotInForce {
     /// The sandbox is disabled with [`Mode::Off`](crate::Mode::Off).
-    #[error("switched off")]
+    #[error("the sandbox is disabled")]
     SwitchedOff,
     /// This binary has not called `launch_if_asked`, so it cannot start confined programs.
     #[error(
-        "this binary cannot be a launcher: its `main` does not begin with \
-         `confine::launch_if_asked()`"
+        "this binary cannot start sandboxed programs, because its `main` function does not call \
+         `confine::launch_if_asked()` first"
     )]
     NoLauncher,
     /// The subprocess that tests the machine's sandbox features did not return a result.
-    #[error("the launcher could not test it: {0}")]
+    #[error("cannot detect whether this machine supports the protection: {0}")]
     Untested(String),
     /// The operating system is not Linux.
     #[error("only Linux is supported")]
@@ -76,14 +76,14 @@ pub enum NotInForce {
     Refused(String),
     /// Only TCP connections can be blocked, because seccomp is unavailable. The value is the reason
     /// why seccomp is unavailable.
-    #[error("{0}; landlock refuses TCP only")]
+    #[error("{0}. Without seccomp, landlock can block only TCP connections")]
     OnlyTcp(Box<NotInForce>),
     /// No folder for temporary files is accessible to other users, so a job cannot use a separate
     /// user ID.
-    #[error("no folder for temporary files is open to other users")]
+    #[error("this machine has no temporary folder that other users can access")]
     NoOpenFolder,
     /// Programs keep running as root, and some resource limits do not apply to root.
-    #[error("the kernel does not count root's processes")]
+    #[error("programs run as root, and the kernel does not limit the number of processes for root")]
     StaysRoot,
 }
 

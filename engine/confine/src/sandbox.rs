@@ -29,7 +29,7 @@ const MIN_ABI_FOR_TCP: u32 = 4;
 
 /// The error for a machine that lacks some protections when all protections are required.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("this machine cannot confine a submission as required: {}", .0.join("; "))]
+#[error("the sandbox is required, but this machine lacks these protections: {}", .0.join("; "))]
 pub struct Unavailable(Vec<String>);
 
 /// The protections that this machine can enforce. They are detected once, by trying each of them.
@@ -105,7 +105,7 @@ impl Sandbox {
         let clocks = features.seccomp.clone().and_then(|()| features.clocks.clone());
         let id = features.id.clone();
         let id = id.map(|id| {
-            id.map(|()| format!("from {} to {}", JOB_USER_IDS.start(), JOB_USER_IDS.end()))
+            id.map(|()| format!("user IDs {} to {}", JOB_USER_IDS.start(), JOB_USER_IDS.end()))
         });
         let limits = launcher_status.clone().and_then(|_| match id {
             Some(Err(_)) => Err(NotInForce::StaysRoot),
@@ -115,7 +115,13 @@ impl Sandbox {
             (Kind::Files, Some(files)),
             (Kind::Network, Some(network)),
             (Kind::SystemCalls, Some(calls)),
-            (Kind::Clocks, Some(clocks.map(|()| "seccomp and the processor".to_owned()))),
+            (
+                Kind::Clocks,
+                Some(
+                    clocks
+                        .map(|()| "seccomp, and disabling the CPU's timestamp counter".to_owned()),
+                ),
+            ),
             (Kind::UserId, id),
             (Kind::Limits, Some(limits)),
             (Kind::CleanStart, Some(launcher_status)),
@@ -208,7 +214,10 @@ impl Protection {
 fn describe_landlock(abi: u32) -> String {
     match abi {
         ..MIN_ABI_FOR_RENAME => {
-            format!("landlock, ABI {abi}, too old to protect runs that write files")
+            format!(
+                "landlock, ABI {abi} (this version is too old to protect test runs that write \
+                 files)"
+            )
         }
         _ => format!("landlock, ABI {abi}"),
     }
@@ -388,7 +397,7 @@ mod tests {
         // The test binary of this library does not call `launch_if_asked`, so it cannot be a
         // launcher.
         let message = Sandbox::new(Mode::Require).unwrap_err().to_string();
-        assert!(message.contains("cannot be a launcher"), "{message}");
+        assert!(message.contains("cannot start sandboxed programs"), "{message}");
         let sandbox = Sandbox::new(Mode::Auto).unwrap();
         assert!(sandbox.protections().iter().all(|protection| !protection.in_force()));
         let job = sandbox.job().unwrap();

@@ -37,7 +37,8 @@ impl UserId {
         }
         let (first, last) = (JOB_USER_IDS.start(), JOB_USER_IDS.end());
         Err(io::Error::other(format!(
-            "all user ids from {first} to {last} are taken by other jobs"
+            "no user ID is free for the sandbox. Other sandboxed jobs are using all IDs from \
+             {first} to {last}"
         )))
     }
 

@@ -106,7 +106,8 @@ impl<'a> Walk<'a> {
     fn read_folder(&mut self, folder: &Path, relative: &Path) -> io::Result<()> {
         for entry in fs::read_dir(folder)? {
             if self.entries_read == self.limit {
-                let message = format!("more than {} files", self.limit);
+                let message =
+                    format!("the folder contains more than {} files and subfolders", self.limit);
                 return Err(io::Error::new(io::ErrorKind::QuotaExceeded, message));
             }
             self.entries_read += 1;
@@ -180,7 +181,14 @@ mod tests {
         assert_eq!(describe_entries(list(root, Links::Followed)), ["a", "b"]);
         assert_eq!(
             describe_entries(Walk::new(root, Links::Followed).limit(5)),
-            ["a", "b", "a/up", "a/up/a", "a/up/b", "more than 5 files"]
+            [
+                "a",
+                "b",
+                "a/up",
+                "a/up/a",
+                "a/up/b",
+                "the folder contains more than 5 files and subfolders"
+            ]
         );
         let missing = root.join("c");
         let list_error = list(&missing, Links::Refused).find_map(Result::err).expect("an error");

@@ -120,7 +120,12 @@ impl Submission {
             #[cfg(feature = "mapreduce")]
             mapreduce::process::KIND,
         ];
-        assert!(!builtin_kinds.contains(&C::KIND), "`{}` has a method of its own", C::KIND);
+        assert!(
+            !builtin_kinds.contains(&C::KIND),
+            "`{}` is a built-in lab, so `implement` cannot register it. Use the `Submission` \
+             method for that lab, such as `raft` or `bank`",
+            C::KIND
+        );
         Self { base: self.base.implement::<C, O>(make), ..self }
     }
 

@@ -77,7 +77,9 @@ pub(crate) fn main(harness: Harness, args: &Args) -> io::Result<ExitCode> {
                 results.insert(format!("checkers_percent_{suite}"), percent);
                 results.insert(format!("checkers_noise_{suite}"), noise);
             }
-            Err(error) => eprintln!("note: cannot measure the checkers in one process: {error}"),
+            Err(error) => eprintln!(
+                "note: cannot measure the overhead of the checkers in a single-process run: {error}"
+            ),
         }
     }
     output.write((serde_json::to_string(&results)? + "\n").as_bytes())?;
@@ -116,7 +118,9 @@ fn rpc_ns(config: Config, calls: u32) -> io::Result<f64> {
             if answer == Ok(i + 1) {
                 Ok(())
             } else {
-                Err(format!("{i} + 1 was answered with {answer:?}"))
+                Err(format!(
+                    "the benchmark's RPC to compute {i} + 1 returned the wrong result {answer:?}"
+                ))
             }
         })
     })?;
@@ -135,7 +139,7 @@ fn measure_world<E: std::fmt::Debug + Send + 'static>(
     });
     match outcome.end {
         End::Returned(Ok(())) => Ok(outcome.stats),
-        end => Err(io::Error::other(format!("a measurement went wrong: {end:?}"))),
+        end => Err(io::Error::other(format!("a benchmark run failed: {end:?}"))),
     }
 }
 

@@ -6,11 +6,11 @@ use labrt::world::Busy;
 use protocol::{Failure, FailureKind};
 
 /// Advice that is appended to each message about a busy-waiting thread.
-const ADVICE: &str = "let it sleep, or wait on a condition variable or a channel";
+const ADVICE: &str = "Add a sleep to the loop, or wait on a condition variable or a channel";
 
 /// Formats the warning for a busy-waiting thread.
 pub(crate) fn format_warning(busy: &Busy) -> String {
-    format!("busy wait: {} at {}; {ADVICE}", describe_thread(busy), busy.at)
+    format!("busy wait: {} (at {}). {ADVICE}", describe_thread(busy), busy.at)
 }
 
 /// Returns a failure if the number of busy-waiting threads exceeds `limit`.
@@ -18,7 +18,7 @@ pub(crate) fn check_limit(limit: Option<u64>, busy_threads: &[Busy]) -> Option<F
     let first = busy_threads
         .first()
         .filter(|_| limit.is_some_and(|limit| busy_threads.len() as u64 > limit))?;
-    let message = format!("{}; {ADVICE}", describe_thread(first));
+    let message = format!("{}. {ADVICE}", describe_thread(first));
     Some(Failure {
         location: Some(first.at.clone()),
         ..Failure::new(FailureKind::BusyWait, message)
@@ -28,7 +28,7 @@ pub(crate) fn check_limit(limit: Option<u64>, busy_threads: &[Busy]) -> Option<F
 fn describe_thread(busy: &Busy) -> String {
     let name =
         if busy.thread.is_empty() { "a thread" } else { &format!("thread `{}`", busy.thread) };
-    format!("{name} checks again and again instead of waiting")
+    format!("{name} checks a condition in a loop without blocking")
 }
 
 #[cfg(test)]
@@ -38,9 +38,9 @@ mod tests {
     #[test]
     fn it_is_a_warning_up_to_the_limit_and_a_failure_beyond() {
         let busy = Busy { thread: "applier".to_owned(), at: "src/apply.rs:7:9".to_owned() };
-        let expected = "busy wait: thread `applier` checks again and again instead of waiting at \
-                        src/apply.rs:7:9; let it sleep, or wait on a condition variable or a \
-                        channel";
+        let expected = "busy wait: thread `applier` checks a condition in a loop without blocking \
+                        (at src/apply.rs:7:9). Add a sleep to the loop, or wait on a condition \
+                        variable or a channel";
         assert_eq!(format_warning(&busy), expected);
         let busy_threads = [busy];
         assert!(

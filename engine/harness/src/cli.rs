@@ -18,7 +18,10 @@ const EXIT_NOT_PASSED: u8 = 100;
 
 /// The command line of a submission's binary, apart from what `cargo test` says to it.
 #[derive(Debug, Parser)]
-#[command(about = "Runs one test of the submission that is linked in", version)]
+#[command(
+    about = "Runs a single test on the submission that is compiled into this program",
+    version
+)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -102,7 +105,10 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         name == test.course_name || name == crate::full_id(suite, test)
     };
     let Some((suite, test)) = harness.tests().find(has_name) else {
-        let message = format!("there is no test `{name}`; `list` prints all tests");
+        let message = format!(
+            "there is no test `{name}`. Run this program with the `list` subcommand to see all \
+             tests"
+        );
         Cli::command().error(ErrorKind::InvalidValue, message).exit();
     };
     if let Err(reason) = runner::addresses::fix() {

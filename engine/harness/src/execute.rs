@@ -10,7 +10,7 @@ use labrpc::Network;
 use labrt::host;
 use labrt::trace;
 use labrt::waits::{explained, has_culprit};
-use labrt::world::{self, Config, End, Outcome};
+use labrt::world::{self, Config, End, Outcome, Stats};
 use nix::sys::resource::{UsageWho, getrusage};
 use node::program::NODE;
 use protocol::trace::TraceEvent;
@@ -47,7 +47,11 @@ pub(crate) struct SetupError(pub(crate) String);
 fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Record, SetupError> {
     let base_record = Record::passed(request);
     if request.command.is_some() && !cfg!(feature = "json-lines") {
-        return Err(SetupError("this judge was built without the feature `json-lines`".into()));
+        return Err(SetupError(
+            "this test program cannot run servers in other languages, because it was built without \
+             the Cargo feature `json-lines`"
+            .into(),
+        ));
     }
     #[cfg(feature = "json-lines")]
     if let Some(result) = crate::external_servers::run_special(harness, request) {
@@ -93,14 +97,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let failure =
         blame::attribute_failure(outcome.end, stats.time, context).map(|failure| match &nodes {
             Some(nodes) if is_verdict && outcome::is_lack_of_progress(failure.kind) => {
-                // Explain the failure with the nodes' threads, because the judge's threads are only
-                // waiting for the nodes.
-                let threads = nodes.threads();
-                if has_culprit(&threads, stats.time) {
-                    stats.clue = None;
-                }
-                let (message, details) = explained(failure.message, &threads, stats.time);
-                Failure { message, details, ..failure }
+                explain_with_node_threads(failure, nodes, &mut stats)
             }
             None if is_verdict && has_command && outcome::is_lack_of_progress(failure.kind) => {
                 Failure { details: Vec::new(), ..failure }
@@ -159,6 +156,17 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     Ok(finish_record(record, failure, tally, notes))
 }
 
+/// Explains a lack of progress with the threads of the `nodes`, because the judge's own threads are
+/// only waiting for the nodes. Drops the run's clue if the explanation already blames a thread.
+fn explain_with_node_threads(failure: Failure, nodes: &Nodes, stats: &mut Stats) -> Failure {
+    let threads = nodes.threads();
+    if has_culprit(&threads, stats.time) {
+        stats.clue = None;
+    }
+    let (message, details) = explained(failure.message, &threads, stats.time);
+    Failure { message, details, ..failure }
+}
+
 /// Returns the `requested` scheduling policy, with random delays disabled if `work` does not allow
 /// them.
 fn effective_policy(requested: Policy, work: &Work) -> Policy {
@@ -191,7 +199,9 @@ fn start_nodes(request: &Request, work: &Work) -> Result<Option<Arc<Nodes>>, Set
     };
     let nodes = Nodes::spawn(program, NODE, settings, &request.nonce);
     let path = program.path.display();
-    nodes.map(Some).map_err(|error| SetupError(format!("cannot start {path}: {error}")))
+    nodes.map(Some).map_err(|error| {
+        SetupError(format!("cannot start the submission's program `{path}`: {error}"))
+    })
 }
 
 /// Returns a closure that creates the submission. With `nodes`, the submission's objects run in
@@ -215,7 +225,10 @@ pub(crate) fn world_config(
     if let Some(required) = work.required_clock()
         && required != request.clock
     {
-        return Err(SetupError(format!("`{}` runs on the {required} clock only", request.test)));
+        return Err(SetupError(format!(
+            "test `{}` can run only on the `{required}` clock",
+            request.test
+        )));
     }
     let time_limit = time_limit_s
         .map(|limit| {
@@ -226,7 +239,7 @@ pub(crate) fn world_config(
         .transpose()?;
     if let Some(path) = &request.trace {
         File::create(path).map_err(|error| {
-            SetupError(format!("cannot write the trace to {}: {error}", path.display()))
+            SetupError(format!("cannot create the trace file `{}`: {error}", path.display()))
         })?;
     }
     // Random delays are meant for the submission's threads. If these threads run in other

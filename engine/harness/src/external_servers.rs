@@ -93,8 +93,8 @@ pub(crate) fn adapt_result(
         // Skip the determinism check. A run with a very short timer has so many events that
         // replaying them would only double the waiting time.
         Some(failure) if is_caused_by_timer(&failure) => {
-            let consequence =
-                (failure.kind != BusyWait).then(|| format!("then: {}", failure.message));
+            let consequence = (failure.kind != BusyWait)
+                .then(|| format!("the busy wait led to this failure: {}", failure.message));
             let failure = Failure {
                 kind: BusyWait,
                 message: timer.describe(),
@@ -175,14 +175,15 @@ impl SpecialRun<'_> {
     /// protocol or is not deterministic. A wrong result in the test itself causes at most a
     /// warning.
     fn check_protocol(&self, mode: Mode) -> Result<Record, SetupError> {
-        let command =
-            self.request.command.as_ref().ok_or_else(|| SetupError("no command".into()))?;
+        let command = self.request.command.as_ref().ok_or_else(|| {
+            SetupError("the request does not specify a command that starts the servers".into())
+        })?;
         let lives = Arc::new(Lives::default());
         // The servers are forked from a template process. Start that process on this thread,
         // because it exits together with the thread that spawned it.
-        lives
-            .template(command)
-            .map_err(|error| SetupError(format!("cannot start servers: {error}")))?;
+        lives.template(command).map_err(|error| {
+            SetupError(format!("cannot start the submission's servers: {error}"))
+        })?;
         let launcher = Launcher { command: command.clone(), lives: Arc::clone(&lives), mode };
         let test_failure = self.run_test(move || json_lines::submission(launcher))?;
         lives.stop();
@@ -196,7 +197,10 @@ impl SpecialRun<'_> {
             Some(failure) if failure.kind.says_nothing() => Some(failure),
             Some(Failure { message, .. }) => {
                 let test = self.test;
-                record.warnings.push(format!("{test} fails, so its rest was not tried: {message}"));
+                record.warnings.push(format!(
+                    "test `{test}` failed, so the protocol check did not cover the rest of that \
+                     test. The failure was: {message}"
+                ));
                 lives.unanswered().or_else(|| lives.retell(command, true))
             }
             None => lives.retell(command, true),
@@ -234,6 +238,8 @@ impl SpecialRun<'_> {
     /// Calls `write` with the path of the request's trace file, if the request has a trace file.
     fn write_trace(&self, write: impl FnOnce(&Path) -> io::Result<()>) -> Result<(), SetupError> {
         let result = self.request.trace.as_deref().map_or(Ok(()), write);
-        result.map_err(|error| SetupError(format!("cannot write the conversation: {error}")))
+        result.map_err(|error| {
+            SetupError(format!("cannot write the exchanged JSON lines to the trace file: {error}"))
+        })
     }
 }

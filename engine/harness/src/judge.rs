@@ -42,7 +42,8 @@ pub(crate) fn run(
     let program = match node_program() {
         None => Program::new(path),
         Some(_) if isolation == Isolation::None => {
-            let message = "the suites are not built for one process yet; set LAB_ISOLATION=none";
+            let message = "this build of the tests cannot run all servers in one process. To get a \
+                           build that can, run `LAB_ISOLATION=none cargo test`";
             return Err(io::Error::other(message));
         }
         Some(node) => {

@@ -14,7 +14,10 @@ pub(crate) fn failure_from_end(end: End<WorkResult>) -> Option<Failure> {
         End::Returned(Err(WorkError::Failed(failure))) => Some(failure),
         End::Returned(Err(WorkError::NotImplemented(name))) => Some(Failure::new(
             FailureKind::NotImplemented,
-            format!("`{name}` does not implement the contract that this suite tests"),
+            format!(
+                "the submission `{name}` does not implement the API that this suite tests. In a \
+                 Rust submission, check that `submission()` registers your implementation"
+            ),
         )),
         End::Ended(payload) => Some(failure_from_payload(payload)),
         End::Verdict(verdict) => Some(failure_from_verdict(verdict)),
@@ -39,7 +42,8 @@ fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
         .map(|failure| *failure)
         .or_else(|payload| payload.downcast::<PendingFailure>().map(|pending| (pending.0)()))
         .unwrap_or_else(|_| {
-            let message = "the run was ended from inside, but not by the test";
+            let message =
+                "code that is not part of the test ended the run by calling `labrt::world::end`";
             Failure::new(FailureKind::Check, message)
         })
 }

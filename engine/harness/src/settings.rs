@@ -64,9 +64,9 @@ impl FromStr for WarningPolicy {
 /// The error for an environment variable with an invalid value.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum InvalidVariable {
-    #[error("{name}={text}: expected {expected}")]
+    #[error("invalid value `{text}` for the environment variable `{name}`: expected {expected}")]
     Value { name: &'static str, text: String, expected: &'static str },
-    #[error("{name} is not valid text: expected {expected}")]
+    #[error("the environment variable `{name}` is not valid UTF-8: expected {expected}")]
     NotUnicode { name: &'static str, expected: &'static str },
 }
 
@@ -83,13 +83,14 @@ impl Settings {
             original_run: parse(
                 &get_var,
                 ORIGINAL_RUN_VAR,
-                "the mark of a replay line, such as 3fa91c:1/50",
+                "the fingerprint of a failed run, such as `3fa91c:1/50`. Copy the value from the \
+                 replay command",
             )?,
             clock: parse(&get_var, CLOCK_VAR, "`sim` or `real`")?.unwrap_or(Clock::Sim),
             policy: parse(
                 &get_var,
                 POLICY_VAR,
-                "`fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`",
+                "`fifo`, `random`, `random:N`, `pct` or `pct:DEPTH:LENGTH`",
             )?
             .unwrap_or_default(),
             isolation: parse(&get_var, ISOLATION_VAR, "`auto`, `full` or `none`")?
@@ -109,7 +110,7 @@ impl Settings {
     }
 }
 
-const EXPECTED_COUNT: &str = "a number of runs, at least 1";
+const EXPECTED_COUNT: &str = "the number of runs, which must be at least 1";
 
 fn parse<T: FromStr>(
     get_var: impl Fn(&str) -> Result<String, VarError>,
@@ -159,10 +160,22 @@ mod tests {
     #[test]
     fn what_is_wrong_is_named() {
         let error = read(COUNT_VAR, "0").unwrap_err().to_string();
-        assert_eq!(error, "LAB_COUNT=0: expected a number of runs, at least 1");
+        assert_eq!(
+            error,
+            "invalid value `0` for the environment variable `LAB_COUNT`: expected the number of \
+             runs, which must be at least 1"
+        );
         let error = read(CLOCK_VAR, "virtual").unwrap_err().to_string();
-        assert_eq!(error, "LAB_CLOCK=virtual: expected `sim` or `real`");
+        assert_eq!(
+            error,
+            "invalid value `virtual` for the environment variable `LAB_CLOCK`: expected `sim` or \
+             `real`"
+        );
         let error = read(WARNINGS_VAR, "1").unwrap_err().to_string();
-        assert_eq!(error, "LAB_WARNINGS=1: expected `allow` or `deny`");
+        assert_eq!(
+            error,
+            "invalid value `1` for the environment variable `LAB_WARNINGS`: expected `allow` or \
+             `deny`"
+        );
     }
 }

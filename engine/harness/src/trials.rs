@@ -61,7 +61,8 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         && let Err(reason) = runner::addresses::fix()
     {
         eprintln!(
-            "note: {reason}; a run may differ from its replay where a hash map's order shows"
+            "note: {reason}. A replay may differ from the original run if your code depends on the \
+             iteration order of a hash map"
         );
     }
     // Use many test threads by default, so that tests that mostly sleep can run in parallel. Each
@@ -100,7 +101,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
             let tests = tests().filter(|(suite, _)| is_shown(suite));
             let names = tests.flat_map(|(suite, test)| [suite.id, test.id, test.course_name]);
             let hint = spelling_hint(filter, names);
-            eprintln!("note: no test of the package's labs has `{filter}` in its name{hint}");
+            eprintln!("note: the filter `{filter}` does not match any test for this package{hint}");
         }
     }
     libtest_mimic::run(&apply_filters(arguments, &filters, &trials), trials).exit_code()
@@ -224,7 +225,10 @@ fn run_trial(
             let Settings { clock, policy, .. } = settings;
             if test.id == scenario::DRAWN_TEST && clock == Clock::Sim {
                 let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
-                let _ = write!(text, "\nshrink: grader explore --test {id} {run_flags}");
+                let _ = write!(
+                    text,
+                    "\nto shrink the failing scenario: grader explore --test {id} {run_flags}"
+                );
             }
             Failed::from(text)
         };
@@ -331,7 +335,7 @@ fn print_seeds(id: &str, first_seed: u64, settings: Settings) {
     let Settings { clock, count, .. } = settings;
     eprintln!(
         "{id}: {} {first_seed}, {} clock",
-        if count == 1 { "seed".to_owned() } else { format!("{count} runs from seed") },
+        if count == 1 { "seed".to_owned() } else { format!("{count} runs, starting with seed") },
         clock.name(),
     );
 }
@@ -358,7 +362,7 @@ fn failure_report(
     let clock_name = clock.name();
     let _ = write!(text, "\nrun {} of {count}, seed {seed}, {clock_name} clock", number + 1);
     if let Some(record) = &result.record {
-        let _ = write!(text, ": {}, {:.3} s wall", record.figures(), record.wall_s);
+        let _ = write!(text, ": {}, {:.3} s of wall-clock time", record.figures(), record.wall_s);
     }
     text.push('\n');
     text += &match vlevel {
@@ -375,7 +379,10 @@ fn failure_report(
     let line = cargo_test_command(variables, name, settings);
     let _ = write!(text, "\nreplay: {line}");
     if clock == Clock::Real {
-        return format!("{text}\n        with its log: {}=3", settings::VLEVEL_VAR);
+        return format!(
+            "{text}\n        To see the full log, also set `{}=3`",
+            settings::VLEVEL_VAR
+        );
     }
     let id = name.split("::").next().unwrap_or(name);
     let mut line =
@@ -387,6 +394,7 @@ fn failure_report(
         let _ = write!(line, " --was {mark}");
     }
     format!(
-        "{text}\nlog:    {line} --log\n        or with --why in place of --log, for a rare failure"
+        "{text}\nlog:    {line} --log\n        To search for the cause of a rare failure, replace \
+         `--log` with `--why`"
     )
 }

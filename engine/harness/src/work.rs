@@ -30,17 +30,29 @@ impl Work {
     /// Returns an error if the test is unknown, or if the scenario is invalid or has no explorer.
     pub(crate) fn find(harness: Harness, request: &Request) -> Result<Self, SetupError> {
         if let Some(scenario) = &request.scenario {
-            let scenario: Scenario =
-                scenario.parse().map_err(|error| SetupError(format!("no scenario: {error}")))?;
+            let scenario: Scenario = scenario
+                .parse()
+                .map_err(|error| SetupError(format!("cannot parse the scenario: {error}")))?;
             let explorer = harness.find_explorer(&request.test, &scenario).ok_or_else(|| {
                 SetupError(scenario.contract.as_ref().map_or_else(
-                    || "its `LAB` has no `explorer`".into(),
-                    |kind| format!("no `LAB` has an `explorer` for the contract `{kind}`"),
+                    || {
+                        "this lab cannot run scenarios, because its `LAB` definition has no \
+                         `explorer`. See docs/extending.md"
+                            .into()
+                    },
+                    |kind| {
+                        format!(
+                            "cannot run a scenario for the API `{kind}`, because no `LAB` \
+                             definition has an `explorer` for that API. See docs/extending.md"
+                        )
+                    },
                 ))
             })?;
             return Ok(Self::Scenario(explorer, scenario));
         }
-        let unknown_test = || SetupError(format!("this harness has no test `{}`", request.test));
+        let unknown_test = || {
+            SetupError(format!("the test program does not contain a test named `{}`", request.test))
+        };
         let (suite, test) = harness.find_test(&request.test).ok_or_else(unknown_test)?;
         Ok(Self::Test(suite, test))
     }

@@ -13,16 +13,26 @@ use serde_json::Value;
 const MAX_DEPTH: usize = 4;
 
 /// The message for parse errors that [`normalize_tokens`] may be able to fix.
-pub(crate) const UNSUPPORTED_TOKEN: &str = "a number, an escape or a tag is no EDN";
+pub(crate) const UNSUPPORTED_TOKEN: &str = "a number, an escape sequence or a tag is not valid EDN";
 
 /// Parses the first EDN value in `text`. Returns the value and the remaining text, or an error
 /// message.
 pub(crate) fn read(text: &str) -> Result<(Value, &str), String> {
     let (value, rest) = edn::read(text).map_err(|error| match error.code {
-        Code::UnexpectedEOF => "a bracket or a text is not closed, or a value is missing".into(),
-        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` closes nothing"),
-        Code::HashMapDuplicateKey | Code::SetDuplicateKey => "a key occurs twice".into(),
-        Code::InvalidChar | Code::InvalidKeyword => "a character or a keyword is no EDN".into(),
+        Code::UnexpectedEOF => {
+            "the input ends too early. A closing bracket, a closing quotation mark or a value is \
+             missing"
+                .into()
+        }
+        Code::UnmatchedDelimiter(bracket) => {
+            format!("found `{bracket}` without a matching opening bracket")
+        }
+        Code::HashMapDuplicateKey | Code::SetDuplicateKey => {
+            "a map or a set contains the same key twice".into()
+        }
+        Code::InvalidChar | Code::InvalidKeyword => {
+            "a character literal or a keyword is not valid EDN".into()
+        }
         _ => UNSUPPORTED_TOKEN.to_owned(),
     })?;
     Ok((edn_to_json(&value, MAX_DEPTH), rest))

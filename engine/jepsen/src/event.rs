@@ -25,17 +25,22 @@ impl Event {
     /// nemesis (its fault injector).
     pub(crate) fn new(mut fields: Value, line: u64) -> Result<Option<Self>, String> {
         let mut take = |name: &str| fields.get_mut(name).map(Value::take);
-        let mut required = |name: &str| take(name).ok_or_else(|| format!("`{name}` is missing"));
+        let mut required =
+            |name: &str| take(name).ok_or_else(|| format!("the field `{name}` is missing"));
         let keyword =
             |value: Value| value.as_str().unwrap_or("").trim_start_matches(':').to_owned();
         let process = required("process")?;
         let Some(process) = process.as_u64() else {
             let is_nemesis = keyword(process) == "nemesis";
-            return if is_nemesis { Ok(None) } else { Err("`process` is no number".to_owned()) };
+            return if is_nemesis {
+                Ok(None)
+            } else {
+                Err("the field `process` must be a non-negative integer or `nemesis`".to_owned())
+            };
         };
         let (kind, f) = (keyword(required("type")?), keyword(required("f")?));
         let Some(kind) = EVENT_TYPES.into_iter().find(|event_type| *event_type == kind) else {
-            return Err(format!("`type` is none of {}", EVENT_TYPES.join(", ")));
+            return Err(format!("the field `type` must be one of: {}", EVENT_TYPES.join(", ")));
         };
         let mut optional = |name: &str| take(name).filter(|value| !value.is_null());
         let (key, value) = (optional("key"), optional("value").unwrap_or_default());

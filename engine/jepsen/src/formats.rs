@@ -42,7 +42,7 @@ fn check_nesting(text: &str) -> Result<(), Malformed> {
         open += i64::from(b"[({".contains(&byte)) - i64::from(b"])}".contains(&byte));
         line += u64::from(byte == b'\n');
         if open > MAX_OPEN_BRACKETS {
-            return Err(Malformed { line, why: "values are nested too deeply".to_owned() });
+            return Err(Malformed { line, why: "the values are nested too deeply".to_owned() });
         }
     }
     Ok(())
@@ -108,7 +108,10 @@ fn parse_map(text: &str) -> Result<(Value, &str), String> {
     let object = objects.next().expect("the text has a brace");
     let object = object.map_err(|error| {
         let message = error.to_string();
-        format!("it is no JSON object: {}", message.split(" at line ").next().unwrap_or_default())
+        format!(
+            "the event is not a valid JSON object: {}",
+            message.split(" at line ").next().unwrap_or_default()
+        )
     })?;
     Ok((object, &text[objects.byte_offset()..]))
 }
@@ -152,7 +155,9 @@ fn parse_log_line(line: &str) -> Result<Option<Value>, String> {
         if has_log_level(line) && find_event_start(line).is_none() {
             return Ok(None);
         }
-        return Err("expected an EDN map, a JSON object, or process, :type, :f and value".into());
+        return Err("cannot parse this line. Expected an EDN map, a JSON object, or a Jepsen log \
+                    line with a process, a `:type`, an `:f` and a value"
+            .into());
     };
     let Ok(process) = process.parse::<u64>() else { return Ok(None) };
     let (f, rest) = edn::read(rest)?;

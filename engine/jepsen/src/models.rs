@@ -26,7 +26,7 @@ fn scalar_to_string(value: &Value) -> Result<String, String> {
         Value::Null => Ok(String::new()),
         Value::String(text) => Ok(text.clone()),
         Value::Number(number) => Ok(number.to_string()),
-        _ => Err("a key or a value is neither a text nor a number".to_owned()),
+        _ => Err("each key and each value must be a string or a number".to_owned()),
     }
 }
 
@@ -50,9 +50,11 @@ fn key_and_value(event: &Event) -> Result<(Option<String>, &Value), String> {
 /// key, but must not have a different key than `call`.
 fn read_result<'a>(call: &Event, event: &'a Event) -> Result<&'a Value, String> {
     match (key_and_value(call)?.0, key_and_value(event)?) {
-        (call_key, (Some(key), _)) if call_key.as_ref() != Some(&key) => {
-            Err(format!("the call in line {} is not for the key `{key}`", call.line))
-        }
+        (call_key, (Some(key), _)) if call_key.as_ref() != Some(&key) => Err(format!(
+            "this event returns a value for the key `{key}`, but the matching call in line {} does \
+             not read that key",
+            call.line
+        )),
         (_, (_, value)) => Ok(value),
     }
 }
@@ -65,12 +67,18 @@ impl Decode for KvDecoder {
 
     fn call(&self, invoke: &Event) -> Result<kv::Call, String> {
         let (key, value) = key_and_value(invoke)?;
-        let key = key.ok_or("`key` is missing; for one register, use the model `register`")?;
+        let key = key.ok_or(
+            "the field `key` is missing. If the history is for a single register, use the model \
+             `register`",
+        )?;
         match &*invoke.f {
             "get" | "read" => Ok(kv::Call::get(key)),
             "put" | "write" => Ok(kv::Call::put(key, scalar_to_string(value)?)),
             "append" => Ok(kv::Call::append(key, scalar_to_string(value)?)),
-            _ => Err("the model `kv` has only get, put and append".to_owned()),
+            _ => {
+                Err("the model `kv` supports only the operations `get`, `put` and `append`"
+                    .to_owned())
+            }
         }
     }
 
@@ -126,11 +134,17 @@ impl Decode for Registers<'_> {
             ("read", _) => Action::Read,
             ("write", _) => Action::Write(register_value(value)?),
             ("cas", Some([from, to])) => Action::Cas(register_value(from)?, register_value(to)?),
-            ("cas", _) => return Err("the value of a cas is a pair, as in [1 2]".to_owned()),
+            ("cas", _) => {
+                return Err(
+                    "the value of a `cas` operation must be a pair, such as `[1 2]`".to_owned()
+                );
+            }
             _ => {
-                return Err("the model `register` has only read, write and cas; for get, put and \
-                            append, use the model `kv`"
-                    .to_owned());
+                return Err(
+                    "the model `register` supports only the operations `read`, `write` and `cas`. \
+                     For `get`, `put` and `append`, use the model `kv`"
+                        .to_owned(),
+                );
             }
         };
         Ok(register::Call { key: key.unwrap_or_default(), action })

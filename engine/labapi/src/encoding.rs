@@ -24,8 +24,8 @@ const MAX_INPUTS: usize = 500;
 /// length, but invalid as the tag of an `Option` or an enum.
 const MAX_ONE_BYTE_VARINT: u8 = 127;
 
-const LIKELY_CAUSES: &str = "serde's `untagged`, `tag`, `flatten`, `skip_serializing_if` or a \
-                      one-sided `skip`, or a `serde_json::Value`";
+const LIKELY_CAUSES: &str = "the serde attributes `untagged`, `tag`, `flatten` and \
+    `skip_serializing_if`, a `skip` in only one direction, and `serde_json::Value`";
 
 /// Checks that the types of `C` can be serialized and deserialized. If a type fails the check, ends
 /// the run and reports an error in the course's test suite.
@@ -64,13 +64,13 @@ pub(crate) fn encode_test_value<T: Message>(value: &T) -> Vec<u8> {
 /// Returns the error message for data from an object that does not decode as `T`. `description`
 /// identifies the data, for example "an event".
 pub(crate) fn decode_error_message<T>(description: &str) -> String {
-    format!("{description} does not decode as `{}`", type_name::<T>())
+    format!("the test cannot decode {description} as the type `{}`", type_name::<T>())
 }
 
 fn reject_faulty_type(name: &str) -> ! {
     let message = format!(
-        "the contract's type `{name}` does not survive its encoding (postcard); remove \
-         {LIKELY_CAUSES} from it and from its fields"
+        "the type `{name}` of the lab's API cannot be serialized and deserialized with postcard. \
+         Remove any of these from the type and its fields: {LIKELY_CAUSES}"
     );
     labrt::world::end(Failure::of_suite(&message, None))
 }

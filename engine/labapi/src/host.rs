@@ -77,7 +77,7 @@ impl<C: Contract> ErasedObject for Arc<dyn Object<C>> {
     }
 }
 
-const SAME_CONTRACT: &str = "test and solution have the same contract";
+const SAME_CONTRACT: &str = "the test and the solution should use the same types for the lab's API";
 
 /// Wraps `make` in a type-erased factory, which decodes the `Init` value and encodes the object's
 /// events.
@@ -211,7 +211,7 @@ impl Process for Host {
 fn report_violation(name: &str, reason: &str) -> ! {
     // End the run explicitly, because a panic on the test's thread would be reported as a bug in
     // the test suite.
-    let message = format!("{name} broke its contract: {reason}");
+    let message = format!("{name} violated the lab's API: {reason}");
     labrt::world::end(Failure::new(FailureKind::Crash, message))
 }
 

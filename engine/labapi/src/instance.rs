@@ -128,7 +128,7 @@ impl<C: Contract> Instance<C> {
     /// Ends the run with a failure of the submission, because `answer` is not a valid response to
     /// the call. Use this method in the last arm of a `match` on an answer.
     pub fn unexpected(&self, answer: &dyn fmt::Debug) -> ! {
-        self.contract_violated(&format!("a call was answered by {answer:?}"))
+        self.contract_violated(&format!("a call returned the unexpected answer `{answer:?}`"))
     }
 
     /// Ends the run with a failure of the submission. The failure message contains the object's

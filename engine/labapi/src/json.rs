@@ -85,8 +85,8 @@ impl Type {
     pub fn to_json(&self, encoded: &[u8]) -> Result<Value> {
         (self.encoded_to_json)(encoded).map_err(|error| {
             Error::custom(format!(
-                "the contract's type `{}` cannot be written as JSON ({error}); use strings or \
-                 numbers as keys of maps, and numbers of at most 64 bits",
+                "the type `{}` of the lab's API cannot be converted to JSON ({error}). Map keys \
+                 must be strings or numbers, and numbers must have at most 64 bits",
                 self.name
             ))
         })
@@ -176,6 +176,10 @@ mod tests {
     #[test]
     fn a_type_without_json_is_named() {
         let message = Type::new::<BTreeMap<(u8, u8), u8>>().examples().unwrap_err().to_string();
-        assert!(message.contains("BTreeMap<(u8, u8), u8>` cannot be written as JSON"), "{message}");
+        assert!(
+            message
+                .contains("BTreeMap<(u8, u8), u8>` of the lab's API cannot be converted to JSON"),
+            "{message}"
+        );
     }
 }

@@ -131,8 +131,9 @@ impl Conduct {
                 clients.iter().find(is_still_working)
             {
                 let reason = format!(
-                    "the test ended while its client `{name}` was running; wait for it with \
-                     `threads::join`, or start it with `background` if it need not end"
+                    "the test returned while its client thread `{name}` was still running. Wait \
+                     for the thread with `threads::join`. If the thread does not have to finish, \
+                     start it with `background` instead"
                 );
                 return Err(Failure::of_suite(&reason, Some(at.to_string())));
             }
@@ -164,9 +165,10 @@ impl Conduct {
     /// Returns a failure that blames the suite if a `Lock` or a checker blocked the run for a long
     /// time. `end` is the simulated time at which the run ended.
     pub fn stall(&self, end: Duration) -> Option<Failure> {
-        let lock_message = "a thread waits for a `bookkeeping::Lock` that is not released; never \
-                       hold one across a call, a sleep or a second `lock`";
-        let checker_message = "a checker waits, which holds up its server; it must return at once";
+        let lock_message = "a thread is blocked on a `bookkeeping::Lock` that was not released. Do \
+                            not hold such a lock during a call, a sleep or a second `lock`";
+        let checker_message = "a checker callback blocked, which also blocks the server that sent \
+                               the event. A checker must return immediately";
         [(&bookkeeping::LOCK_WAITS, lock_message), (&self.checker_calls, checker_message)]
             .into_iter()
             .find_map(|(waits, reason)| {

@@ -431,7 +431,8 @@ impl Context {
     /// # });
     /// assert_eq!(failure.to_string(), "check failed: expected one leader, saw 2");
     /// ```
-    #[must_use = "return it, or end the run with `fail`"]
+    #[must_use = "creating a `Failure` does not fail the test. Return the `Failure`, or pass it to \
+                  `Context::fail`"]
     pub fn failure(&self, message: impl Into<String>) -> Failure {
         Failure { step: self.with_state(|state| state.format_step()), ..Failure::check(message) }
     }
@@ -452,7 +453,8 @@ impl Context {
     /// assert!(failure.message.starts_with("the put has not returned"));
     /// ```
     #[doc(alias = "timeout")]
-    #[must_use = "return it, or end the run with `fail`"]
+    #[must_use = "creating a `Failure` does not fail the test. Return the `Failure`, or pass it to \
+                  `Context::fail`"]
     pub fn overdue(&self, message: impl Into<String>) -> Failure {
         let threads_by_node = match &self.node_threads {
             Some(node_threads) => node_threads(),

@@ -12,7 +12,8 @@ use crate::{Context, Explorer, Result, Test, knobs};
 /// adding it does not change the total points of a suite.
 pub const TEST: Test = Test {
     id: DRAWN_TEST,
-    description: "Scenarios that `grader explore` would draw: random faults, and then progress",
+    description: "The cluster survives random faults and then makes progress, in scenarios like \
+                  those of `grader explore`",
     points: 0,
     time_limit_s: 1500.0,
     ..Test::DEFAULT
@@ -36,7 +37,7 @@ pub fn play(ctx: &Context, explorer: Explorer, options: Options, count: u32) -> 
         let ctx = ctx.begin_scenario(Network::with_knobs(knobs(&scenario.network)));
         scenario.to_history().into_iter().for_each(|line| ctx.record_event(line));
         ctx.round(number, count);
-        ctx.at("Start a fresh cluster");
+        ctx.at("Start a new cluster");
         (explorer.play)(&ctx, &scenario)?;
     }
     ctx.clear_scenario_data();

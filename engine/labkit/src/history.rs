@@ -125,8 +125,12 @@ const PROPERTY_NAME: &str = "linearizability";
 /// Maximum number of search steps for [`Recorder::check`]. The default is 20 million, and a course
 /// can override it with `checker-steps`. A suite that checks histories should include this limit in
 /// its [`limits`](crate::Suite::limits).
-pub const STEPS: Limit =
-    Limit::new("checker-steps", 20e6, "steps for checking a history; past them it is undetermined");
+pub const STEPS: Limit = Limit::new(
+    "checker-steps",
+    20e6,
+    "maximum number of search steps in the linearizability check. A run that needs more steps is \
+     undetermined",
+);
 
 /// Records the client operations of one run, and checks them against the model `M`. The operations
 /// also appear in the log and the timeline.
@@ -243,13 +247,15 @@ impl<M: Model> Recorder<M> {
         if let CheckResult::Undetermined(limit) = verdict {
             let message = match limit {
                 linearizability::Limit::Steps => format!(
-                    "checking {operations} operations takes more than {} steps; raise the limit \
-                     `{}`",
+                    "the linearizability check could not finish, because {operations} operations \
+                     need more than {} search steps. Raise the limit `{}` in the course's settings",
                     STEPS.count(),
                     STEPS.name
                 ),
                 linearizability::Limit::Overlap => {
-                    "more than 128 calls on one key overlap; use fewer clients or more keys".into()
+                    "the linearizability check could not finish, because more than 128 calls on \
+                     the same key overlap in time. Use fewer clients or more keys in the test"
+                        .into()
                 }
             };
             return Err(Failure::new(FailureKind::Undetermined, message));

@@ -18,7 +18,7 @@ use crate::{Cluster, Result};
 
 const _: () = assert!(scenario::event::MAX_DRIFT_PERCENT.cast_unsigned() == MAX_DRIFT_PERCENT);
 
-const TIMED_OUT_SUFFIX: &str = ": there was none in time";
+const TIMED_OUT_SUFFIX: &str = ": skipped, because no server matched this event before the timeout";
 
 /// Executes the events of a scenario on a cluster. Use a `Player` to implement an
 /// [`Explorer`](crate::Explorer). An event may refer to a role or a group of the cluster's
@@ -51,7 +51,9 @@ const TIMED_OUT_SUFFIX: &str = ": there was none in time";
 /// Player::new(&cluster, Writes(cluster.clone())).play_and_heal(&scenario)?;
 /// labrt::thread::sleep(10 * SECOND);
 /// assert_eq!(cluster.call(1, &get("x"), SECOND).as_deref(), Some("1"));
-/// # assert!(ctx.tally().history[0].ends_with("crash tail: server 1; the lab spares server 2"));
+/// # assert!(ctx.tally().history[0].ends_with(
+/// #     "crash tail: server 1. The lab does not allow this fault on server 2 at this time"
+/// # ));
 /// # Ok(()) });
 /// ```
 pub struct Player<'a, S: Servers, W> {
@@ -117,7 +119,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
 
     /// Starts and connects every server that the scenario has crashed or disconnected.
     pub fn heal_all(&mut self) -> Result {
-        self.record_event("every server comes back");
+        self.record_event("crashed servers restart, and disconnected servers reconnect");
         self.cluster.ctx().network().long_delays(false);
         self.start(Back::All)?;
         self.connect(Back::All);
@@ -152,7 +154,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 let mut clients = self.resolve_running(*client);
                 clients.retain(|client| self.workload.call(*client, *access, *count));
                 match clients[..] {
-                    [] => ": still in a call".to_owned(),
+                    [] => ": skipped, because every selected client is still waiting for an \
+                           earlier call"
+                        .to_owned(),
                     [client] => format!(": client {client}"),
                     _ => format!(": {} clients", clients.len()),
                 }
@@ -179,12 +183,12 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             }
             Action::Start(back) => {
                 let servers = self.start(*back)?;
-                recovery_suffix(*back, &servers)
+                recovery_suffix(*back, &servers, "down")
             }
             Action::Disconnect(victim) => self.inject_fault(ServerFault::Disconnect, *victim).1,
             Action::Connect(back) => {
                 let servers = self.connect(*back);
-                recovery_suffix(*back, &servers)
+                recovery_suffix(*back, &servers, "disconnected")
             }
             Action::Partition(groups) => self.partition(groups),
             Action::Cut { from, to } => self.cut(*from, *to, Cluster::cut),
@@ -231,9 +235,12 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
         let suffix = match (&affected[..], &spared[..]) {
             (_, []) => victim_suffix(victim, &affected),
-            ([], _) => format!(": the lab spares {}", name_servers(&spared)),
+            ([], _) => format!(
+                ": skipped, because the lab does not allow this fault on {} at this time",
+                name_servers(&spared)
+            ),
             _ => format!(
-                "{}; the lab spares {}",
+                "{}. The lab does not allow this fault on {} at this time",
                 victim_suffix(victim, &affected),
                 name_servers(&spared)
             ),
@@ -402,7 +409,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         let message_count: usize = ended_holds.iter().map(Hold::count).sum();
         ended_holds.iter().for_each(end);
         match message_count {
-            0 => ": nothing was held".to_owned(),
+            0 => ": no messages were being held back".to_owned(),
             1 => ": 1 message".to_owned(),
             count => format!(": {count} messages"),
         }
@@ -422,7 +429,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             self.cluster.resume(*server);
             self.workload.rejoined();
         }
-        recovery_suffix(selector, &servers)
+        recovery_suffix(selector, &servers, "paused")
     }
 }
 
@@ -455,11 +462,11 @@ fn select_for_recovery(unavailable: &VecDeque<ServerId>, selector: Back) -> Vec<
 /// ID and that server was found.
 fn victim_suffix(victim: Victim, servers: &[ServerId]) -> String {
     match (victim, servers) {
-        (Victim::Leader, []) => ": there is no leader".to_owned(),
-        (Victim::Server(_), []) => ": it is not running".to_owned(),
-        (Victim::Role(_), []) => ": none is running".to_owned(),
+        (Victim::Leader, []) => ": skipped, because there is no leader".to_owned(),
+        (Victim::Server(_), []) => ": skipped, because this server is not running".to_owned(),
+        (Victim::Role(_), []) => ": skipped, because no running server has this role".to_owned(),
         (Victim::Next(_), []) => TIMED_OUT_SUFFIX.to_owned(),
-        (_, []) => ": no server is running".to_owned(),
+        (_, []) => ": skipped, because no matching server is running".to_owned(),
         (Victim::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),
     }
@@ -467,10 +474,10 @@ fn victim_suffix(victim: Victim, servers: &[ServerId]) -> String {
 
 /// Returns a suffix for a line of the run's history. The suffix lists `servers`, which were
 /// started, reconnected or resumed. It is empty if `selector` is a server ID and that server was
-/// found.
-fn recovery_suffix(selector: Back, servers: &[ServerId]) -> String {
+/// found. `faulty_state` describes the servers that the action applies to, such as `paused`.
+fn recovery_suffix(selector: Back, servers: &[ServerId], faulty_state: &str) -> String {
     match (selector, servers) {
-        (_, []) => ": no server was away".to_owned(),
+        (_, []) => format!(": skipped, because no matching server was {faulty_state}"),
         (Back::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),
     }

@@ -53,7 +53,11 @@ fn simulate_boxed(seed: u64, submission: fn() -> Submission, test: BoxedTest) ->
         End::Returned(Ok(())) => return Ok(()),
         End::Returned(Err(failure)) => failure,
         End::Ended(payload) => payload.downcast().map_or_else(
-            |_| Failure::check("the run was ended from inside, but not by the test"),
+            |_| {
+                Failure::check(
+                    "the run was stopped by a call to `world::end` that did not come from the test",
+                )
+            },
             |failure| *failure,
         ),
         End::Verdict(verdict) => {

@@ -280,7 +280,10 @@ impl Test {
 /// single address for `Test::has_run` to compare.
 #[inline(never)]
 fn missing_run(_: &Context) -> Result<(), Failure> {
-    Err(Failure::of_suite("the test has no `run`; name its function", None))
+    Err(Failure::of_suite(
+        "the test has no function to run. Set the field `run` of its `Test`",
+        None,
+    ))
 }
 
 /// Creates a [`Test`] from the given fields. All other fields come from [`Test::DEFAULT`].

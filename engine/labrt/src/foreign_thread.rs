@@ -32,5 +32,5 @@ pub(crate) fn first_call() -> Option<&'static Frames> {
 #[cold]
 #[track_caller]
 pub(crate) fn panic_on_outside_use(object_name: &str) -> ! {
-    panic!("{object_name} of a simulated world was used outside it");
+    panic!("{object_name} that was created in a simulation was used outside that simulation");
 }

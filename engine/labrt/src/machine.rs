@@ -63,7 +63,8 @@ pub fn crash(server: &str) {
 pub fn set_drift(server: &str, percent: i32) {
     assert!(
         percent.unsigned_abs() <= MAX_DRIFT_PERCENT,
-        "a clock drifts by at most {MAX_DRIFT_PERCENT} %, not by {percent} %"
+        "the clock drift is {percent} %, but it must be between -{MAX_DRIFT_PERCENT} % and \
+         {MAX_DRIFT_PERCENT} %"
     );
     if let Runtime::Sim(sim) = context::runtime() {
         sim.set_drift(server, percent);

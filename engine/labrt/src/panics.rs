@@ -75,12 +75,15 @@ pub(crate) fn blocked_while_panicking(
     label: &str,
     location: &'static Location<'static>,
 ) -> RuntimeFailure {
-    let detail = format!("while it unwound, a destructor waited at {location}");
+    let detail = format!(
+        "while the thread was unwinding from this panic, a destructor (`drop`) blocked at \
+         {location}"
+    );
     last_panic().into_verdict(label).with_details(vec![detail])
 }
 
 fn last_panic() -> Panic {
-    let message = || "for an unknown reason".to_owned();
+    let message = || "the panic message is not available".to_owned();
     let unknown = || Panic { message: message(), location: None, frames: None };
     RECENT_PANICS.take().1.unwrap_or_else(unknown)
 }
@@ -106,7 +109,7 @@ pub(crate) fn install_hook() {
 fn record_panic(info: &PanicHookInfo<'_>) {
     let message = panic_message(info.payload());
     let location_text =
-        info.location().map_or_else(|| "an unknown place".to_owned(), ToString::to_string);
+        info.location().map_or_else(|| "an unknown location".to_owned(), ToString::to_string);
     let location = info.location().and_then(os::format_panic_location);
     let panic = stderr::Panic { thread: thread::label(), location: location_text, message };
     os::write_stderr(&format!("{panic}\n"));
@@ -129,10 +132,11 @@ fn prepare_for_abort(info: &PanicHookInfo<'_>) {
     } else if text.starts_with("panic in a destructor during cleanup")
         && let (Some(first), Some(last)) = RECENT_PANICS.take()
     {
-        let location_text = last.location.unwrap_or_else(|| "an unknown place".to_owned());
+        let location_text = last.location.unwrap_or_else(|| "an unknown location".to_owned());
         let message = last.message;
         let detail = format!(
-            "while it unwound, a destructor panicked as well, at {location_text}: {message}"
+            "while the thread was unwinding from this panic, a destructor (`drop`) also panicked \
+             at {location_text}: {message}"
         );
         ABORT_FAILURE.set(Some(first.into_verdict(&thread::label()).with_details(vec![detail])));
     }
@@ -154,6 +158,6 @@ fn panic_message(payload: &(dyn Any + Send)) -> String {
     } else if let Some(text) = payload.downcast_ref::<String>() {
         text.clone()
     } else {
-        "a value that is not text".to_owned()
+        "the panic payload is not a string".to_owned()
     }
 }

@@ -115,30 +115,30 @@ impl Survey {
 #[cfg(target_os = "linux")]
 fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
     const BLOCKING_FUNCTIONS: [(&str, &str, &str); 24] = [
-        ("api/src/process/remote", "map", "the test's map function"),
-        ("api/src/process/remote", "reduce", "the test's reduce function"),
+        ("api/src/process/remote", "map", "the test's map function to return"),
+        ("api/src/process/remote", "reduce", "the test's reduce function to return"),
         ("condvar", "wait", "a condition variable"),
-        ("barrier", "wait", "others at a barrier"),
+        ("barrier", "wait", "other threads to reach a barrier"),
         ("mutex", "lock", LOCK_WAIT),
         ("rwlock", "read", LOCK_WAIT),
         ("rwlock", "write", LOCK_WAIT),
-        ("mpmc", "send", "a channel to take its message"),
-        ("mpsc", "send", "a channel to take its message"),
-        ("channel", "send", "a channel to take its message"),
+        ("mpmc", "send", "a `send` on a channel to complete"),
+        ("mpsc", "send", "a `send` on a channel to complete"),
+        ("channel", "send", "a `send` on a channel to complete"),
         ("mpmc", "recv", "a message from a channel"),
         ("mpsc", "recv", "a message from a channel"),
         ("channel", "recv", "a message from a channel"),
-        ("thread", "sleep", "the end of a sleep"),
-        ("thread", "join", "the end of a thread"),
-        ("thread", "park", "being unparked"),
-        ("process", "wait", "the end of a process"),
+        ("thread", "sleep", "a `sleep` call to return"),
+        ("thread", "join", "a thread to exit"),
+        ("thread", "park", "a call to `unpark`"),
+        ("process", "wait", "a child process to exit"),
         ("net", "accept", ACCEPT_WAIT),
-        ("net", "connect", "a connection"),
+        ("net", "connect", "a network connection to open"),
         ("net", "read", READ_WAIT),
         ("net", "recv", READ_WAIT),
-        ("net", "write", "somebody to read what it writes"),
+        ("net", "write", "a write to a socket to complete"),
         ("io", "read", READ_WAIT),
-        ("io", "write", "the end of a write"),
+        ("io", "write", "a write operation to complete"),
     ];
     let is_match = |(path_part, name, _): &&(&str, &str, &str)| {
         file.contains(path_part) && function.starts_with(name)
@@ -154,8 +154,8 @@ mod tests {
     fn a_function_says_what_is_awaited_in_it() {
         for (file, function, expected) in [
             ("library/std/src/sync/poison/mutex.rs", "lock", Some(LOCK_WAIT)),
-            ("library/std/src/sync/mpsc/mod.rs", "send", Some("a channel to take its message")),
-            ("library/std/src/thread/functions.rs", "sleep_ms", Some("the end of a sleep")),
+            ("library/std/src/sync/mpsc/mod.rs", "send", Some("a `send` on a channel to complete")),
+            ("library/std/src/thread/functions.rs", "sleep_ms", Some("a `sleep` call to return")),
             ("library/std/src/os/unix/net/listener.rs", "accept", Some(ACCEPT_WAIT)),
             ("library/core/src/ops/function.rs", "call_once", None),
         ] {

@@ -110,8 +110,8 @@ pub fn here() -> Vec<Thread> {
 /// };
 /// assert_eq!(
 ///     told(&[vec![holder, other]], Duration::from_secs(7)),
-///     ["ticker has waited 7.0 s for a reply at src/server.rs:20:9, and holds the lock that it \
-///       took at src/server.rs:10:5; 1 thread waits for that lock"]
+///     ["ticker has waited 7.0 s for a reply at src/server.rs:20:9, while holding a lock that it \
+///       took at src/server.rs:10:5 (1 thread is waiting for that lock)"]
 /// );
 /// ```
 pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
@@ -162,18 +162,18 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// let holder = thread("ticker", Some(wait("the reply to an RPC", None)), holds);
 /// let other = thread("applier", Some(wait("a lock", Some(1))), Vec::new());
 /// let (message, _) =
-///     explained("no leader after 7 s".into(), &[vec![holder, other]], Duration::from_secs(7));
+///     explained("no leader".into(), &[vec![holder, other]], Duration::from_secs(7));
 /// assert_eq!(
 ///     message,
-///     "no leader after 7 s; ticker holds a lock while it waits for the reply to an RPC"
+///     "no leader. Likely cause: ticker holds a lock while it waits for the reply to an RPC"
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
     // Remove the message's own "Look at" hint, because the description of the blocking thread
     // replaces it.
     let facts = message.split(LOOK_AT).next().unwrap_or_default();
-    let with_culprit =
-        describe_culprit(&message, worlds, now).map(|culprit| format!("{facts}; {culprit}"));
+    let with_culprit = describe_culprit(&message, worlds, now)
+        .map(|culprit| format!("{facts}. Likely cause: {culprit}"));
     (with_culprit.unwrap_or(message), told(worlds, now))
 }
 
@@ -303,7 +303,7 @@ impl WaitCause<'_> {
                 let _ = write!(text, " for {}", wait.what);
             }
             None if self.threads[0].at.is_none() => {
-                text += if is_single { " lives" } else { " live" }
+                text += if is_single { " is still alive" } else { " are still alive" }
             }
             None => text += if is_single { " is ready to run" } else { " are ready to run" },
         }
@@ -312,13 +312,13 @@ impl WaitCause<'_> {
         }
         if let Some((held, waiter_count)) = self.contended_lock {
             let waiters_text = if waiter_count == 1 {
-                "1 thread waits".into()
+                "1 thread is waiting".into()
             } else {
-                format!("{waiter_count} threads wait")
+                format!("{waiter_count} threads are waiting")
             };
             let _ = write!(
                 text,
-                ", and holds the lock that it took at {}; {waiters_text} for that lock",
+                ", while holding a lock that it took at {} ({waiters_text} for that lock)",
                 held.at
             );
         }
@@ -402,8 +402,8 @@ mod tests {
         assert_eq!(
             told(&[first_world, second_world], NOW),
             [
-                "ticker has waited 1.0 s for a reply at src/lib.rs:1:1, and holds the lock that it \
-                 took at src/lib.rs:10:9; 7 threads wait for that lock",
+                "ticker has waited 1.0 s for a reply at src/lib.rs:1:1, while holding a lock that \
+                 it took at src/lib.rs:10:9 (7 threads are waiting for that lock)",
                 "sleeper has waited 3.0 s for the end of a sleep at src/lib.rs:3:1",
                 "b has waited 2.0 s for a lock at src/lib.rs:2:1",
             ]
@@ -419,10 +419,10 @@ mod tests {
         assert_eq!(
             told(&[world], NOW),
             [
-                "b has waited 2.0 s for a lock at src/lib.rs:2:1, and holds the lock that it took \
-                 at src/lib.rs:20:9; 2 threads wait for that lock",
-                "a has waited 1.0 s for a reply at src/lib.rs:1:1, and holds the lock that it took \
-                 at src/lib.rs:10:9; 1 thread waits for that lock",
+                "b has waited 2.0 s for a lock at src/lib.rs:2:1, while holding a lock that it \
+                 took at src/lib.rs:20:9 (2 threads are waiting for that lock)",
+                "a has waited 1.0 s for a reply at src/lib.rs:1:1, while holding a lock that it \
+                 took at src/lib.rs:10:9 (1 thread is waiting for that lock)",
             ]
         );
     }
@@ -477,8 +477,8 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_left_out() {
-        assert_eq!(told(&[vec![unknown_thread()]], NOW), ["a thread lives"]);
-        assert_eq!(told(&[vec![unknown_thread(); 2]], NOW), ["2 threads live"]);
+        assert_eq!(told(&[vec![unknown_thread()]], NOW), ["a thread is still alive"]);
+        assert_eq!(told(&[vec![unknown_thread(); 2]], NOW), ["2 threads are still alive"]);
         assert_eq!(told(&[], NOW), [""; 0]);
     }
 }

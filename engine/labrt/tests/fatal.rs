@@ -35,7 +35,7 @@ fn a_stack_overflow_names_the_thread_and_the_place() {
     assert!(output.status.success(), "{output:?}");
     let stderr = lossy_string(&output.stderr);
     for (thread, line) in [("deep", line_of!("deep")), ("long", line_of!("long"))] {
-        let start = format!("stack overflow: server 3/{thread} used up its 256 KiB of stack: ");
+        let start = format!("stack overflow: server 3/{thread} overflowed its stack of 256 KiB: ");
         assert!(stderr.contains(&start) && stderr.contains(&line), "{stderr}");
     }
 }
@@ -78,6 +78,6 @@ fn expect_exit_verdict(command: Command) {
     let output = run_to_completion(command);
     assert_eq!(output.status.code(), Some(3), "the process goes on");
     let stderr = lossy_string(&output.stderr);
-    let message = "exit: server 1/handler called `exit` with status 0 before the test was over";
+    let message = "exit: server 1/handler called `exit` with status 0 before the test finished";
     assert!(stderr.starts_with(message) && stderr.contains(&line_of!("exit")), "{stderr}");
 }

@@ -64,7 +64,7 @@ fn what_is_left_of_a_group_says_what_it_waits_for() {
         let lines = told(&[group.threads()], world::elapsed());
         assert_eq!(lines.len(), 1, "{lines:?}");
         assert!(lines[0].starts_with("teller has waited "), "{lines:?}");
-        assert!(lines[0].contains(" for a channel to take its message at "), "{lines:?}");
+        assert!(lines[0].contains(" for a `send` on a channel to complete at "), "{lines:?}");
         assert!(lines[0].contains("groups.rs:"), "{lines:?}");
         drop(receiver);
     });

@@ -137,7 +137,7 @@ fn a_deadlock_of_std_locks_is_found_with_their_lines() {
     });
     let shown = verdict.to_string();
     assert!(shown.contains(&line_of!("other")) && shown.contains(&line_of!("main")), "{shown}");
-    assert!(shown.contains("a lock or condition variable of std"), "{shown}");
+    assert!(shown.contains("a lock or condition variable from `std::sync`"), "{shown}");
 }
 
 #[test]
@@ -170,7 +170,9 @@ fn assert_blocked_outside(expected_location: &str, body: fn()) {
         Builder::new().name("offender").spawn(body).join().unwrap();
     });
     assert!(
-        verdict.message.starts_with("offender waits in a way that labrt cannot see"),
+        verdict
+            .message
+            .starts_with("offender blocked in a call that would stop the whole simulation"),
         "{verdict}"
     );
     let location = verdict.location.unwrap_or_default();
@@ -268,7 +270,7 @@ fn a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process() {
     let written = lossy_string(&output.stdout);
     assert!(output.status.success(), "{written}{}", lossy_string(&output.stderr));
     assert!(
-        written.contains("does not know") && written.contains(&line_of!("foreign")),
+        written.contains("is not part of the simulation") && written.contains(&line_of!("foreign")),
         "{written}"
     );
 }

@@ -41,7 +41,7 @@ fn threads_of_the_standard_library_say_what_they_wait_for_and_go_on() {
         full.send(2).expect("somebody reads");
         *sum += 1;
     });
-    let stuck = poll_blocked_threads(&mut survey, "a channel to take its message", 1);
+    let stuck = poll_blocked_threads(&mut survey, "a `send` on a channel to complete", 1);
     let wants = [(); 3].map(|()| {
         let sum = Arc::clone(&sum);
         thread::spawn(move || *sum.lock().expect("nobody panics") += 1)
@@ -56,7 +56,7 @@ fn threads_of_the_standard_library_say_what_they_wait_for_and_go_on() {
     // If a thread is still blocked in a later survey, its wait is dated from when it was first
     // observed.
     let since = |threads: &[Thread]| threads[0].wait.as_ref().and_then(|wait| wait.since);
-    let again = poll_blocked_threads(&mut survey, "a channel to take its message", 1);
+    let again = poll_blocked_threads(&mut survey, "a `send` on a channel to complete", 1);
     assert!(since(&again) >= since(&stuck) && since(&again) < Some(survey.now()));
 
     assert_eq!([messages.recv(), messages.recv()], [Ok(1), Ok(2)]);

@@ -236,7 +236,7 @@ fn more_threads_than_the_real_world_admits_wait_for_their_turn() {
         }
     });
     assert!(
-        outcome.stats.notes.iter().any(|note| note.contains("which is the limit")),
+        outcome.stats.notes.iter().any(|note| note.contains("the run reached the limit of")),
         "{:?}",
         outcome.stats.notes
     );

@@ -78,14 +78,14 @@ fn locks_taken_in_a_cycle_are_a_deadlock_at_once_in_a_live_world() {
         assert_eq!(verdict.details.len(), threads, "{verdict}");
         assert_mentions(&verdict, &["wait for each other", "server 0/worker", "server 1/worker"]);
         let number = |line: &String| {
-            let (_, lock) = line.split_once("waits for lock ").expect("a numbered lock");
-            lock.split(' ').next().map(str::to_owned)
+            let (_, lock) = line.split_once(" for lock ").expect("a numbered lock");
+            lock.split(',').next().map(str::to_owned)
         };
         let locks: std::collections::BTreeSet<_> = verdict.details.iter().map(number).collect();
         assert_eq!(locks.len(), threads, "each waits for another lock: {verdict}");
         for line in &verdict.details {
-            let (held, wanted) = line.split_once(") at ").expect("two places");
-            assert!(held.contains("(taken at ") && held.contains(&line_of!("own")), "{line}");
+            let (wanted, held) = line.split_once(" for lock ").expect("two places");
+            assert!(held.contains("(locked at ") && held.contains(&line_of!("own")), "{line}");
             assert!(wanted.contains(&line_of!("next")), "{line}");
         }
         assert!(!verdict.to_string().contains("ticker"), "{verdict}");
@@ -141,7 +141,7 @@ fn a_reader_that_reads_again_while_a_writer_waits_is_a_deadlock() {
         thread::sleep(Duration::from_millis(1));
         let _again = lock.read();
     });
-    assert_mentions(&verdict, &["already holds", "while a thread waits to write"]);
+    assert_mentions(&verdict, &["already holds", "while a writer is waiting"]);
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn a_lock_whose_holder_has_ended_is_a_deadlock_for_those_who_come_later() {
         thread::spawn(move || mem::forget(other.lock())).join().unwrap(); // forgotten
         drop(lock.lock());
     });
-    assert_mentions(&verdict, &["whose holder ended without releasing it", &line_of!("forgotten")]);
+    assert_mentions(&verdict, &["and exited without releasing it", &line_of!("forgotten")]);
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn a_lock_whose_holder_ends_is_a_deadlock_for_those_who_wait_already() {
         });
         keep_simulation_active();
     });
-    assert_mentions(&verdict, &["late waits for a lock whose holder ended"]);
+    assert_mentions(&verdict, &["late waits for a lock that will never be released"]);
     assert_location(&verdict, &line_of!("wanted"));
 }
 
@@ -212,7 +212,7 @@ fn threads_that_join_each_other_are_a_deadlock() {
         to_b.send(a).unwrap();
         keep_simulation_active();
     });
-    assert_mentions(&verdict, &["wait for each other", "waits for the end of a thread a"]);
+    assert_mentions(&verdict, &["wait for each other", "for a thread to exit (a)"]);
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (sender, receiver) = bounded::<JoinHandle<()>>(1);
         let self_joiner =
@@ -220,7 +220,7 @@ fn threads_that_join_each_other_are_a_deadlock() {
         sender.send(self_joiner).unwrap();
         keep_simulation_active();
     });
-    assert_mentions(&verdict, &["own waits for itself to end"]);
+    assert_mentions(&verdict, &["own called `join` on itself"]);
 }
 
 #[test]
@@ -247,11 +247,11 @@ fn when_nothing_can_run_every_waiting_thread_is_listed() {
         Slot::<()>::new().wait(); // slot
         drop((silent, idle));
     });
-    assert_mentions(&verdict, &["all threads wait"]);
+    assert_mentions(&verdict, &["all threads are blocked"]);
     for (name, wait, line) in [
         ("main", "a reply", line_of!("slot")),
         ("reads", "a message from a channel", line_of!("reads")),
-        ("writes", "a channel to take its message", line_of!("writes")),
+        ("writes", "a `send` on a channel to complete", line_of!("writes")),
         ("waits", "a condition variable", line_of!("waits")),
     ] {
         let is_listed = |detail: &String| {
@@ -376,7 +376,7 @@ fn a_second_panic_while_the_first_unwinds_is_a_verdict_with_both() {
             panic!("the first");
         });
         assert_eq!(verdict.message, "main panicked: the first");
-        assert_mentions(&verdict, &["a destructor panicked as well", "the second"]);
+        assert_mentions(&verdict, &["a destructor (`drop`) also panicked", "the second"]);
     }
 }
 
@@ -421,7 +421,7 @@ fn waiting_in_a_destructor_while_unwinding_is_a_verdict() {
         panic!("on purpose");
     });
     assert_eq!(verdict.message, "main panicked: on purpose");
-    assert_mentions(&verdict, &["a destructor waited at", &line_of!("destructor")]);
+    assert_mentions(&verdict, &["a destructor (`drop`) blocked at", &line_of!("destructor")]);
 }
 
 #[test]
@@ -442,7 +442,7 @@ fn threads_without_end_are_a_verdict() {
         }
     });
     assert_location(&verdict, &line_of!("spawn"));
-    assert_mentions(&verdict, &["too many live threads"]);
+    assert_mentions(&verdict, &["cannot start another thread while"]);
 }
 
 #[test]
@@ -457,9 +457,9 @@ fn a_world_ends_at_its_time_limit() {
         }
         let verdict = outcome.returned().unwrap_err();
         assert_eq!(verdict.kind, VerdictKind::TimeLimit);
-        assert_mentions(&verdict, &["had not ended after 0.05"]);
+        assert_mentions(&verdict, &["did not finish within 0.05"]);
         if is_sim {
-            assert_mentions(&verdict, &["main has waited", "for the end of a sleep at"]);
+            assert_mentions(&verdict, &["main has waited", "for a `sleep` call to return at"]);
         }
     }
 }
@@ -486,8 +486,8 @@ fn long_waits_for_a_lock_are_noted() {
     let has = |start: &str, part: &str| {
         notes.iter().any(|note| note.starts_with(start) && note.contains(part))
     };
-    assert!(has("waiter waited 7.", "which short was the last to hold"), "{notes:#?}");
-    assert!(has("long has waited ", "; 1 thread waits for that lock"), "{notes:#?}");
+    assert!(has("waiter waited 7.", "The last thread that held the lock was short"), "{notes:#?}");
+    assert!(has("long has waited ", "(1 thread is waiting for that lock)"), "{notes:#?}");
 }
 
 /// Runs a simulation in which one thread of `server 0` holds a lock for `held_s` seconds while
@@ -573,7 +573,7 @@ fn an_abort_is_a_verdict_in_a_simulated_world() {
     let verdict = expect_verdict(VerdictKind::Abort, || {
         std::process::abort(); // abort
     });
-    assert_eq!(verdict.message, "main ended the process by a call of `abort`");
+    assert_eq!(verdict.message, "main terminated the process by calling `abort`");
     assert_location(&verdict, &line_of!("abort"));
 }
 

@@ -17,10 +17,16 @@ const EXIT_FAILED: u8 = 101;
 /// submission in the package's sources.
 pub fn main<S>(_submission: fn() -> S) -> ExitCode {
     if is_debugged() {
-        eprintln!("note: this code is optimized; for a debugger, build with `--features linked`");
+        eprintln!(
+            "note: this test program is optimized, which makes debugging difficult. For an \
+             unoptimized build, add `--features linked` to the cargo command"
+        );
     }
     let Err(error) = exec();
-    eprintln!("error: {error}, or let cargo build the suites: add `--features labtest/linked`");
+    eprintln!(
+        "error: {error}.\nAlternatively, add `--features labtest/linked` to the cargo command. \
+         Cargo then builds the tests without `grader`."
+    );
     EXIT_FAILED.into()
 }
 
@@ -34,14 +40,22 @@ fn exec() -> Result<Infallible, String> {
     let mut build = Command::new(&grader);
     build.arg("test-program").args(env::var_os("CARGO_MANIFEST_DIR")).stderr(Stdio::inherit());
     let output = build.output().map_err(|error| {
-        format!("cannot start {}: {error}; install it and run `grader link`", grader.display())
+        format!(
+            "cannot start `{}`: {error}. Install `grader`, and then run `grader link`",
+            grader.display()
+        )
     })?;
     if !output.status.success() {
-        return Err("`grader` did not build the tests; correct what it says".to_owned());
+        return Err(
+            "`grader` could not build the tests. Fix the errors that are shown above".to_owned()
+        );
     }
     let program = path(output.stdout.trim_ascii_end().to_vec());
     let error = Command::new(&program).args(env::args_os().skip(1)).exec();
-    Err(format!("cannot start {}: {error}; run `grader doctor`", program.display()))
+    Err(format!(
+        "cannot start the test program `{}`: {error}. Run `grader doctor` to check your setup",
+        program.display()
+    ))
 }
 
 /// Returns the path of the `grader` command.

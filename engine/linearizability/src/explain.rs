@@ -87,11 +87,11 @@ pub(crate) fn explain<M: Model>(
     if let Some(number) = repeated {
         let _ = write!(
             sentence,
-            ", as if {} took effect more than once",
+            ", as if {} had taken effect more than once",
             describe_with_client(history, number)
         );
     } else if mentioned.is_empty() {
-        sentence += ", which the calls made until then cannot explain";
+        sentence += ". No order of the calls made until then can produce this result";
     }
     let mut operations = evidence;
     operations.extend(repeated.filter(|number| !operations.contains(number)));
@@ -218,13 +218,13 @@ fn summary_sentence<M: Model>(history: &History<M>, last: usize, others: &[usize
         let _ = match (position, is_before) {
             (0, true) => write!(text, ", after {name} had returned {at}"),
             (0, false) => write!(text, ", while {name} returned {at}"),
-            (_, true) => write!(text, "; that came after {name} had returned {at}"),
-            (_, false) => write!(text, "; {name} returned {at}"),
+            (_, true) => write!(text, ". That call started after {name} had returned {at}"),
+            (_, false) => write!(text, ". Also, {name} returned {at}"),
         };
         later = other;
     }
     if let Some(more @ 1..) = others.len().checked_sub(MAX_MENTIONED_OPERATIONS) {
-        let _ = write!(text, " (and {more} more)");
+        let _ = write!(text, " (other calls involved: {more})");
     }
     text
 }

@@ -149,12 +149,23 @@ fn parse_history<M: Decode>(text: &str) -> Result<(History<M>, usize), Malformed
             }
             ("invoke", Some((number, _))) => {
                 let earlier = history.operations[number].invoked.timestamp;
-                let why = format!("process {process} has not completed its call in line {earlier}");
+                let why = format!(
+                    "process {process} invokes a new call, but its call in line {earlier} has not \
+                     completed"
+                );
                 return Err(malformed(why));
             }
-            (_, None) => return Err(malformed(format!("process {process} has invoked nothing"))),
+            (_, None) => {
+                return Err(malformed(format!(
+                    "process {process} completes a call, but has no pending `invoke` event"
+                )));
+            }
             (_, Some((_, f))) if f != event.f => {
-                return Err(malformed(format!("process {process} has invoked `{f}`, not this")));
+                let why = format!(
+                    "process {process} completes a call of `{}`, but its pending call is `{f}`",
+                    event.f
+                );
+                return Err(malformed(why));
             }
             ("info", _) => {}
             (_, Some((number, _))) => match M::answer(&event).map_err(malformed)? {
@@ -181,17 +192,22 @@ impl Event {
     fn parse(line: &str) -> Result<Option<Self>, String> {
         let Some(mut fields) = parse_fields(line)? else { return Ok(None) };
         let mut take = |name: &str| fields.get_mut(name).map(Value::take);
-        let mut required = |name: &str| take(name).ok_or_else(|| format!("`{name}` is missing"));
+        let mut required =
+            |name: &str| take(name).ok_or_else(|| format!("the field `{name}` is missing"));
         let keyword =
             |value: Value| value.as_str().unwrap_or("").trim_start_matches(':').to_owned();
         let process = required("process")?;
         let Some(process) = process.as_u64() else {
             let is_nemesis = keyword(process) == "nemesis";
-            return if is_nemesis { Ok(None) } else { Err("`process` is no number".to_owned()) };
+            return if is_nemesis {
+                Ok(None)
+            } else {
+                Err("the field `process` must be a non-negative integer or `nemesis`".to_owned())
+            };
         };
         let (kind, f) = (keyword(required("type")?), keyword(required("f")?));
         if !EVENT_TYPES.contains(&&*kind) {
-            return Err(format!("`type` is none of {}", EVENT_TYPES.join(", ")));
+            return Err(format!("the field `type` must be one of: {}", EVENT_TYPES.join(", ")));
         }
         let mut optional = |name: &str| take(name).filter(|value| !value.is_null());
         let (key, value, error) = (optional("key"), optional("value"), optional("error"));
@@ -205,12 +221,19 @@ impl Event {
 fn parse_fields(line: &str) -> Result<Option<Value>, String> {
     if line.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"')) {
         let json = serde_json::from_str(line.trim_end_matches([',', ']']));
-        return json.map_err(|error| format!("it is no JSON object (column {})", error.column()));
+        return json.map_err(|error| {
+            format!("the line is not a valid JSON object (error at column {})", error.column())
+        });
     }
     if line.starts_with(['{', '#']) {
         let mut reader = EdnParser(line.trim_end_matches(']'));
         let map = reader.parse_value()?;
-        return if reader.is_done() { Ok(Some(map)) } else { Err("it has two values".to_owned()) };
+        return if reader.is_done() {
+            Ok(Some(map))
+        } else {
+            Err("the line contains more than one EDN value. Put each event on its own line"
+                .to_owned())
+        };
     }
     let is_type =
         |word: &str| word.strip_prefix(':').is_some_and(|keyword| EVENT_TYPES.contains(&keyword));
@@ -232,7 +255,9 @@ fn parse_fields(line: &str) -> Result<Option<Value>, String> {
     if is_logged && !line.contains("jepsen.util") {
         return Ok(None);
     }
-    Err("expected an EDN map, a JSON object, or process, :type, :f and value".to_owned())
+    Err("cannot parse this line. Expected an EDN map, a JSON object, or a Jepsen log line with a \
+         process, a `:type`, an `:f` and a value"
+        .to_owned())
 }
 
 /// A model whose calls and answers can be decoded from Jepsen events.
@@ -249,7 +274,7 @@ fn scalar_to_string(value: &Value) -> Result<String, String> {
         Value::Null => Ok(String::new()),
         Value::String(text) => Ok(text.clone()),
         Value::Number(number) => Ok(number.to_string()),
-        _ => Err("a key or a value is neither a text nor a number".to_owned()),
+        _ => Err("each key and each value must be a string or a number".to_owned()),
     }
 }
 
@@ -259,7 +284,11 @@ fn key_and_value(event: &Event) -> Result<(String, String), String> {
     match (&event.key, event.value.as_array().map(Vec::as_slice)) {
         (Some(key), _) => Ok((scalar_to_string(key)?, scalar_to_string(&event.value)?)),
         (None, Some([key, value])) => Ok((scalar_to_string(key)?, scalar_to_string(value)?)),
-        (None, _) => Err("`key` is missing; for one register, use the model `register`".to_owned()),
+        (None, _) => {
+            Err("the field `key` is missing. If the history is for a single register, use the \
+                 model `register`"
+                .to_owned())
+        }
     }
 }
 
@@ -270,7 +299,10 @@ impl Decode for Kv {
             "get" | "read" => Ok(kv::Call::get(key)),
             "put" | "write" => Ok(kv::Call::put(key, value)),
             "append" => Ok(kv::Call::append(key, value)),
-            _ => Err("the model `kv` has only get, put and append".to_owned()),
+            _ => {
+                Err("the model `kv` supports only the operations `get`, `put` and `append`"
+                    .to_owned())
+            }
         }
     }
 
@@ -298,11 +330,17 @@ impl Decode for Register {
             ("read", _) => Action::Read,
             ("write", _) => Action::Write(register_value(&invoke.value)?),
             ("cas", Some([from, to])) => Action::Cas(register_value(from)?, register_value(to)?),
-            ("cas", _) => return Err("the value of a cas is a pair, as in [1 2]".to_owned()),
+            ("cas", _) => {
+                return Err(
+                    "the value of a `cas` operation must be a pair, such as `[1 2]`".to_owned()
+                );
+            }
             _ => {
-                return Err("the model `register` has only read, write and cas; for get, put and \
-                            append, use the model `kv`"
-                    .to_owned());
+                return Err(
+                    "the model `register` supports only the operations `read`, `write` and `cas`. \
+                     For `get`, `put` and `append`, use the model `kv`"
+                        .to_owned(),
+                );
             }
         };
         Ok(register::Call {

@@ -101,11 +101,13 @@ impl Model for Register {
             (Action::Read, Some(Answer::Read(value))) => format!("read {value}"),
             (Action::Read, _) => "read".to_owned(),
             (Action::Write(value), _) => format!("wrote {value}"),
-            (Action::Cas(from, to), None) => format!("tried to change {from} to {to}"),
-            (Action::Cas(from, to), Some(Answer::Differs)) => {
-                format!("failed to change {from} to {to}")
+            (Action::Cas(from, to), None) => {
+                format!("tried to change the value from {from} to {to}")
             }
-            (Action::Cas(from, to), _) => format!("changed {from} to {to}"),
+            (Action::Cas(from, to), Some(Answer::Differs)) => {
+                format!("failed to change the value from {from} to {to}")
+            }
+            (Action::Cas(from, to), _) => format!("changed the value from {from} to {to}"),
         };
         if key.is_empty() { description } else { format!("{description} in {}", quoted(key)) }
     }
@@ -116,9 +118,9 @@ impl Model for Register {
             (Action::Read, _) => "read".to_owned(),
             (Action::Write(value), _) => format!("write of {value}"),
             (Action::Cas(from, to), Some(Answer::Differs)) => {
-                format!("failed change of {from} to {to}")
+                format!("failed compare-and-set from {from} to {to}")
             }
-            (Action::Cas(from, to), _) => format!("change of {from} to {to}"),
+            (Action::Cas(from, to), _) => format!("compare-and-set from {from} to {to}"),
         }
     }
 

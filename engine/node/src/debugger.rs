@@ -27,7 +27,7 @@ pub fn wait() {
     if let Err(error) =
         fs::write(&draft_file, id).and_then(|()| fs::rename(&draft_file, &waiting_file))
     {
-        eprintln!("error: cannot call the debugger: {error}");
+        eprintln!("error: cannot write the file that asks the debugger to attach: {error}");
     }
     while waiting_file.exists() {
         thread::sleep(Duration::from_millis(10));

@@ -26,7 +26,11 @@ pub fn live(mut pipes: Pipes, submission: Make) -> ! {
     }
     let Event::Start(start) = first_turn.events.remove(0) else { exit_node() };
     if start.version != VERSION {
-        eprintln!("error: the judge speaks version {} of the node protocol", start.version);
+        eprintln!(
+            "error: the test program uses protocol version {}, but the submission's program uses \
+             version {VERSION}. Build both programs from the same version of the toolkit",
+            start.version
+        );
         exit_node();
     }
     match start.clock {

@@ -16,7 +16,7 @@ pub fn make(submission: impl FnOnce() -> Submission) -> Option<Submission> {
     panic::set_hook(Box::new(|info| {
         let location_text =
             info.location().map_or_else(String::new, |location| format!(" at {location}"));
-        let message = info.payload_as_str().unwrap_or("a value that is not text");
+        let message = info.payload_as_str().unwrap_or("the panic payload is not a string");
         eprintln!("error: `submission()` panicked{location_text}: {message}");
     }));
     panic::catch_unwind(panic::AssertUnwindSafe(submission)).ok()

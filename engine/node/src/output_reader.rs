@@ -77,8 +77,11 @@ impl Read for OutputReader {
                 break;
             }
             if self.bytes_since_report > MAX_BYTES_BETWEEN_REPORTS {
-                let message =
-                    format!("it prints more than {} GiB at once", MAX_BYTES_BETWEEN_REPORTS >> 30);
+                let message = format!(
+                    "the server printed more than {} GiB at once. Check your code for a loop that \
+                     prints endlessly",
+                    MAX_BYTES_BETWEEN_REPORTS >> 30
+                );
                 return Err(io::Error::new(ErrorKind::QuotaExceeded, message));
             }
             let Some(watcher) = &self.watcher else { continue };
@@ -150,8 +153,11 @@ impl Printed {
             let _ = io::stderr().write_all(shortened.as_ref().map_or(text, String::as_bytes));
         } else if before <= MAX_FORWARDED_BYTES {
             let limit_mib = MAX_FORWARDED_BYTES >> 20;
-            let _ =
-                writeln!(io::stderr(), "\n… it has printed {limit_mib} MiB; the rest is left out");
+            let _ = writeln!(
+                io::stderr(),
+                "\n… this process has printed {limit_mib} MiB, so the rest of its output is not \
+                 shown"
+            );
         }
     }
 }

@@ -22,7 +22,8 @@ pub const PREFIX: &str = "print: ";
 const MAX_TOTAL_BYTES: usize = 16 << 20;
 /// Approximate size of a trace event in bytes, excluding its text.
 const EVENT_OVERHEAD_BYTES: usize = 128;
-const TRUNCATION_NOTICE: &str = "… too much was printed, and the rest is left out";
+const TRUNCATION_NOTICE: &str =
+    "… the submission printed too much, so the trace omits the remaining printed lines";
 
 /// Number of bytes that this process has counted toward [`MAX_TOTAL_BYTES`].
 static USED_BYTES: AtomicUsize = AtomicUsize::new(0);

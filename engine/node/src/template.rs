@@ -157,7 +157,7 @@ fn redirect_std_streams(log: OwnedFd) -> io::Result<()> {
 
 /// Prints `error` and exits a node that could not be isolated from the other nodes.
 pub(crate) fn exit_isolation_failed(error: &dyn Error) -> ! {
-    eprintln!("error: cannot isolate a node from the others: {error}");
+    eprintln!("error: cannot isolate a server's process from the other servers: {error}");
     exit_now(EXIT_NOT_STARTED)
 }
 

@@ -14,7 +14,8 @@ pub(crate) fn failure_output(verdict: RuntimeFailure) -> Output {
 /// oversized report.
 pub(crate) fn oversize_failure_report(bytes: usize) -> Report {
     let message = format!(
-        "a server sent {} MiB at once, in messages or otherwise; the limit is {} MiB",
+        "a server produced {} MiB of data at once (such as RPC messages, persisted state or log \
+         lines), but the limit is {} MiB",
         bytes >> 20,
         MOST_BYTES >> 20
     );

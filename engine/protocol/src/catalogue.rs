@@ -37,7 +37,7 @@ pub struct Together {
 
 impl fmt::Display for Together {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} s for all of {}", self.limit_s, self.name)
+        write!(f, "{} s in total for {}", self.limit_s, self.name)
     }
 }
 

@@ -40,7 +40,7 @@ impl Clue {
             matches!(failure.kind, Check | Liveness | TimeLimit | RpcLimit | ByteLimit);
         if is_symptom {
             let symptom = failure.message.split(LOOK_AT).next().unwrap_or_default();
-            failure.message = format!("{symptom}; {fact}{LOOK_AT}{code}");
+            failure.message = format!("{symptom}. Possible cause: {fact}{LOOK_AT}{code}");
         }
         failure
     }

@@ -44,7 +44,7 @@ pub fn cut(text: &str) -> String {
     }
     let prefix_chars = MAX_TEXT_CHARS - TRUNCATION_NOTE_CHARS;
     let end = text.char_indices().nth(prefix_chars).map_or(text.len(), |(end, _)| end);
-    format!("{}… [{} characters cut]", &text[..end], text[end..].chars().count())
+    format!("{}… [{} characters omitted]", &text[..end], text[end..].chars().count())
 }
 
 /// Truncates each line with [`cut`], and drops the lines that do not fit within `limits`. If lines
@@ -63,7 +63,7 @@ fn cut_lines(lines: &[String], limits: ListLimits) -> Vec<String> {
         let Some(last) = kept_lines.pop() else { break };
         chars -= cost(&last);
     }
-    kept_lines.push(format!("… [{} lines cut]", total_lines - kept_lines.len()));
+    kept_lines.push(format!("… [{} lines omitted]", total_lines - kept_lines.len()));
     kept_lines
 }
 
@@ -173,7 +173,7 @@ mod tests {
                 prop_assert_eq!(short, text);
             } else {
                 let (head, note) = short.rsplit_once("… [").expect("a note");
-                let cut = note.trim_end_matches(" characters cut]");
+                let cut = note.trim_end_matches(" characters omitted]");
                 let cut: usize = cut.parse().expect("a number");
                 prop_assert!(text.starts_with(head));
                 prop_assert_eq!(head.chars().count() + cut, text.chars().count());
@@ -210,7 +210,7 @@ mod tests {
         let many: Vec<String> = (0..1_000).map(|number| format!("line {number}")).collect();
         let kept_lines = cut_lines(&many, DETAILS_LIMITS);
         assert_eq!(kept_lines.len(), 200);
-        assert_eq!(kept_lines[198..], ["line 198".to_owned(), "… [801 lines cut]".to_owned()]);
+        assert_eq!(kept_lines[198..], ["line 198".to_owned(), "… [801 lines omitted]".to_owned()]);
         assert_eq!(cut_lines(&many[..200], DETAILS_LIMITS), many[..200]);
     }
 }

@@ -198,7 +198,10 @@ impl Failure {
     /// Creates a failure for a mistake in the suite's own code, which makes the run undetermined.
     /// `reason` describes the mistake. `location` is its source location, if known.
     pub fn of_suite(reason: &str, location: Option<String>) -> Self {
-        let message = format!("a mistake in the course's suite, not in the submission: {reason}");
+        let message = format!(
+            "the course's test suite has a bug, so this failure is not the submission's fault: \
+             {reason}"
+        );
         Self { location, ..Self::new(FailureKind::Undetermined, message) }
     }
 

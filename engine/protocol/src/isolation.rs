@@ -40,9 +40,9 @@ impl Isolation {
     /// Returns a description of this isolation mode for reports.
     pub fn words(self) -> &'static str {
         match self {
-            Self::Auto => "in one process after each test's first run",
+            Self::Auto => "with all servers in one process, except for the first run of each test",
             Self::Full => "isolated",
-            Self::None => "in one process",
+            Self::None => "with all servers in one process",
         }
     }
 }

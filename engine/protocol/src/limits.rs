@@ -43,19 +43,25 @@ impl Limits {
         if let Some(limit) = self.time_s
             && time_s > limit
         {
-            let message = format!("took {time_s:.3} s on the clock in use, the limit is {limit} s");
+            let message = format!(
+                "the run took {time_s:.3} s on the test's clock (simulated or real), but the limit \
+                 is {limit} s"
+            );
             return Some(limit_failure(FailureKind::TimeLimit, message, "time-limit"));
         }
         if let Some(limit) = self.rpcs
             && rpcs > limit
         {
-            let message = format!("sent {rpcs} RPCs, the limit is {limit}");
+            let message = format!("the run sent {rpcs} RPCs, but the limit is {limit}");
             return Some(limit_failure(FailureKind::RpcLimit, message, "rpc-limit"));
         }
         if let Some(limit) = self.bytes
             && bytes > limit
         {
-            let message = format!("sent and received {bytes} bytes, the limit is {limit}");
+            let message = format!(
+                "the run sent and received {bytes} bytes over the network, but the limit is \
+                 {limit} bytes"
+            );
             return Some(limit_failure(FailureKind::ByteLimit, message, "byte-limit"));
         }
         None
@@ -65,8 +71,9 @@ impl Limits {
 /// Creates the failure for an exceeded limit, with a hint that a course can raise the setting
 /// `key`.
 fn limit_failure(kind: FailureKind, message: String, key: &str) -> Failure {
-    let details =
-        vec![format!("a course can raise this limit: `{key}` under [limits] in grader.toml")];
+    let details = vec![format!(
+        "the instructor can raise this limit by setting `{key}` under `[limits]` in `grader.toml`"
+    )];
     Failure { details, ..Failure::new(kind, message) }
 }
 
@@ -80,7 +87,7 @@ mod tests {
         assert_eq!(limits.exceeded(120.0, 10, u64::MAX), None);
         let failure = limits.exceeded(1.0, 11, 0).unwrap();
         assert_eq!(failure.kind, FailureKind::RpcLimit);
-        assert_eq!(failure.message, "sent 11 RPCs, the limit is 10");
+        assert_eq!(failure.message, "the run sent 11 RPCs, but the limit is 10");
         let failure = limits.exceeded(120.5, 11, 0).unwrap();
         assert_eq!(failure.kind, FailureKind::TimeLimit);
     }

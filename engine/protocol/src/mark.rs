@@ -67,24 +67,30 @@ impl Mark {
         let is_same_run = self.is_same_run(replay);
         let verdict = |text: &str| Some(Comparison { text: text.to_owned(), runs: None });
         match (self.failure, replay.failure, is_same_run) {
-            (None, None, Some(true)) => verdict("This is the same run as before."),
-            (None, _, Some(false)) => {
-                verdict("This is another run than the one that the line names.")
-            }
+            (None, None, Some(true)) => verdict("This replay is identical to the original run."),
+            (None, _, Some(false)) => verdict(
+                "This replay differs from the original run (the trace hashes are different).",
+            ),
             (None, Some(_), _) => None,
             (_, None, _) => Some(self.explain_pass(is_same_run, clock)),
-            // The trace hash takes precedence over the failure hash, because the failure hash
-            // changes when a release rewords the message.
-            (_, _, Some(true)) => verdict("This is the run that failed, with the same trace hash."),
+            // The failure hash also changes when a release rewords the message, so do not conclude
+            // that the failure is a different one.
+            (Some(old_hash), Some(new_hash), Some(true)) if old_hash != new_hash => verdict(
+                "This replay has the same events as the original failed run (the trace hashes are \
+                 equal), but the failure message has changed.",
+            ),
+            (_, _, Some(true)) => verdict(
+                "This replay is identical to the original failed run (the trace hashes are equal).",
+            ),
             (Some(old_hash), Some(new_hash), _) if old_hash != new_hash => verdict(
-                "It fails in another way than the run that the line names. That failure may still \
-                 be there.",
+                "This replay fails in a different way than the original run. The bug that caused \
+                 the original failure may still exist.",
             ),
             (_, _, Some(false)) => verdict(
-                "It fails in the same way, but in another run: the code, the compiler or the \
-                 toolkit has changed.",
+                "This replay fails in the same way as the original run, but the two runs are not \
+                 identical. The code, the compiler or the grading toolkit has changed.",
             ),
-            (_, _, None) => verdict("It fails in the same way as before."),
+            (_, _, None) => verdict("This replay fails in the same way as the original run."),
         }
     }
 
@@ -94,39 +100,52 @@ impl Mark {
         if let Some((_, runs)) =
             self.rate.filter(|&(failed, runs)| failed == runs.max(MIN_RUNS_FOR_ALWAYS_FAILS))
         {
-            let text = format!("All {runs} runs failed before, so this pass is a good sign.");
+            let text = format!(
+                "This test previously failed in all {runs} runs, so this passing run is a good \
+                 sign."
+            );
             return Comparison { text, runs: None };
         }
         let explanation = match (is_same_run, clock) {
-            _ if self.is_empty() => "A pass of one seed proves little.",
-            (_, Clock::Real) => {
-                "Runs on the real clock all differ, so one pass does not show that the bug is gone."
+            _ if self.is_empty() => {
+                "The test passed with this seed, but may still fail with other seeds."
             }
-            (Some(true), _) => "This is the run that failed, and it passes now.",
+            (_, Clock::Real) => {
+                "Every run on the real clock is different, so one passing run does not show that \
+                 the bug is fixed."
+            }
+            (Some(true), _) => {
+                "This replay has the same trace hash as the original failed run, and now passes."
+            }
             (None, _) => {
-                "This may be another run than the one that failed, so its pass does not show that \
-                 the bug is gone."
+                "This replay passed, but may differ from the original failed run. The bug may \
+                 still exist."
             }
             // The test had only one run and that run failed, so the test may have been failing
             // every time.
             _ if self.rate == Some((1, 1)) => {
-                "This is another run than the one that failed. If the test failed only now and \
-                 then, the bug may still be there."
+                "This replay passed, but differs from the original failed run. If the test failed \
+                 only occasionally, the bug may still exist."
             }
             _ => {
-                "This is another run than the one that failed: the code, the compiler or the \
-                 toolkit has changed. Its pass does not show that the bug is gone."
+                "This replay passed, but differs from the original failed run, because the code, \
+                 the compiler or the grading toolkit has changed. The bug may still exist."
             }
         };
         let (rate_text, runs) = match self.rate {
             Some((failed, runs)) if runs > 1 => (
-                format!(" Before, {failed} of {runs} runs failed in this way."),
+                format!(" The original failure occurred in {failed} of {runs} runs."),
                 round_up_runs(runs.saturating_mul(EXPECTED_FAILURES).div_ceil(failed)),
             ),
             None if clock == Clock::Sim => (String::new(), DEFAULT_SUGGESTED_RUNS),
             _ => (String::new(), MIN_SUGGESTED_RUNS),
         };
-        Comparison { text: format!("{explanation}{rate_text} To be sure:"), runs: Some(runs) }
+        Comparison {
+            text: format!(
+                "{explanation}{rate_text} To be more certain, try more seeds with this command:"
+            ),
+            runs: Some(runs),
+        }
     }
 }
 
@@ -192,7 +211,10 @@ impl FromStr for Mark {
             Some(mark.seen_in(failed.parse().ok()?, runs.parse().ok()?))
                 .filter(|mark| mark.rate.is_some())
         };
-        parse().ok_or("expected the mark of a replay line, such as 3fa91c:2/50; or leave it out")
+        parse().ok_or(
+            "expected the fingerprint of a failed run, such as `3fa91c:2/50`. Copy the value from \
+             the replay command, or omit this option",
+        )
     }
 }
 
@@ -228,9 +250,9 @@ mod tests {
 
     #[test]
     fn a_reworded_failure_with_the_same_trace_is_the_same_run() {
-        let compare = |replay: &str| mark("3fa91c").compare(mark(replay), Clock::Sim);
-        assert_eq!(compare("3fa977"), compare("3fa91c"));
-        assert_ne!(compare("000077"), compare("00001c"));
+        let text = |replay: &str| mark("3fa91c").compare(mark(replay), Clock::Sim).unwrap().text;
+        assert!(text("3fa977").contains("the same events as the original failed run"));
+        assert!(text("000077").contains("fails in a different way"));
     }
 
     #[test]

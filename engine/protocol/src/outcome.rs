@@ -71,7 +71,7 @@ impl RunOutcome {
         match &self.record {
             Some(Record { verdict: Verdict::Pass, failure: None, .. }) => None,
             Some(Record { failure: Some(failure), .. }) => Some(failure.clone()),
-            Some(_) => Some(no_record("the run failed and did not say why")),
+            Some(_) => Some(no_record("the run failed, but did not report a reason")),
             None => Some(no_record("the run ended without a result")),
         }
     }

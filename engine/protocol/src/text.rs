@@ -102,13 +102,14 @@ impl FromStr for Policy {
     fn from_str(text: &str) -> Result<Self, ParseError> {
         let unknown_policy = || {
             ParseError(format!(
-                "unknown policy `{text}`: it is `fifo`, `random`, `random:N`, `pct` or \
-                 `pct:DEPTH:LENGTH`"
+                "unknown scheduling policy `{text}`: expected `fifo`, `random`, `random:N`, `pct` \
+                 or `pct:DEPTH:LENGTH`"
             ))
         };
         let out_of_range = || {
             ParseError(format!(
-                "policy `{text}` is out of range: DEPTH is 1 to {MAX_PCT_DEPTH}, LENGTH 1 or more"
+                "invalid scheduling policy `{text}`. In `pct:DEPTH:LENGTH`, DEPTH must be between \
+                 1 and {MAX_PCT_DEPTH}, and LENGTH must be at least 1"
             ))
         };
         let mut parts = text.split(':');
@@ -166,7 +167,7 @@ mod tests {
         }
         for text in ["pct:0:0", "pct:0:10", "pct:3:0", "pct:1001:10", "pct:4294967295:1"] {
             let message = text.parse::<Policy>().unwrap_err().to_string();
-            let expected = "is out of range: DEPTH is 1 to 1000, LENGTH 1 or more";
+            let expected = "DEPTH must be between 1 and 1000, and LENGTH must be at least 1";
             assert!(message.contains(expected), "{text}: {message}");
         }
         assert!("virtual".parse::<Clock>().is_err());

@@ -20,10 +20,10 @@ pub enum StayRandom {
 
 impl fmt::Display for StayRandom {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("addresses stay random: ")?;
+        f.write_str("cannot disable address space randomization (ASLR): ")?;
         match self {
-            Self::Refused(error) => write!(f, "the kernel answered {error}"),
-            Self::NotOnThisPlatform => f.write_str("only Linux lets a process switch that off"),
+            Self::Refused(error) => write!(f, "the kernel returned the error {error}"),
+            Self::NotOnThisPlatform => f.write_str("disabling ASLR is supported only on Linux"),
         }
     }
 }

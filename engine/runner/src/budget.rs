@@ -24,7 +24,7 @@ pub enum Overrun {
     /// than its time limit. This does not mean that the group's own work is too slow.
     Starved,
     /// The process group uses too much memory or disk space. The string describes the problem, and
-    /// begins with the word "it".
+    /// begins with the words "the program".
     Space(String),
 }
 
@@ -83,7 +83,10 @@ impl<'a> Budget<'a> {
 
         let Allowance { wall, memory_bytes, disk_bytes, .. } = self.allowance;
         let too_much = |limit: Option<u64>, resource: &str| {
-            Some(Overrun::Space(format!("it took over {} of {resource}", format_bytes(limit?))))
+            Some(Overrun::Space(format!(
+                "the program used more than {} of {resource}",
+                format_bytes(limit?)
+            )))
         };
         match meter.exceeded_limit() {
             Some(Excess::Memory(_)) => too_much(memory_bytes, "memory"),

@@ -27,8 +27,11 @@ impl<W: Write> LiveLog<W> {
         let _ = self.out.write_all(shown.as_bytes());
         self.remaining_bytes = (shown.len() == text.len()).then(|| remaining - shown.len());
         if self.remaining_bytes.is_none() {
-            let _ =
-                writeln!(self.out, "\n[… no more than {} MiB are shown …]", MAX_SHOWN_BYTES >> 20);
+            let _ = writeln!(
+                self.out,
+                "\n[… the output exceeds {} MiB, so the rest is not shown …]",
+                MAX_SHOWN_BYTES >> 20
+            );
         }
     }
 }
@@ -45,6 +48,6 @@ mod tests {
         (0..20).for_each(|_| live.show(&chunk));
         let text = String::from_utf8(out).expect("whole characters");
         assert!(text.len() < MAX_SHOWN_BYTES + 100, "{}", text.len());
-        assert!(text.ends_with("\n[… no more than 64 MiB are shown …]\n"));
+        assert!(text.ends_with("\n[… the output exceeds 64 MiB, so the rest is not shown …]\n"));
     }
 }

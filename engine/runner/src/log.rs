@@ -52,7 +52,7 @@ impl Log {
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.head.clone();
         if self.omitted_bytes > 0 {
-            bytes.extend(format!("\n[… {} bytes cut …]\n", self.omitted_bytes).into_bytes());
+            bytes.extend(format!("\n[… {} bytes omitted …]\n", self.omitted_bytes).into_bytes());
         }
         let (front, back) = self.tail.as_slices();
         bytes.extend_from_slice(front);
@@ -142,7 +142,7 @@ mod tests {
         }
         assert_eq!(log.cut(), 9);
         let text = String::from_utf8(log.to_bytes()).unwrap();
-        assert_eq!(text, "abcd\n[… 9 bytes cut …]\nnopq");
+        assert_eq!(text, "abcd\n[… 9 bytes omitted …]\nnopq");
     }
 
     #[test]

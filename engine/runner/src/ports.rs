@@ -43,7 +43,12 @@ fn lock(name: &str, cancel: &CancelToken) -> io::Result<Option<UnixDatagram>> {
             result => return result,
         }
         if start.elapsed() > LOCK_TIMEOUT {
-            let message = "another grader keeps this machine's network; end it, or let it go on";
+            let minutes = LOCK_TIMEOUT.as_secs() / 60;
+            let message = format!(
+                "another `grader` process is using this machine's network ports, and did not \
+                 release them within {minutes} minutes. Stop that process, or resume it if it is \
+                 suspended"
+            );
             return Err(io::Error::other(message));
         }
     }

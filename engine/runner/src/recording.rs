@@ -99,8 +99,10 @@ fn report_observer_panic(panic: &(dyn Any + Send), is_strict: bool) -> Amendment
     let text = panic.downcast_ref::<String>().map(String::as_str);
     let reason = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
     let reason = protocol::harmless::line(reason);
-    let message =
-        format!("grader failed to check this run's recording ({reason}); please report it");
+    let message = format!(
+        "`grader` could not check the recorded events of this run ({reason}). Please report this \
+         as a bug in `grader`"
+    );
     Box::new(move |result| {
         if is_strict && result.passed() {
             result.ending = Ending::Failed(Failure::new(FailureKind::Internal, message));

@@ -113,7 +113,7 @@ fn memory_is_limited() {
         MEMORY_HOG_SCRIPT,
         &allowance(false),
         FailureKind::Memory,
-        "more than the 100 MiB that a run may",
+        "of memory. The limit is 100 MiB",
     );
 }
 
@@ -130,13 +130,14 @@ fn memory_of_a_group_is_limited() {
         &script,
         &allowance(true),
         FailureKind::Memory,
-        "more than the 100 MiB that a run may",
+        "of memory. The limit is 100 MiB",
     );
 }
 
 fn a_failed_allocation_is_recognised() {
     let script = "echo 'memory allocation of 7 bytes failed' >&2; kill -ABRT $$";
-    let message = "memory allocation of 7 bytes failed: more than a run may reserve";
+    let message = "memory allocation of 7 bytes failed: the run tried to allocate more memory than \
+                   its limit allows";
     expect_verdict(script, &allowance(false), FailureKind::Memory, message);
 }
 
@@ -150,7 +151,7 @@ fn disk_is_limited() {
         DISK_FILL_SCRIPT,
         &allowance(false),
         FailureKind::Disk,
-        "more than the 20 MiB that a run may",
+        "in temporary files. The limit is 20 MiB",
     );
 }
 
@@ -171,7 +172,7 @@ fn files_that_cannot_be_counted() {
         script,
         &allowance(true),
         FailureKind::Disk,
-        "where the grader cannot count them",
+        "where the grader cannot measure their size",
     );
 }
 
@@ -201,7 +202,7 @@ fn what_cannot_be_started_says_so() {
     let result = run_once(&program, &request(Clock::Sim), &allowance(false), &cancel);
     let failure = result.failure().expect("it cannot pass");
     assert_eq!(failure.kind, FailureKind::Internal);
-    assert!(failure.message.contains("/no/such/harness: No such file"), "{failure}");
+    assert!(failure.message.contains("`/no/such/harness`: No such file"), "{failure}");
 }
 
 fn daemons_do_not_stay() {

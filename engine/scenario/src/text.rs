@@ -32,7 +32,7 @@ use crate::{MAX_CLIENTS, MAX_EVENTS, MAX_SERVERS, MAX_VALUE_BYTES, Scenario};
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ParseError {
     /// A setting or an event contains an invalid word.
-    #[error("`{word}` in `{part}`: expected {expected}")]
+    #[error("unexpected `{word}` in `{part}`: expected {expected}")]
     Word {
         /// The invalid word.
         word: String,
@@ -42,7 +42,7 @@ pub enum ParseError {
         expected: String,
     },
     /// A setting or an event is incomplete.
-    #[error("`{part}` ends too early: expected {expected}")]
+    #[error("`{part}` is incomplete: expected {expected}")]
     Missing {
         /// The text of the incomplete setting or event.
         part: String,
@@ -50,14 +50,14 @@ pub enum ParseError {
         expected: String,
     },
     /// A required setting is missing from the scenario.
-    #[error("a scenario needs `{0}`")]
+    #[error("the scenario is missing the required setting `{0}`")]
     Lacks(&'static str),
     /// The setting with this name appears twice.
-    #[error("`{0}` stands there twice")]
+    #[error("the setting `{0}` appears twice in the scenario. Remove the duplicate")]
     Twice(String),
     /// An event refers to a server that does not exist.
-    #[error("`{part}`: there is no server {server}; with {servers} servers the last is \
-             {}", servers - 1)]
+    #[error("the event `{part}` refers to server {server}, which does not exist. The scenario has \
+             {servers} servers, numbered from 0 to {}", servers - 1)]
     NoSuchServer {
         /// The text of the invalid event.
         part: String,
@@ -67,7 +67,10 @@ pub enum ParseError {
         servers: usize,
     },
     /// An event refers to a client that does not exist.
-    #[error("`{part}` needs `clients {needed}` or more; the first client is `c0`")]
+    #[error(
+        "the event `{part}` refers to a client that does not exist. Clients are numbered from \
+         `c0`, so the scenario needs the setting `clients {needed}` or higher"
+    )]
     NoSuchClient {
         /// The text of the invalid event.
         part: String,
@@ -76,7 +79,10 @@ pub enum ParseError {
     },
     /// An event is scheduled after the time `until`. That time ends the safety phase, in which the
     /// scenario's events and faults happen.
-    #[error("`{part}` comes after the end of the safety phase, `until {until}s`")]
+    #[error(
+        "the event `{part}` is scheduled after `until {until}s`, the time at which the faults end. \
+         Schedule the event earlier, or increase `until`"
+    )]
     TooLate {
         /// The text of the invalid event.
         part: String,
@@ -84,7 +90,7 @@ pub enum ParseError {
         until: Millis,
     },
     /// The scenario has more than `MAX_EVENTS` events. Contains the actual number.
-    #[error("{0} events are too many: {MAX_EVENTS} at most")]
+    #[error("the scenario has {0} events, but the maximum is {MAX_EVENTS}")]
     TooMany(usize),
 }
 
@@ -195,7 +201,9 @@ impl<'a> Settings<'a> {
         }
         self.seen.push(name);
         match name {
-            "contract" => self.contract = Some(words.parse_name("the kind of a contract: `kv`")?),
+            "contract" => {
+                self.contract = Some(words.parse_name("the name of a lab's API, such as `kv`")?);
+            }
             "servers" => self.servers = Some(words.parse_number(MAX_SERVERS)?),
             "clients" => self.clients = words.parse_number(MAX_CLIENTS)?,
             "values" => self.value_bytes = words.parse_with_unit("B", MAX_VALUE_BYTES)?,
@@ -216,9 +224,9 @@ impl<'a> Settings<'a> {
             _ => {
                 return Err(words.invalid_word(
                     name,
-                    "`servers`, `clients`, `contract`, `latency`, `delay`, `loss`, `reply-loss`, \
-                     `late`, `duplicate`, `hangs`, `apply`, `snapshots`, `values`, `until`, or a \
-                     time and an event",
+                    "an event that starts with a time, or one of the settings `servers`, \
+                     `clients`, `contract`, `latency`, `delay`, `loss`, `reply-loss`, `late`, \
+                     `duplicate`, `hangs`, `apply`, `snapshots`, `values` or `until`",
                 ));
             }
         }

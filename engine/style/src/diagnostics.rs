@@ -16,10 +16,13 @@ pub(crate) fn findings(output: &str) -> Result<Vec<Finding>, ToolError> {
     for line in output.lines().filter(|line| !line.trim().is_empty()) {
         let diagnostic: Diagnostic = serde_json::from_str(line).map_err(|_| {
             let start: String = line.chars().take(200).collect();
-            ToolError(format!("clippy printed something that is not a diagnostic: {start}"))
+            ToolError(format!("cannot parse this line of clippy's output as a diagnostic: {start}"))
         })?;
         if diagnostic.level.starts_with("error") {
-            return Err(ToolError(format!("clippy gave up: {}", format_diagnostic(&diagnostic))));
+            return Err(ToolError(format!(
+                "clippy could not check the code because of an error: {}",
+                format_diagnostic(&diagnostic)
+            )));
         }
         findings.extend(diagnostic.into_finding());
     }
@@ -160,12 +163,12 @@ mod tests {
             diagnostic_line("error", Value::Null, "aborting due to 1 previous error", json!([]));
         assert_eq!(
             findings(&(error + &aborting)).unwrap_err().0,
-            "clippy gave up: src/a.rs:3: cannot find value `x`"
+            "clippy could not check the code because of an error: src/a.rs:3: cannot find value `x`"
         );
         let panicked = "thread 'rustc' panicked at compiler/x.rs:1:\n";
         let ToolError(reason) = findings(panicked).unwrap_err();
         assert!(
-            reason.starts_with("clippy printed something that is not a diagnostic: thread"),
+            reason.starts_with("cannot parse this line of clippy's output as a diagnostic: thread"),
             "{reason}"
         );
         assert_eq!(findings("\n"), Ok(Vec::new()));

@@ -25,15 +25,20 @@ pub(crate) fn findings(
     let formatted = match formatted {
         Ok(formatted) => formatted,
         Err(ToolError(error)) => {
-            let reason =
-                error.lines().find(|line| !line.trim().is_empty()).unwrap_or("no reason given");
-            return vec![finding(1, format!("rustfmt cannot read this file: {}", reason.trim()))];
+            let reason = error
+                .lines()
+                .find(|line| !line.trim().is_empty())
+                .unwrap_or("rustfmt printed no error message");
+            return vec![finding(1, format!("rustfmt cannot format this file: {}", reason.trim()))];
         }
     };
     let (old, new): (Vec<&str>, Vec<&str>) = (split_lines(text), split_lines(formatted));
     let skip_attributes =
         (1..).zip(&old).filter(|(_, line)| has_skip_attribute(line)).map(|(line, _)| {
-            finding(line, "this attribute hides code from rustfmt; leave it out".to_owned())
+            finding(
+                line,
+                "this attribute turns off rustfmt for some code. Remove the attribute".to_owned(),
+            )
         });
     let hunks = TextDiff::from_slices(&old, &new).grouped_ops(0);
     let changes = hunks.iter().filter_map(|hunk| changed_ranges(hunk)).map(|(before, after)| {
@@ -75,29 +80,33 @@ fn describe_change(before: &[&str], after: &[&str]) -> String {
     let are_blank = |lines: &[&str]| lines.iter().all(|line| line.trim().is_empty());
     match (before, after) {
         _ if are_equal_after(|line| line.trim_end_matches(['\r', '\n'])) => {
-            "rustfmt would end the line differently".to_owned()
+            "rustfmt would add or change the line ending (LF or CRLF) of this line".to_owned()
         }
         _ if are_equal_after(str::trim_end) => {
-            "rustfmt would drop the spaces at the end".to_owned()
+            "rustfmt would remove the whitespace at the end of this line".to_owned()
         }
         ([before, ..], [after, ..]) if are_equal_after(str::trim) => {
             let indent = |line: &str| line.len() - line.trim_start().len();
-            format!("rustfmt would indent by {}, not {}", indent(after), indent(before))
+            format!(
+                "rustfmt would indent this line by {} characters instead of {}",
+                indent(after),
+                indent(before)
+            )
         }
         (before, []) if are_blank(before) => {
-            format!("rustfmt would drop {}", describe_empty_lines(before.len()))
+            format!("rustfmt would remove {} here", describe_empty_lines(before.len()))
         }
         ([], after) if are_blank(after) => {
-            format!("rustfmt would put {} here", describe_empty_lines(after.len()))
+            format!("rustfmt would insert {} here", describe_empty_lines(after.len()))
         }
-        (_, []) => "rustfmt would drop this".to_owned(),
+        (_, []) => "rustfmt would remove the code on this line".to_owned(),
         (_, after) => {
             let first = after.iter().find(|line| !line.trim().is_empty()).unwrap_or(&after[0]);
             let more = match after.len() {
                 1 => "",
                 _ => " …",
             };
-            format!("rustfmt would write `{}`{more}", truncate_line(first.trim()))
+            format!("rustfmt would format this code as `{}`{more}", truncate_line(first.trim()))
         }
     }
 }
@@ -134,7 +143,12 @@ mod tests {
     #[test]
     fn nothing_is_hidden_from_it() {
         let text = "#[rustfmt::skip]\nfn a(){}\n// #[rustfmt::skip]\n";
-        assert_one_finding(text, text, 1, "this attribute hides code from rustfmt; leave it out");
+        assert_one_finding(
+            text,
+            text,
+            1,
+            "this attribute turns off rustfmt for some code. Remove the attribute",
+        );
     }
 
     #[test]
@@ -144,9 +158,9 @@ mod tests {
         assert_eq!(
             lines_and_messages(text, formatted),
             [
-                (1, "rustfmt would write `fn a() {}`".to_owned()),
-                (4, "rustfmt would drop an empty line".to_owned()),
-                (6, "rustfmt would write `fn c() {}`".to_owned()),
+                (1, "rustfmt would format this code as `fn a() {}`".to_owned()),
+                (4, "rustfmt would remove an empty line here".to_owned()),
+                (6, "rustfmt would format this code as `fn c() {}`".to_owned()),
             ]
         );
         assert_eq!(lines_and_messages(formatted, formatted), []);
@@ -154,20 +168,46 @@ mod tests {
 
     #[test]
     fn says_in_words_what_differs_only_in_space() {
-        assert_one_finding("a;  \nb;\n", "a;\nb;\n", 1, "rustfmt would drop the spaces at the end");
-        assert_one_finding("a;\n  b;\n", "a;\n    b;\n", 2, "rustfmt would indent by 4, not 2");
-        assert_one_finding("a;\n\n\n\nb;\n", "a;\n\nb;\n", 3, "rustfmt would drop 2 empty lines");
-        assert_one_finding("a;\nb;", "a;\nb;\n", 2, "rustfmt would end the line differently");
-        assert_one_finding("a;\n", "a;\n\n", 1, "rustfmt would put an empty line here");
-        assert_one_finding("", "\n", 1, "rustfmt would put an empty line here");
+        assert_one_finding(
+            "a;  \nb;\n",
+            "a;\nb;\n",
+            1,
+            "rustfmt would remove the whitespace at the end of this line",
+        );
+        assert_one_finding(
+            "a;\n  b;\n",
+            "a;\n    b;\n",
+            2,
+            "rustfmt would indent this line by 4 characters instead of 2",
+        );
+        assert_one_finding(
+            "a;\n\n\n\nb;\n",
+            "a;\n\nb;\n",
+            3,
+            "rustfmt would remove 2 empty lines here",
+        );
+        assert_one_finding(
+            "a;\nb;",
+            "a;\nb;\n",
+            2,
+            "rustfmt would add or change the line ending (LF or CRLF) of this line",
+        );
+        assert_one_finding("a;\n", "a;\n\n", 1, "rustfmt would insert an empty line here");
+        assert_one_finding("", "\n", 1, "rustfmt would insert an empty line here");
     }
 
     #[test]
     fn quotes_the_first_of_the_lines_that_it_would_write_and_not_all_of_a_long_one() {
         let long = "x".repeat(100);
-        assert_one_finding("f( a,\n b)\n", "f(a, b)\n", 1, "rustfmt would write `f(a, b)`");
-        assert_one_finding("f()\n", "f(\n)\n", 1, "rustfmt would write `f(` …");
-        let message = format!("rustfmt would write `{}…`", "x".repeat(MAX_QUOTED_CHARS));
+        assert_one_finding(
+            "f( a,\n b)\n",
+            "f(a, b)\n",
+            1,
+            "rustfmt would format this code as `f(a, b)`",
+        );
+        assert_one_finding("f()\n", "f(\n)\n", 1, "rustfmt would format this code as `f(` …");
+        let message =
+            format!("rustfmt would format this code as `{}…`", "x".repeat(MAX_QUOTED_CHARS));
         assert_one_finding(&format!(" {long} y\n"), &format!("{long}\n"), 1, &message);
     }
 
@@ -175,7 +215,7 @@ mod tests {
     fn a_file_that_rustfmt_cannot_read_is_a_finding() {
         let error = ToolError("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
         let findings = findings("src/lib.rs", "fn a( {}", Err(&error));
-        let expected = "rustfmt cannot read this file: error: expected `;`, found `}`";
+        let expected = "rustfmt cannot format this file: error: expected `;`, found `}`";
         assert_eq!((findings.len(), &*findings[0].message), (1, expected));
     }
 }

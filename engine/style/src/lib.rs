@@ -80,7 +80,7 @@ pub fn check(sources: &Sources, tool_output: &ToolOutput) -> Findings {
             None => {
                 outcome.mark_unchecked(
                     Rule::Formatting,
-                    &format!("rustfmt was not asked about {file}"),
+                    &format!("rustfmt was not run on the file `{file}`"),
                 );
             }
         }

@@ -51,8 +51,8 @@ impl Rule {
         match self {
             Self::Formatting => "Formatting",
             Self::Lints => "Lints",
-            Self::TodoComments => "Things left to do",
-            Self::CommentedOutCode => "Code in comments",
+            Self::TodoComments => "TODO markers",
+            Self::CommentedOutCode => "Commented-out code",
             Self::Unused => "Unused code",
             Self::MissingDocs => "Missing documentation",
         }
@@ -61,13 +61,14 @@ impl Rule {
     /// Returns a one-line description of the property that the rule requires.
     pub fn description(self) -> &'static str {
         match self {
-            Self::Formatting => "Every file is as rustfmt writes it",
-            Self::Lints => "Clippy and the compiler find nothing with the listed lints",
+            Self::Formatting => "Every source file is formatted with rustfmt",
+            Self::Lints => "Clippy and the compiler report no warnings for the enabled lints",
             Self::TodoComments => {
-                "Nothing is left to do: no TODO, FIXME, XXX or HACK, no `todo!` or `unimplemented!`"
+                "The source code contains no TODO, FIXME, XXX or HACK comment, and no `todo!` or \
+                 `unimplemented!` call"
             }
-            Self::CommentedOutCode => "Comments hold words, not code that was switched off",
-            Self::Unused => "Every item, variable, import and result is used",
+            Self::CommentedOutCode => "The source files contain no commented-out code",
+            Self::Unused => "The code has no unused items, variables, imports or results",
             Self::MissingDocs => "Every public item has a documentation comment",
         }
     }
@@ -100,7 +101,7 @@ pub struct UnknownRule(String);
 impl fmt::Display for UnknownRule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ids = Rule::ALL.map(Rule::id).join(", ");
-        write!(f, "unknown rule `{}`: there are {ids}", self.0)
+        write!(f, "there is no style rule `{}`. The rules are: {ids}", self.0)
     }
 }
 
@@ -125,6 +126,10 @@ mod tests {
             assert_eq!(serde_json::to_string(&rule).unwrap(), format!("{:?}", rule.id()));
         }
         let unknown = "formating".parse::<Rule>().unwrap_err().to_string();
-        assert!(unknown.starts_with("unknown rule `formating`: there are formatting, lints, "));
+        assert!(
+            unknown.starts_with(
+                "there is no style rule `formating`. The rules are: formatting, lints, "
+            )
+        );
     }
 }

@@ -23,7 +23,7 @@ pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
     };
     SuiteInfo {
         id: ID.to_owned(),
-        title: "Style of the sources".to_owned(),
+        title: "Code style".to_owned(),
         course: "COMP385".to_owned(),
         budget_s: 0.0,
         together: None,

@@ -21,7 +21,10 @@ pub(crate) fn findings(file: &str, text: &str) -> Vec<Finding> {
         file: file.to_owned(),
         line,
         column: None,
-        message: format!("`{lint}` is switched off for a whole module: do so only where needed"),
+        message: format!(
+            "the lint `{lint}` is disabled for a whole module. Disable the lint only on the items \
+             that need an exception, and give a `reason`"
+        ),
     };
     let findings =
         module_attributes(text).into_iter().flat_map(|ModuleAttribute { line, text }| {

@@ -30,7 +30,11 @@ pub(crate) fn findings(file: &str, text: &str, comments: &[Comment]) -> Vec<Find
     });
     let in_code = placeholder_calls(text).map(|name| {
         let LocatedToken { text, line, column, .. } = name;
-        finding(line, Some(column), format!("`{text}!` stands for code that is missing"))
+        finding(
+            line,
+            Some(column),
+            format!("`{text}!` is a placeholder. Replace it with the missing code"),
+        )
     });
     in_comments.chain(in_code).collect()
 }
@@ -133,8 +137,8 @@ fn todo() { let s = \"// TODO\"; r#todo!(); }
         assert_eq!(
             messages(text),
             [
-                "a.rs:2: `todo!` stands for code that is missing",
-                "a.rs:3: `unimplemented!` stands for code that is missing",
+                "a.rs:2: `todo!` is a placeholder. Replace it with the missing code",
+                "a.rs:3: `unimplemented!` is a placeholder. Replace it with the missing code",
             ]
         );
     }

@@ -35,7 +35,7 @@ const INCOMPLETE_CODE_PATHS: [&str; 5] = [
 
 fn is_intentional(finding: &str) -> bool {
     let is_in_listed_path = INCOMPLETE_CODE_PATHS.iter().any(|path| finding.contains(path));
-    is_in_listed_path && finding.ends_with("stands for code that is missing")
+    is_in_listed_path && finding.ends_with("is a placeholder. Replace it with the missing code")
 }
 
 #[test]

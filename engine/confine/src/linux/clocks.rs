@@ -17,9 +17,10 @@ pub(super) fn check_can_disable() -> Result<(), Error> {
         [RaiseSIGSEGV, Readable].into_iter().try_for_each(set_time_stamp_counter_readability);
     result.map_err(|error| Error::Clocks(error.into()))?;
     match fs::read_to_string("/proc/self/smaps") {
-        Ok(maps) if is_vvar_sealed(&maps) => {
-            Err(Error::Clocks(io::Error::other("the kernel keeps telling the time in memory")))
-        }
+        Ok(maps) if is_vvar_sealed(&maps) => Err(Error::Clocks(io::Error::other(
+            "the kernel does not allow removing the `[vvar]` memory pages, which contain the \
+             current time",
+        ))),
         _ => Ok(()),
     }
 }

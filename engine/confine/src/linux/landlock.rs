@@ -47,13 +47,13 @@ pub(super) fn enforce(ruleset: RulesetCreated) -> Result<u32, Error> {
         RestrictionStatus { ruleset: RulesetStatus::NotEnforced, landlock, .. } => {
             Err(Error::NoLandlock(match landlock {
                 LandlockStatus::NotEnabled => "landlock is not enabled in this kernel",
-                _ => "this kernel has no landlock",
+                _ => "this kernel does not support landlock",
             }))
         }
         RestrictionStatus {
             landlock: LandlockStatus::Available { effective_abi, kernel_abi },
             ..
         } => Ok(kernel_abi.map_or(effective_abi as u32, i32::cast_unsigned)),
-        _ => Err(Error::NoLandlock("landlock does not say what it enforces")),
+        _ => Err(Error::NoLandlock("landlock did not report which restrictions it enforces")),
     }
 }

@@ -65,7 +65,11 @@ pub(super) fn rpc_ns(seed: u64) -> io::Result<f64> {
         let network = Network::new();
         let [_callee, caller] = [0, 1].map(|me| start_server(&submission, &network, me));
         let answered = caller.call(&CALLS) as u64;
-        if answered == CALLS { Ok(()) } else { Err(format!("{answered} calls answered")) }
+        if answered == CALLS {
+            Ok(())
+        } else {
+            Err(format!("only {answered} of {CALLS} RPCs got a reply"))
+        }
     })?;
     Ok(wall_ns(&stats) / CALLS as f64)
 }

@@ -42,7 +42,7 @@ pub(super) fn measure_ns() -> io::Result<f64> {
         .stdout(Stdio::piped())
         .spawn()?;
     let (Some(mut writer), Some(mut reader)) = (echo.stdin.take(), echo.stdout.take()) else {
-        return Err(io::Error::other("no pipes to the other process"));
+        return Err(io::Error::other("cannot open the pipes to the benchmark's child process"));
     };
     let mut message = Message::default();
     let mut trip = || writer.write_all(&message).and_then(|()| reader.read_exact(&mut message));

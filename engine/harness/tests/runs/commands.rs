@@ -58,7 +58,7 @@ fn run_prints_its_record() {
     let output = run_harness(&["run", "--test", "tiny/overflows"], &[]);
     assert_eq!(output.status.code(), Some(100));
     let (_, err) = stdout_and_stderr(&output);
-    assert!(err.contains("used up its 256 KiB of stack"), "{err}");
+    assert!(err.contains("overflowed its stack of 256 KiB"), "{err}");
 }
 
 fn run_refuses_what_is_wrong() {
@@ -75,7 +75,10 @@ fn run_refuses_what_is_wrong() {
     let output = run_harness(&["run"], &[]);
     assert_eq!(output.status.code(), Some(2));
     let (_, err) = stdout_and_stderr(&output);
-    assert!(err.contains("no request") && err.contains("type `cargo test` alone"), "{err}");
+    assert!(
+        err.contains("no request") && err.contains("use `cargo test` without arguments"),
+        "{err}"
+    );
 }
 
 fn nextest_can_list() {
@@ -114,7 +117,10 @@ fn a_filter_without_a_match() {
     for (filter, suggestion) in [("tniy", "tiny"), ("takes_long", "takes-long")] {
         let output = run_harness(&[filter, "tiny/passes"], &[]);
         let (_, err) = stdout_and_stderr(&output);
-        let note = format!("has `{filter}` in its name (did you mean `{suggestion}`?)");
+        let note = format!(
+            "the filter `{filter}` does not match any test for this package (did you mean \
+             `{suggestion}`?)"
+        );
         assert!(output.status.success() && err.contains(&note), "{err}");
         assert!(!err.contains("`tiny/passes`"), "{err}");
     }
@@ -139,12 +145,13 @@ fn cargo_test_fails() {
     };
     let same_run_stderr = replay("tiny/fails", ("LAB_WAS", mark));
     assert!(
-        same_run_stderr.contains("note: This is the run that failed, with the same"),
+        same_run_stderr.contains("note: This replay is identical to the original failed run"),
         "{same_run_stderr}"
     );
     let other_run_stderr = replay("tiny/passes", ("LAB_WAS", "000000:1/37"));
     assert!(
-        other_run_stderr.contains("another run") && other_run_stderr.contains("LAB_COUNT=200 "),
+        other_run_stderr.contains("differs from the original failed run")
+            && other_run_stderr.contains("LAB_COUNT=200 "),
         "{other_run_stderr}"
     );
 }
@@ -179,7 +186,7 @@ fn count_stops_at_a_failure() {
     let (out, err) =
         stdout_and_stderr(&run_harness(&["--exact", "tiny/passes", "--show-output"], &env));
     assert!(out.contains("1 passed"), "{out}");
-    assert!(err.contains("4 runs from seed 3"), "{err}");
+    assert!(err.contains("4 runs, starting with seed 3"), "{err}");
     let figures = " s, 3 servers, 0 RPCs, 0 bytes, 12 commits\n";
     assert!(err.contains("tiny/passes: passed, last run: ") && err.ends_with(figures), "{err}");
     let (out, _) = stdout_and_stderr(&run_harness(&["--exact", "tiny/fails"], &env));
@@ -202,7 +209,11 @@ fn warnings_are_shown_or_denied() {
 fn settings_are_checked() {
     let output = run_harness(&["tiny/passes"], &[("LAB_CLOCK", "wall")]);
     assert_eq!(output.status.code(), Some(2));
-    assert_eq!(stdout_and_stderr(&output).1, "error: LAB_CLOCK=wall: expected `sim` or `real`\n");
+    assert_eq!(
+        stdout_and_stderr(&output).1,
+        "error: invalid value `wall` for the environment variable `LAB_CLOCK`: expected `sim` or \
+         `real`\n"
+    );
 }
 
 /// Checks that the harness ignores its arguments if `RUN_MARKER` is set in the environment.
@@ -222,7 +233,13 @@ fn a_role_is_nothing_else() {
         let output = run_harness(args, &[role]);
         assert_eq!(output.status.code(), Some(1), "{args:?}");
         let (out, err) = stdout_and_stderr(&output);
-        assert!(out.is_empty() && err.starts_with("error: no role: "), "{output:?}");
+        assert!(
+            out.is_empty()
+                && err.starts_with(
+                    "error: cannot parse the role that the test assigned to this process: "
+                ),
+            "{output:?}"
+        );
         let output = run_harness(args, &[role, (protocol::RUN_MARKER, "1")]);
         assert_eq!(output.status.code(), Some(2), "{args:?}");
     }

@@ -74,38 +74,62 @@ type MisbehaviorCase = (&'static str, FailureKind, &'static str);
 
 const BANK_CASES: &[MisbehaviorCase] = &[
     ("is-not-there", FailureKind::NotImplemented, "does not implement"),
-    ("answers-another-question", FailureKind::Crash, "a call was answered by Done"),
-    ("answers-in-another-type", FailureKind::Crash, "an answer does not decode"),
-    ("asks-a-peer", FailureKind::Crash, "it sends to server 9, but the number of servers is 0"),
-    ("never-answers", FailureKind::Deadlock, "nothing is left that could wake one"),
-    ("wants-all-the-time", FailureKind::TimeLimit, "had not ended after 5 virtual seconds"),
+    (
+        "answers-another-question",
+        FailureKind::Crash,
+        "a call returned the unexpected answer `Done`",
+    ),
+    ("answers-in-another-type", FailureKind::Crash, "cannot decode an answer as the type"),
+    (
+        "asks-a-peer",
+        FailureKind::Crash,
+        "the process sent an RPC to server 9, but the cluster size is 0",
+    ),
+    ("never-answers", FailureKind::Deadlock, "no running thread or timer is left to end the wait"),
+    (
+        "wants-all-the-time",
+        FailureKind::TimeLimit,
+        "did not finish within 5 seconds of simulated time",
+    ),
 ];
 
 const RAFT_CASES: &[MisbehaviorCase] = &[
-    ("tells-what-is-no-event", FailureKind::Crash, "an event does not decode"),
-    ("answers-another-call", FailureKind::Crash, "a call was answered by Timer"),
+    ("tells-what-is-no-event", FailureKind::Crash, "cannot decode an event as the type"),
+    ("answers-another-call", FailureKind::Crash, "a call returned the unexpected answer `Timer"),
     ("says-nothing-and-ends", FailureKind::Exit, "status 0"),
     ("ends-by-a-signal", FailureKind::Abort, "aborted"),
     (
         "sends-what-is-no-report",
         FailureKind::Crash,
-        "server 0 broke the node protocol: a frame came",
+        "a problem with the process that runs server 0: cannot decode a message",
     ),
-    ("answers-another-question", FailureKind::Crash, "a call was answered by Done"),
+    (
+        "answers-another-question",
+        FailureKind::Crash,
+        "a call returned the unexpected answer `Done`",
+    ),
     (
         "writes-to-nobody",
         FailureKind::Crash,
-        "it sends to server 9, but the number of servers is 3",
+        "the process sent an RPC to server 9, but the cluster size is 3",
     ),
     ("is-not-there", FailureKind::NotImplemented, "does not implement"),
     ("blames-itself", FailureKind::Deadlock, "my own fault"),
     ("blames-what-nobody-knows", FailureKind::Crash, "sunspots"),
     ("thinks-for-long", FailureKind::Deadlock, "after four seconds"),
-    ("goes-on-after-being-stuck", FailureKind::Crash, "did not say where"),
-    ("reports-ahead", FailureKind::Crash, "a report came that does not belong to its turn"),
-    ("moves-the-clock", FailureKind::TimeLimit, "had not ended after 20 virtual seconds"),
-    ("wants-all-the-time", FailureKind::Check, "expected one leader"),
-    ("never-answers-a-ballot", FailureKind::Check, "expected one leader"),
+    ("goes-on-after-being-stuck", FailureKind::Crash, "did not report where it was stuck"),
+    (
+        "reports-ahead",
+        FailureKind::Crash,
+        "sent a message that does not answer the test's current request",
+    ),
+    (
+        "moves-the-clock",
+        FailureKind::TimeLimit,
+        "did not finish within 20 seconds of simulated time",
+    ),
+    ("wants-all-the-time", FailureKind::Check, "expected a leader among"),
+    ("never-answers-a-ballot", FailureKind::Check, "expected a leader among"),
 ];
 
 /// Misbehaviours that are possible or detectable only on the simulated clock, which the judge

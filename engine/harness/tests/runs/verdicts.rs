@@ -75,7 +75,7 @@ fn what_is_said_at_length_is_cut() {
     assert!(cut_count + 2_000 >= 3_000_000, "{message}");
 
     let record = run(&request("tiny/warns-at-length")).record.unwrap();
-    assert!(record.warnings.last().unwrap().ends_with(" lines cut]"));
+    assert!(record.warnings.last().unwrap().ends_with(" lines omitted]"));
 }
 
 fn limits_can_be_replaced() {
@@ -83,7 +83,7 @@ fn limits_can_be_replaced() {
     let result = run(&Request { limits: higher_limits, ..request("tiny/sends-too-much") });
     assert!(result.passed(), "{result:?}");
     let result = run(&request("tiny/sends-too-much"));
-    assert_eq!(result.failure().unwrap().message, "sent 3 RPCs, the limit is 2");
+    assert_eq!(result.failure().unwrap().message, "the run sent 3 RPCs, but the limit is 2");
 }
 
 fn a_flood_is_cut() {

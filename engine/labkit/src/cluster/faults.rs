@@ -95,7 +95,7 @@ impl<S: Servers> Cluster<S> {
 
     pub(super) fn heal_replies(&self) {
         for (from, to) in std::mem::take(&mut self.0.faults.lock().cut_replies) {
-            Fault::CutReplies(from, to).trace_end(format_args!("mend replies {from}→{to}"));
+            Fault::CutReplies(from, to).trace_end(format_args!("restore replies {from}→{to}"));
         }
     }
 

@@ -140,7 +140,7 @@ impl<S: Servers> Cluster<S> {
     /// Delivers a recorded request again, as if the network had duplicated it. The request arrives
     /// even if its link is cut, and the reply is discarded.
     pub fn repeat(&self, Sent { from, to, method, request }: Sent) {
-        let text = format_args!("the network repeats an earlier request");
+        let text = format_args!("the network delivers a duplicate of an earlier request");
         trace::remark(TraceEvent::Told, from.server as u32, 0, text);
         let (end, name) = self.create_client_end(from, to);
         self.ctx().network().enable(&name, self.topology().has_link(from.server, to));
@@ -150,7 +150,7 @@ impl<S: Servers> Cluster<S> {
     /// Ends all link cuts and partitions. [`heal`](Self::heal) also ends the other faults. For
     /// links that must never exist, see [`Topology::links`](super::Topology::links).
     pub fn heal_links(&self) {
-        trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
+        trace::emit(TraceEvent::Mend, 0, 0, format_args!("restore all links"));
         self.heal_replies();
         let network = self.ctx().network();
         let mut members = self.0.members.lock();

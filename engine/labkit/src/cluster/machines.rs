@@ -20,7 +20,10 @@ impl<S: Servers> Cluster<S> {
         machine::pause(&self.name(server));
         let mut holds = Vec::new();
         if world::clock() == Clock::Real {
-            world::note("on the real clock a paused server runs on, and only its messages wait");
+            world::note(
+                "on the real clock, the test cannot pause a server's threads. The server keeps \
+                 running, and the test delays its messages instead",
+            );
             for all in [Messages::requests(), Messages::replies()] {
                 holds.extend([self.hold(all.clone().from(server)), self.hold(all.to(server))]);
             }
@@ -66,16 +69,19 @@ impl<S: Servers> Cluster<S> {
         if percent != 0 {
             self.0.faults.lock().drifting.insert(server);
             let (amount, pace) = (percent.abs(), if percent > 0 { "fast" } else { "slow" });
-            Fault::Drift(server)
-                .trace_start(format_args!("run the clock of {server} {amount} % {pace}"));
+            Fault::Drift(server).trace_start(format_args!(
+                "make the clock of server {server} run {amount} % {pace}"
+            ));
         } else if self.0.faults.lock().drifting.remove(&server) {
             Fault::Drift(server)
-                .trace_end(format_args!("run the clock of {server} at its true rate"));
+                .trace_end(format_args!("reset the clock of server {server} to normal speed"));
         } else {
             return;
         }
         if world::clock() == Clock::Real {
-            world::note("on the real clock no server's clock drifts");
+            world::note(
+                "the test skipped the clock drift, because drift is not possible on the real clock",
+            );
         }
         machine::set_drift(&self.name(server), percent);
     }

@@ -299,7 +299,11 @@ impl<S: Servers> Cluster<S> {
     ) -> Result {
         self.crash(server);
         let (is_client, name) = (server >= self.size(), &self.0.names[server]);
-        assert!(!self.ctx().network().has_server(name), "a later cluster has taken {name}'s place");
+        assert!(
+            !self.ctx().network().has_server(name),
+            "cannot start {name}, because a newer cluster on the same network already uses this \
+             name"
+        );
         let lane = self.0.topology.lane_label(server).unwrap_or_else(|| format!("start {name}"));
         trace::emit(TraceEvent::Start, server as u32, is_client.into(), format_args!("{lane}"));
         let incarnation = {
@@ -441,7 +445,7 @@ impl<S: Servers> Cluster<S> {
     /// Stops every instance at the end of a test, without waiting for the threads of the instances
     /// to exit.
     pub fn stop(&self) {
-        self.ctx().at("End: stop all servers");
+        self.ctx().at("Stop all servers at the end of the test");
         for server in self.servers().chain(self.clients()) {
             self.end_incarnation(server, TraceEvent::Stop, "stop");
         }
@@ -474,7 +478,10 @@ fn unused_names(ctx: &Context, topology: &Topology) -> Vec<Arc<str>> {
         servers.chain(clients).map(Arc::from).collect()
     };
     let are_free = |names: &Vec<Arc<str>>| !names.iter().any(|name| ctx.network().has_server(name));
-    (1..u32::MAX).map(names).find(are_free).expect("there are fewer clusters")
+    (1..u32::MAX)
+        .map(names)
+        .find(are_free)
+        .expect("a test should create fewer than `u32::MAX` clusters")
 }
 
 /// Records in the trace that the test performs an action, such as a crash, on `server`.

@@ -209,7 +209,7 @@ impl<C: Contract> Servers for Objects<C> {
             let checker =
                 cluster.lab().checkers.iter().rfind(|entry| entry.servers.contains(&life.server));
             let Checker { check, registered_at: made_at, .. } =
-                checker.expect("the first has all servers");
+                checker.expect("the first checker should cover all servers");
             let result = cluster.ctx().conduct().check(made_at, || check(life.server, event));
             if let Err(failure) = result {
                 cluster.ctx().fail(failure);
@@ -224,7 +224,9 @@ impl<C: Contract> Servers for Objects<C> {
         let env = Env { peers, storage, events };
         let instance =
             ctx.submission().start_as::<C>(life.server, &cluster.name(life.server), &init, env);
-        let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
+        let instance = instance.ok_or_else(|| {
+            ctx.failure(format!("the submission does not implement the lab `{}`", C::KIND))
+        })?;
         let server = instance.services().into_iter().fold(Server::new(), Server::service);
         let tap = cluster.lab().logger(life, life.server, taps);
         Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))

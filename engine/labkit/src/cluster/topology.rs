@@ -83,7 +83,10 @@ impl Topology {
         let links: BTreeSet<_> = pairs.into_iter().collect();
         if let Some((first, second)) = links.iter().find(|(a, b)| *a.max(b) >= self.size()) {
             let size = self.size();
-            panic!("cannot link {first} and {second} among {size} servers; add the groups first");
+            panic!(
+                "cannot link server {first} and server {second}, because the topology has only \
+                 {size} servers. Call `group` before `links`"
+            );
         }
         Self { links: Some(links), ..self }
     }
@@ -122,7 +125,10 @@ impl Topology {
     #[track_caller]
     pub fn members(&self, group: &str) -> Range<ServerId> {
         let Some((_, servers)) = self.groups.iter().find(|(name, _)| name == group) else {
-            panic!("the cluster has no group or role `{group}`; add it to its `Topology`");
+            panic!(
+                "the cluster has no group or role named `{group}`. Add the group or role to the \
+                 cluster's `Topology`"
+            );
         };
         servers.clone()
     }
@@ -155,7 +161,7 @@ impl Topology {
     #[track_caller]
     pub fn assign(&self, role: &str, servers: impl IntoIterator<Item = ServerId>) {
         let Some(holders) = self.role_holders(role) else {
-            panic!("the cluster has no role `{role}`; add it with `Topology::role`");
+            panic!("the cluster has no role named `{role}`. Add the role with `Topology::role`");
         };
         let assigned: Vec<ServerId> = servers.into_iter().collect();
         let current = (0..self.size()).filter(|server| assigned.contains(server)).collect();
@@ -187,7 +193,10 @@ impl Topology {
     fn validate_new_name(&self, name: &str) -> String {
         let is_used =
             self.role_holders(name).is_some() || self.groups.iter().any(|group| group.0 == name);
-        assert!(!is_used, "the topology has `{name}` already; take another name");
+        assert!(
+            !is_used,
+            "the topology already has a group or role named `{name}`. Choose a different name"
+        );
         name.to_owned()
     }
 }

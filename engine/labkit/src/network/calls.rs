@@ -14,12 +14,12 @@ use crate::{Context, Failure, Test};
 pub(super) const BASIC: Test = test(
     "basic",
     "TestBasic",
-    "a call reaches its handler and returns its reply",
+    "an RPC reaches its handler, and the caller receives the handler's reply",
     &[
-        "call with a number",
-        "call with a text",
-        "call a method that does not exist",
-        "call with arguments of another type",
+        "send an RPC with a number as its argument",
+        "send an RPC with a string as its argument",
+        "call an RPC method that does not exist, and expect an error",
+        "send an RPC with arguments of the wrong type, and expect an error",
     ],
     basic,
 );
@@ -31,7 +31,7 @@ fn basic(ctx: &Context) -> Result<(), Failure> {
 
     ctx.step(1);
     equal("reply", end.call(NAME_RPC, &111_u64), Ok(name_reply(111)))?;
-    equal("numbers handled", probe.log(), vec![111])?;
+    equal("numbers that the handler received", probe.log(), vec![111])?;
 
     ctx.step(2);
     equal("reply", end.call(LENGTH_RPC, &"four"), Ok(4_u64))?;
@@ -39,21 +39,21 @@ fn basic(ctx: &Context) -> Result<(), Failure> {
     ctx.step(3);
     let reply = end.call::<_, u64>("Probe.Missing", &1_u64);
     check(matches!(reply, Err(RpcError::NoMethod(_))), || {
-        format!("expected the error \"no such method\", saw {reply:?}")
+        format!("expected the error `NoMethod`, but the call returned {reply:?}")
     })?;
 
     ctx.step(4);
     let reply = end.call::<_, u64>(LENGTH_RPC, &[200_u8, 1]);
     check(matches!(reply, Err(RpcError::Codec(_))), || {
-        format!("expected a decoding error, saw {reply:?}")
+        format!("expected a decoding error, but the call returned {reply:?}")
     })
 }
 
 pub(super) const TYPES: Test = test(
     "types",
     "TestTypes",
-    "arguments and replies of many types travel unharmed",
-    &["send structures", "send a large text"],
+    "RPC arguments and replies of many types arrive unchanged",
+    &["send structs with fields of several types", "send a string of one million bytes"],
     types,
 );
 
@@ -83,8 +83,8 @@ fn types(ctx: &Context) -> Result<(), Failure> {
 pub(super) const COUNTS: Test = test(
     "counts",
     "TestCounts",
-    "incoming calls are counted for each server",
-    &["call one server 17 times and the other 5 times"],
+    "the network counts the RPCs that each server receives",
+    &["send 17 RPCs to server 0 and 5 RPCs to server 1"],
     counts,
 );
 
@@ -100,14 +100,17 @@ fn counts(ctx: &Context) -> Result<(), Failure> {
         }
         equal(server, network.rpc_count(server), calls)?;
     }
-    equal("calls in total", network.total_count(), 17 + 5)
+    equal("total number of RPCs", network.total_count(), 17 + 5)
 }
 
 pub(super) const BYTES: Test = test(
     "bytes",
     "TestBytes",
-    "the bytes of requests and of delivered replies are counted",
-    &["17 large requests with small replies", "17 small requests with large replies"],
+    "the network counts the bytes of requests and of delivered replies",
+    &[
+        "send 17 large requests that get small replies",
+        "send 17 small requests that get large replies",
+    ],
     bytes,
 );
 
@@ -134,7 +137,12 @@ fn bytes(ctx: &Context) -> Result<(), Failure> {
         }
         let counted = network.total_bytes() - before;
         let range = CALLS * PAYLOAD_BYTES..=CALLS * (PAYLOAD_BYTES + MAX_OVERHEAD);
-        check(range.contains(&counted), || format!("bytes: expected {range:?}, saw {counted}"))?;
+        check(range.contains(&counted), || {
+            format!(
+                "the network counted {counted} bytes, but the count should be in the range \
+                 {range:?}"
+            )
+        })?;
     }
     Ok(())
 }
@@ -142,8 +150,11 @@ fn bytes(ctx: &Context) -> Result<(), Failure> {
 pub(super) const CONCURRENT_MANY: Test = test(
     "concurrent-many",
     "TestConcurrentMany",
-    "20 clients with 10 calls each, all at once, each get their own replies",
-    &["call", "compare the counts"],
+    "20 concurrent clients send 10 RPCs each, and every client receives the correct replies",
+    &[
+        "send 10 RPCs from each of 20 concurrent clients",
+        "check that every RPC was counted and handled",
+    ],
     concurrent_many,
 );
 
@@ -168,15 +179,15 @@ fn concurrent_many(ctx: &Context) -> Result<(), Failure> {
     }
 
     ctx.step(2);
-    equal("calls", network.rpc_count("server"), CLIENTS * CALLS)?;
-    equal("handled", probe.log().len() as u64, CLIENTS * CALLS)
+    equal("number of RPCs that reached the server", network.rpc_count("server"), CLIENTS * CALLS)?;
+    equal("number of RPCs that the server handled", probe.log().len() as u64, CLIENTS * CALLS)
 }
 
 pub(super) const SERIAL: Test = test(
     "serial",
     "TestSerial",
-    "10 000 calls, one after the other, all succeed and are counted",
-    &["call", "compare the counts"],
+    "10 000 sequential RPCs all succeed, and the network counts every RPC",
+    &["send 10 000 RPCs, one at a time", "check that every RPC was counted and handled in order"],
     serial,
 );
 
@@ -192,7 +203,9 @@ fn serial(ctx: &Context) -> Result<(), Failure> {
     }
 
     ctx.step(2);
-    equal("calls", network.rpc_count("server"), CALLS)?;
+    equal("number of RPCs that reached the server", network.rpc_count("server"), CALLS)?;
     let in_order = probe.log().into_iter().eq(0..CALLS);
-    check(in_order, || "serial calls were not handled in order".into())
+    check(in_order, || {
+        "the server did not handle the sequential RPCs in the order in which they were sent".into()
+    })
 }

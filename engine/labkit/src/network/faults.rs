@@ -13,10 +13,10 @@ use crate::{Context, Failure, Test};
 pub(super) const UNRELIABLE: Test = test(
     "unreliable",
     "TestUnreliable",
-    "an unreliable network loses between a few and most calls and corrupts none",
+    "an unreliable network loses some RPCs, but never corrupts a reply",
     &[
-        "300 calls at once on an unreliable network",
-        "50 calls at once after it became reliable again",
+        "send 300 concurrent RPCs on an unreliable network",
+        "make the network reliable, and send 50 concurrent RPCs",
     ],
     unreliable,
 );
@@ -40,28 +40,34 @@ fn unreliable(ctx: &Context) -> Result<(), Failure> {
     // so they fail by chance less than once in a hundred million runs.
     let handled = probe.log().len() as u64;
     check((CALLS / 2..CALLS).contains(&replies), || {
-        format!("expected between half and all of {CALLS} calls to succeed, saw {replies}")
+        format!(
+            "{replies} of {CALLS} RPCs succeeded on the unreliable network. At least half of the \
+             RPCs should succeed, but not all"
+        )
     })?;
     check((replies + 1..CALLS).contains(&handled), || {
         format!(
-            "expected both requests and replies to be lost, \
-             but of {CALLS} calls {handled} were handled and {replies} succeeded"
+            "the unreliable network should lose both requests and replies. The client sent {CALLS} \
+             RPCs, the server handled {handled}, and {replies} succeeded"
         )
     })?;
-    equal("calls that arrived", network.rpc_count("server"), handled)?;
+    equal("number of RPCs that reached the server", network.rpc_count("server"), handled)?;
 
     ctx.step(2);
     network.reliable(true);
     let replies = call_concurrently(&end, 50, Duration::ZERO);
     let lost = replies.iter().filter(|reply| reply.is_err()).count();
-    equal("calls lost on a reliable network", lost, 0)
+    equal("number of RPCs lost on a reliable network", lost, 0)
 }
 
 pub(super) const CONCURRENT_ONE: Test = test(
     "concurrent-one",
     "TestConcurrentOne",
-    "many calls through one end on an unreliable network are handled in another order than sent",
-    &["50 calls, 1 ms apart", "look at the order"],
+    "an unreliable network reorders the concurrent RPCs of a single client",
+    &[
+        "send 50 RPCs, 1 ms apart",
+        "check that the RPCs were reordered, and that no RPC was handled twice",
+    ],
     concurrent_one,
 );
 
@@ -77,19 +83,25 @@ fn concurrent_one(ctx: &Context) -> Result<(), Failure> {
     ctx.step(2);
     let log = probe.log();
     check(!log.is_empty() && !log.is_sorted(), || {
-        format!("expected calls to overtake each other, saw them handled as {log:?}")
+        format!(
+            "the network should reorder some RPCs, but the server handled them in the order {log:?}"
+        )
     })?;
     let mut distinct = log.clone();
     distinct.sort_unstable();
     distinct.dedup();
-    equal("calls handled twice", log.len() - distinct.len(), 0)
+    equal("number of RPCs that were handled twice", log.len() - distinct.len(), 0)
 }
 
 pub(super) const LONG_DELAYS: Test = test(
     "long-delays",
     "TestLongDelays",
-    "calls that reach nobody fail within 7 s with long delays and within 0.1 s without",
-    &["40 calls with long delays", "40 calls without"],
+    "an RPC to an unreachable server fails within 7 s if long delays are on, and within 0.1 s if \
+     they are off",
+    &[
+        "turn on long delays, and send 40 RPCs to an unreachable server",
+        "turn off long delays, and send 40 RPCs to an unreachable server",
+    ],
     long_delays,
 );
 
@@ -103,7 +115,10 @@ fn long_delays(ctx: &Context) -> Result<(), Failure> {
         let slowest = waits.iter().max().copied().unwrap_or_default();
         let range = Duration::from_secs_f64(min_s)..=Duration::from_secs_f64(max_s) + tolerance();
         check(range.contains(&slowest), || {
-            format!("expected the slowest call to fail after {range:?}, it did after {slowest:?}")
+            format!(
+                "the slowest RPC failed after {slowest:?}, but this time should be in the range \
+                 {range:?}"
+            )
         })?;
     }
     Ok(())
@@ -112,8 +127,12 @@ fn long_delays(ctx: &Context) -> Result<(), Failure> {
 pub(super) const LONG_REORDERING: Test = test(
     "long-reordering",
     "TestLongReordering",
-    "long reordering delays about two of three replies by 0.2 to 2.2 s and loses none",
-    &["100 calls at once", "100 calls at once after it was switched off"],
+    "with long reordering on, the network delays about two thirds of the replies by 0.2 to 2.2 s, \
+     and loses no reply",
+    &[
+        "turn on long reordering, and send 100 concurrent RPCs",
+        "turn off long reordering, and send 100 concurrent RPCs",
+    ],
     long_reordering,
 );
 
@@ -129,18 +148,23 @@ fn long_reordering(ctx: &Context) -> Result<(), Failure> {
     let times = time_calls(&end, 100, &Ok(name_reply(0)))?;
     let late = times.iter().filter(|time| **time >= MIN_DELAY).count();
     check((40..=90).contains(&late), || {
-        format!("expected 40 to 90 of 100 replies to be late, saw {late}")
+        format!("the network delayed {late} of 100 replies, but it should delay 40 to 90 replies")
     })?;
     let slowest = times.iter().max().copied().unwrap_or_default();
     check(slowest <= MAX_DELAY + tolerance(), || {
-        format!("expected no reply to be later than {MAX_DELAY:?}, one came after {slowest:?}")
+        format!("a reply arrived after {slowest:?}, but the maximum delay is {MAX_DELAY:?}")
     })?;
 
     ctx.step(2);
     network.long_reordering(false);
     let times = time_calls(&end, 100, &Ok(name_reply(0)))?;
     let slowest = times.iter().max().copied().unwrap_or_default();
-    check(slowest <= tolerance(), || format!("expected prompt replies, one came after {slowest:?}"))
+    check(slowest <= tolerance(), || {
+        format!(
+            "a reply arrived after {slowest:?}, but replies should not be delayed when long \
+             reordering is off"
+        )
+    })
 }
 
 /// Makes `calls` concurrent calls, and returns the duration of each. Fails if the result of any

@@ -17,8 +17,12 @@ fn call(end: &ClientEnd) -> Result<String, RpcError> {
 pub(super) const DISCONNECT: Test = test(
     "disconnect",
     "TestDisconnect",
-    "calls fail while their end is disabled and succeed when it is enabled again",
-    &["call through a disabled end", "enable it and call", "disable it again"],
+    "RPCs fail while their `ClientEnd` is disabled, and succeed while it is enabled",
+    &[
+        "send an RPC through a disabled `ClientEnd`, and expect a failure",
+        "enable the `ClientEnd`, and check that an RPC succeeds",
+        "disable the `ClientEnd` again, and check that an RPC fails",
+    ],
     disconnect,
 );
 
@@ -37,17 +41,17 @@ fn disconnect(ctx: &Context) -> Result<(), Failure> {
     ctx.step(3);
     network.enable("client", false);
     equal("call", call(&end), Err(RpcError::Failed))?;
-    equal("calls handled", probe.log().len(), 1)
+    equal("number of RPCs that the server handled", probe.log().len(), 1)
 }
 
 pub(super) const REGRESSION_1: Test = test(
     "regression-delayed-calls",
     "TestRegression1",
-    "calls that wait to fail on a disabled end do not delay calls made after it is enabled",
+    "pending RPCs on a disabled `ClientEnd` do not delay new RPCs after the `ClientEnd` is enabled",
     &[
-        "20 calls through a disabled end",
-        "enable it: the next call succeeds at once",
-        "the 20 calls fail and reach no handler",
+        "send 20 RPCs through a disabled `ClientEnd`",
+        "enable the `ClientEnd`, and check that a new RPC succeeds immediately",
+        "check that the first 20 RPCs fail without reaching a handler",
     ],
     regression_1,
 );
@@ -75,13 +79,15 @@ fn regression_1(ctx: &Context) -> Result<(), Failure> {
     let start = Instant::now();
     equal("call", call(&end), Ok(name_reply(1)))?;
     let took = start.elapsed();
-    check(took <= tolerance(), || format!("expected the call to take no time, it took {took:?}"))?;
+    check(took <= tolerance(), || {
+        format!("the RPC should return immediately, but it took {took:?}")
+    })?;
 
     ctx.step(3);
     for waiting in calls {
         equal("call", join(waiting), Err(RpcError::Failed))?;
     }
-    equal("calls handled", probe.log().len(), 1)
+    equal("number of RPCs that the server handled", probe.log().len(), 1)
 }
 
 /// A call to a blocking handler, made on a separate thread. The thread returns the call's result
@@ -100,17 +106,17 @@ impl HangingCall {
     /// Fails if the call has already returned.
     fn expect_pending(&self) -> Result<(), Failure> {
         check(!self.0.is_finished(), || {
-            "expected the call to wait for its handler, it has ended".into()
+            "the RPC returned although its handler is still blocked".into()
         })
     }
 
     /// Waits for the call to return, and checks that it failed shortly after `since`.
     fn expect_prompt_failure(self, since: Instant) -> Result<(), Failure> {
         let (reply, ended_at) = join(self.0);
-        equal("call in flight", reply, Err(RpcError::Failed))?;
+        equal("result of the pending RPC", reply, Err(RpcError::Failed))?;
         let took = ended_at.duration_since(since);
         check(took <= tolerance(), || {
-            format!("expected the waiting call to fail promptly, it took {took:?}")
+            format!("the pending RPC should fail immediately, but it failed only after {took:?}")
         })
     }
 }
@@ -124,12 +130,12 @@ fn expect_calls_fail(network: &Network, end: &ClientEnd) -> Result<(), Failure> 
 pub(super) const KILLED: Test = test(
     "killed",
     "TestKilled",
-    "a call whose handler hangs fails promptly when its server is removed",
+    "an RPC whose handler is blocked fails immediately when the server is removed",
     &[
-        "call a handler that hangs",
-        "after 1 s the call still waits",
-        "remove the server: the call fails within 0.1 s",
-        "no later call succeeds",
+        "send an RPC whose handler blocks",
+        "check that the RPC is still pending after 1 s",
+        "remove the server, and check that the RPC fails within 0.1 s",
+        "check that new RPCs to the removed server fail",
     ],
     killed,
 );
@@ -155,12 +161,13 @@ fn killed(ctx: &Context) -> Result<(), Failure> {
 pub(super) const DISCONNECT_WAITING: Test = test(
     "disconnect-waiting",
     "TestDisconnectWaiting",
-    "a call whose handler hangs fails promptly when its end is disabled; others go on waiting",
+    "disabling a `ClientEnd` makes its pending RPC fail immediately, and does not affect other \
+     clients",
     &[
-        "call a handler that hangs, through two ends",
-        "disable one end: its call fails within 0.1 s",
-        "the other call still waits, and its end still works",
-        "enable the end: calls succeed",
+        "send an RPC whose handler blocks from each of two clients",
+        "disable the `ClientEnd` of client 0, and check that its RPC fails within 0.1 s",
+        "check that the RPC of client 1 is still pending, and that client 1 can send new RPCs",
+        "enable the `ClientEnd` of client 0, and check that a new RPC succeeds",
     ],
     disconnect_waiting,
 );
@@ -181,7 +188,7 @@ fn disconnect_waiting(ctx: &Context) -> Result<(), Failure> {
     ctx.step(3);
     thread::sleep(Duration::from_secs(1));
     unaffected.expect_pending()?;
-    equal("call through the other end", call(&other), Ok(name_reply(1)))?;
+    equal("result of the new RPC from client 1", call(&other), Ok(name_reply(1)))?;
     ctx.step(4);
     network.enable("client 0", true);
     equal("call", call(&end), Ok(name_reply(1)))
@@ -190,12 +197,12 @@ fn disconnect_waiting(ctx: &Context) -> Result<(), Failure> {
 pub(super) const RESTART: Test = test(
     "restart",
     "TestRestart",
-    "a server that replaces another answers new calls, but not those that the old one left open",
+    "when a server is replaced, its pending RPCs fail and the new server answers new RPCs",
     &[
-        "call a handler that hangs",
-        "replace the server: the call fails within 0.1 s",
-        "let the old handler end: its reply is dropped",
-        "calls reach the successor, and the count goes on",
+        "send an RPC whose handler blocks",
+        "replace the server, and check that the RPC fails within 0.1 s",
+        "let the old server's handler return, and check that its reply is dropped",
+        "check that RPCs reach the new server, and that the RPC count is not reset",
     ],
     restart,
 );
@@ -216,10 +223,14 @@ fn restart(ctx: &Context) -> Result<(), Failure> {
     let (bytes, handled) = (network.total_bytes(), old.log().len());
     drop(old);
     thread::sleep(Duration::from_millis(100));
-    equal("bytes after a late reply", network.total_bytes(), bytes)?;
-    equal("calls the old server handled", handled, 1)?;
+    equal(
+        "total bytes on the network after the old server's late reply",
+        network.total_bytes(),
+        bytes,
+    )?;
+    equal("number of RPCs that the old server handled", handled, 1)?;
     ctx.step(4);
     equal("call", call(&end), Ok(name_reply(1)))?;
-    equal("calls the successor handled", new.log().len(), 1)?;
-    equal("calls that arrived", network.rpc_count("server"), 3)
+    equal("number of RPCs that the new server handled", new.log().len(), 1)?;
+    equal("number of RPCs that reached the old or the new server", network.rpc_count("server"), 3)
 }

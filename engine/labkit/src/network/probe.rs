@@ -103,7 +103,7 @@ impl Probe {
     pub(super) fn wait_for_hanging(&self) -> Result<(), Failure> {
         let limit = Duration::from_secs(10);
         let started = self.started_rx.recv_timeout(limit);
-        started.map_err(|_| Failure::check("expected the handler to start within 10 s, it did not"))
+        started.map_err(|_| Failure::check("the RPC handler did not start within 10 s"))
     }
 }
 

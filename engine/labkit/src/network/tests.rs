@@ -25,12 +25,11 @@ fn run_test(test: &Test, knobs: Knobs, config: Config) -> Option<Failure> {
 
 /// Prefixes of the failure messages that a delayed thread can cause on the real clock.
 const TIMING_FAILURES: &[&str] = &[
-    "expected the call to take no time",
-    "expected the waiting call to fail promptly",
-    "expected the slowest call to fail after",
-    "expected 40 to 90 of 100 replies to be late",
-    "expected no reply to be later than",
-    "expected prompt replies",
+    "the RPC should return immediately",
+    "the pending RPC should fail immediately",
+    "the slowest RPC failed after",
+    "the network delayed",
+    "a reply arrived after",
 ];
 
 /// Asserts that all tests pass, ignoring failures whose message starts with a prefix in `ignored`.

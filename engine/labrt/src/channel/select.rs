@@ -285,7 +285,7 @@ fn wait_for_any(
             assert_eq!(
                 wake_reason,
                 WakeReason::Notified(token),
-                "one wait is ended by one channel"
+                "only the channel that woke the thread should complete its `select!`"
             );
             completed_index = Some(token as usize);
         }
@@ -370,7 +370,8 @@ macro_rules! select {
     };
     (@arms [$($arms:tt)*]) => {
         $crate::select!(@arms [$($arms)*] ::core::option::Option::None,
-            ::core::unreachable!("without a default, one of the operations is chosen");)
+            ::core::unreachable!("a `select!` without a `default` arm always chooses a channel \
+                                  operation");)
     };
     (@arms [$($arms:tt)*] recv($receiver:expr) -> $pattern:pat => $($rest:tt)*) => {
         $crate::select!(@body [$($arms)*]

@@ -47,7 +47,7 @@ pub fn after(duration: Duration) -> Receiver<Instant> {
 /// assert!(heartbeats.recv().unwrap() < heartbeats.recv().unwrap());
 /// ```
 pub fn tick(period: Duration) -> Receiver<Instant> {
-    assert!(!period.is_zero(), "a tick needs a period");
+    assert!(!period.is_zero(), "the period passed to `tick` must be greater than zero");
     match context::runtime() {
         Runtime::Sim(sim) => {
             sim_timer(sim.local_now().saturating_add(to_nanos(period)), Some(to_nanos(period)))

@@ -54,7 +54,7 @@ impl LibcFunction {
         // SAFETY: the name is null-terminated.
         let address = unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr().cast::<c_char>()) };
         if address.is_null() {
-            os::write_stderr("labrt: a function of the C library is missing\n");
+            os::write_stderr("labrt: cannot find a required function in the C library\n");
             os::exit_now(96);
         }
         self.address.store(address, Ordering::Relaxed);
@@ -237,8 +237,8 @@ unsafe extern "C" fn pthread_create(
     argument: *mut c_void,
 ) -> c_int {
     if let Some(sim) = context::sim_in_task() {
-        let text = "started an OS thread, which the simulated clock cannot see; \
-                    start threads with labrt::thread::spawn";
+        let text = "started an OS thread, which the simulation cannot control. Start threads with \
+                    `labrt::thread::spawn` instead";
         sim.fail(VerdictKind::ForeignThread, text, &Frames::capture());
     }
     let start = Box::into_raw(Box::new(ThreadStart { function, argument }));
@@ -264,7 +264,7 @@ unsafe extern "C" fn pthread_create(
 extern "C" fn abort() -> ! {
     panics::end_instead_of_abort();
     if let Some(sim) = context::sim_in_task() {
-        let text = "ended the process by a call of `abort`";
+        let text = "terminated the process by calling `abort`";
         sim.fail(VerdictKind::Abort, text, &Frames::capture());
     }
     original!(c"abort": fn() -> !;)
@@ -274,7 +274,7 @@ extern "C" fn abort() -> ! {
 /// because the test has not finished.
 #[unsafe(no_mangle)]
 extern "C" fn exit(status: c_int) -> ! {
-    let text = format!("called `exit` with status {status} before the test was over");
+    let text = format!("called `exit` with status {status} before the test finished");
     if let Some(sim) = context::sim_in_task() {
         sim.fail(VerdictKind::Exit, &text, &Frames::capture());
     }
@@ -440,8 +440,9 @@ unsafe fn simulate_futex(
             }
         }
         _ => {
-            let text = "waits in a way that labrt cannot see: std::sync::mpsc, crossbeam-channel \
-                        and std::thread::park stop the whole simulated world; use labrt::channel";
+            let text = "blocked in a call that would stop the whole simulation. The simulation \
+                        does not support `std::sync::mpsc`, `crossbeam-channel` or \
+                        `std::thread::park`. Use `labrt::channel` instead";
             sim.fail(VerdictKind::BlockedOutside, text, &Frames::capture())
         }
     }

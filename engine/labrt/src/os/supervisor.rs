@@ -97,7 +97,8 @@ impl<T> SimThread<T> {
                 Ok(result) => return Ok(result),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {
-                    let message = "the world's own thread ended: a mistake in the runtime";
+                    let message = "the OS thread that runs the simulation exited unexpectedly. \
+                                   This is a bug in the labrt runtime";
                     return Err(RuntimeFailure::new(VerdictKind::Panic, message));
                 }
             }
@@ -141,8 +142,8 @@ impl<T> SimThread<T> {
 }
 
 fn foreign_call_failure(frames: &Frames) -> RuntimeFailure {
-    let message = "labrt was called from an OS thread that the simulated world does not know; \
-                   start threads with labrt::thread::spawn";
+    let message = "an OS thread that is not part of the simulation called labrt. Start threads \
+                   with `labrt::thread::spawn` instead";
     RuntimeFailure::new(VerdictKind::ForeignThread, message).with_backtrace(frames)
 }
 
@@ -150,14 +151,15 @@ fn foreign_call_failure(frames: &Frames) -> RuntimeFailure {
 /// of it.
 pub(super) fn endless_loop_message() -> String {
     format!(
-        "has used the processor for {} s without calling into labrt",
+        "has used {} s of CPU time without calling labrt, for example to sleep or to take a lock. \
+         Check the thread for an endless loop",
         ENDLESS_LOOP_TIMEOUT.as_secs()
     )
 }
 
 /// The message for a thread that is blocked in the operating system. It follows the thread's name.
-pub(super) const BLOCKED_MESSAGE: &str = "waits for something that the simulated clock cannot see; \
-                                          use labrt's own threads, locks, channels and sleep";
+pub(super) const BLOCKED_MESSAGE: &str = "is blocked in the operating system, which stops the \
+    whole simulation. Use only the threads, locks, channels and `sleep` that labrt provides";
 
 impl InterruptedThread {
     /// Creates the failure for this thread. The failure's message is the thread's label followed by

@@ -89,7 +89,7 @@ fn time_limit_failure(limit: Option<Duration>) -> RuntimeFailure {
     let limit = limit.unwrap_or_default().as_secs_f64();
     RuntimeFailure::new(
         VerdictKind::TimeLimit,
-        format!("the test had not ended after {limit} seconds"),
+        format!("the test did not finish within {limit} seconds"),
     )
 }
 

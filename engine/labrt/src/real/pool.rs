@@ -137,11 +137,14 @@ pub(crate) fn spawn(world: Option<&'static RealWorld>, mut identity: ThreadIdent
     pool.threads -= usize::from(can_grow);
     let threads = pool.threads;
     drop(pool);
-    assert!(threads > 0, "the system refuses the first thread");
+    assert!(
+        threads > 0,
+        "cannot start a thread, because the operating system refused to create any threads"
+    );
     if let Some(world) = world {
         world.add_note(format!(
-            "{threads} threads were alive, which is the limit; new ones had to wait until one of \
-             them ended"
+            "the run reached the limit of {threads} live threads. New threads had to wait until an \
+             older thread exited"
         ));
     }
 }

@@ -90,13 +90,17 @@ impl SimCore {
         let thread = deadlock::thread_snapshot(task, self);
         let location = thread.at.filter(|location| source_paths::is_submission_code(location));
         let Some((wait, location)) = thread.wait.zip(location) else { return };
-        let phrase = if waiter_count == 1 { "thread waits" } else { "threads wait" };
+        let thread_noun = if waiter_count == 1 { "thread" } else { "threads" };
+        let (thread_name, wait_reason) = (thread.name, wait.what);
         self.clues.add(Clue::new(
             format!(
-                "{} {WAITS_WITH_LOCK} {} at {location}, and {waiter_count} {phrase} for that lock",
-                thread.name, wait.what
+                "{thread_name} {WAITS_WITH_LOCK} {wait_reason} at {location}. This lock blocks \
+                 {waiter_count} other {thread_noun}"
             ),
-            format!("the lock that it took at {taken_at}: release it before waiting"),
+            format!(
+                "the lock that the thread took at {taken_at}. Release the lock before the thread \
+                 waits"
+            ),
         ));
     }
 }

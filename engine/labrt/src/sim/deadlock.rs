@@ -68,20 +68,20 @@ fn search_path(
     false
 }
 
-/// Describes what a thread is waiting for, such as `server 1/ticker waits for lock 4 held by server
-/// 1/applier (taken at apply.rs:3:9) at server.rs:10:5`. The lock's ID distinguishes locks that are
-/// taken on the same line.
+/// Describes what a thread is waiting for, such as `server 1/ticker waits at server.rs:10:5 for
+/// lock 4, which is held by server 1/applier (locked at apply.rs:3:9)`. The lock's ID distinguishes
+/// locks that are taken on the same line.
 pub(super) fn describe(task: &Task, core: &SimCore) -> String {
     let label = task.label();
     let Status::Blocked(wait) = task.status else {
-        return format!("{label} is ready to run, last at {}", task.location);
+        return format!("{label} is ready to run, and was last seen at {}", task.location);
     };
     let holders = match wait {
         WaitFor::Lock(lock) => describe_holders(core.locks.get(lock), &core.tasks),
         WaitFor::Join(other) => core
             .tasks
             .get_if_alive(other)
-            .map_or(String::new(), |other| format!(" {}", other.label())),
+            .map_or(String::new(), |other| format!(" ({})", other.label())),
         _ => String::new(),
     };
     let futex_location =
@@ -93,13 +93,13 @@ pub(super) fn describe(task: &Task, core: &SimCore) -> String {
     match wait {
         WaitFor::Lock(lock) => {
             let writer_hint = if core.locks.get(lock).blocks_new_readers() {
-                "; nobody begins to read while a writer waits"
+                ". New readers cannot take a read-write lock while a writer is waiting"
             } else {
                 ""
             };
-            format!("{label} waits for lock {lock}{holders} at {location}{writer_hint}")
+            format!("{label} waits at {location} for lock {lock}{holders}{writer_hint}")
         }
-        _ => format!("{label} waits for {}{holders} at {location}", wait.description()),
+        _ => format!("{label} waits at {location} for {}{holders}", wait.description()),
     }
 }
 
@@ -154,12 +154,12 @@ fn describe_holders(lock: &Lock, tasks: &Tasks) -> String {
         .holds()
         .iter()
         .map(|hold| match tasks.get_if_alive(hold.task) {
-            Some(holder) => format!("{} (taken at {})", holder.label(), hold.taken_at),
-            None => format!("a thread that has ended (taken at {})", hold.taken_at),
+            Some(holder) => format!("{} (locked at {})", holder.label(), hold.taken_at),
+            None => format!("a thread that has exited (locked at {})", hold.taken_at),
         })
         .collect();
     if names.is_empty() {
         return String::new();
     }
-    format!(" held by {}", names.join(" and "))
+    format!(", which is held by {}", names.join(" and "))
 }

@@ -16,7 +16,8 @@ use crate::world::EndReason;
 
 /// Explains why a thread that already holds a read lock can block when it takes the same read lock
 /// again.
-const WRITER_WAITS_HINT: &str = "while a thread waits to write, none can begin to read";
+const WRITER_WAITS_HINT: &str =
+    "while a writer is waiting for a read-write lock, no thread can take a new read lock";
 
 impl SimCore {
     pub(super) fn describe(&self, task: &Task) -> String {
@@ -65,16 +66,18 @@ impl SimCore {
 
     pub(super) fn time_limit_failure(&self) -> RuntimeFailure {
         let limit = self.time_limit as f64 / 1e9;
-        let message = format!("the test had not ended after {limit} virtual seconds");
+        let message = format!("the test did not finish within {limit} seconds of simulated time");
         self.failure_with_waits(VerdictKind::TimeLimit, message)
     }
 
     pub(super) fn all_blocked_failure(&self) -> RuntimeFailure {
         let subject = match self.tasks.live_count() {
-            1 => String::from("the only thread waits"),
-            _ => String::from("all threads wait"),
+            1 => String::from("the only thread is blocked"),
+            _ => String::from("all threads are blocked"),
         };
-        let message = format!("{subject}, and nothing is left that could wake one");
+        let message = format!(
+            "{subject} forever, because no running thread or timer is left to end the wait"
+        );
         self.failure_with_waits(VerdictKind::Deadlock, message)
     }
 
@@ -92,7 +95,8 @@ impl SimCore {
             let holds = lock.holds();
             if let Some(own_hold) = holds.iter().find(|hold| hold.task == current) {
                 let message = format!(
-                    "{} waits for a lock that it already holds, taken at {}",
+                    "{} waits for a lock that it already holds. The thread first took the lock at \
+                     {}. Release the lock before taking it again",
                     task.label(),
                     own_hold.taken_at
                 );
@@ -117,8 +121,11 @@ impl SimCore {
         let names: Vec<String> = cycle_tasks.iter().map(|task| task.label()).collect();
         let details = cycle_tasks.iter().map(|task| self.describe(task)).collect();
         let message = match &names[..] {
-            [name] => format!("{name} waits for itself to end"),
-            _ => format!("{} wait for each other", names.join(" and ")),
+            [name] => format!("{name} called `join` on itself, so the thread waits forever"),
+            _ => format!(
+                "{} wait for each other, so none of these threads can continue",
+                names.join(" and ")
+            ),
         };
         Some(deadlock(message).with_details(details).with_hidden_backtrace(&Frames::capture()))
     }
@@ -147,7 +154,8 @@ impl SimCore {
         if waited_ns >= LONG_WAIT_NS && !task.is_crashed {
             let holder = self.tasks.get(self.current_slot).label();
             self.add_note(format!(
-                "{} waited {:.1} s for a lock at {}, which {holder} was the last to hold",
+                "{} waited {:.1} s for a lock at {}. The last thread that held the lock was \
+                 {holder}",
                 task.label(),
                 waited_ns as f64 / 1e9,
                 task.location
@@ -188,7 +196,8 @@ impl SimCore {
 /// Returns the failure for a thread that waits for a lock whose holder has exited.
 fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailure {
     let message = format!(
-        "{} waits for a lock whose holder ended without releasing it, taken at {}",
+        "{} waits for a lock that will never be released. Another thread took the lock at {}, and \
+         exited without releasing it",
         blocked_task.label(),
         hold.taken_at
     );
@@ -202,8 +211,8 @@ pub(super) fn busy_wait_failure(
     location: &'static Location<'static>,
 ) -> RuntimeFailure {
     let message = format!(
-        "{label} has run {MAX_BUSY_STEPS} steps without ever waiting; \
-         let it sleep, or wait on a condition variable or a channel"
+        "{label} has run {MAX_BUSY_STEPS} scheduler steps without ever waiting. Add a sleep to the \
+         thread's loop, or wait on a condition variable or a channel"
     );
     let verdict =
         RuntimeFailure::new(VerdictKind::BusyWait, message).with_backtrace(&Frames::capture());

@@ -73,18 +73,18 @@ impl WaitFor {
     /// Returns a description that completes the phrase "waits for …" in messages.
     pub(crate) fn description(self) -> &'static str {
         match self {
-            Self::Delay => "its turn",
-            Self::Pause => "being resumed",
-            Self::Sleep => "the end of a sleep",
+            Self::Delay => "its turn to run",
+            Self::Pause => "the end of a pause that the test injected",
+            Self::Sleep => "a `sleep` call to return",
             Self::Lock(_) => LOCK_WAIT,
             Self::Condvar => "a condition variable",
-            Self::Send => "a channel to take its message",
+            Self::Send => "a `send` on a channel to complete",
             Self::Receive => "a message from a channel",
-            Self::Select => "one of several channels",
+            Self::Select => "a channel in a `select!` to become ready",
             Self::Reply => "a reply",
-            Self::Join(_) => "the end of a thread",
-            Self::StdLock => "a lock or condition variable of std",
-            Self::External => "something from outside",
+            Self::Join(_) => "a thread to exit",
+            Self::StdLock => "a lock or condition variable from `std::sync`",
+            Self::External => "an external event, such as input from another process",
         }
     }
 }

@@ -48,7 +48,8 @@ fn scheduling_point() {
 
 macro_rules! atomics {
     ($($name:ident $value:ty;)*) => {$(
-        #[doc = concat!("[`std::sync::atomic::", stringify!($name), "`] as a point of choice.")]
+        #[doc = concat!("[`std::sync::atomic::", stringify!($name), "`], but a simulation may \
+            switch threads at each operation.")]
         #[derive(Debug, Default)]
         pub struct $name(atomic::$name);
 

@@ -24,9 +24,10 @@ impl<'a> EdnParser<'a> {
     }
 
     fn parse_nested(&mut self, depth: usize) -> Result<Value, String> {
-        let depth = depth.checked_sub(1).ok_or("values are nested too deeply")?;
+        let depth =
+            depth.checked_sub(1).ok_or("the EDN values in this line are nested too deeply")?;
         if self.is_done() {
-            return Err("the line ends where a value should follow".to_owned());
+            return Err("expected a value, but reached the end of the line".to_owned());
         }
         if self.consume_prefix("\"") {
             self.parse_string().map(Value::String)
@@ -40,7 +41,12 @@ impl<'a> EdnParser<'a> {
             self.parse_map(depth).map(Value::Object)
         } else {
             Ok(match self.next_word() {
-                "" => return Err(format!("`{}` closes nothing", &self.0[..1])),
+                "" => {
+                    return Err(format!(
+                        "found `{}` without a matching opening bracket",
+                        &self.0[..1]
+                    ));
+                }
                 "nil" => Value::Null,
                 "true" => Value::Bool(true),
                 "false" => Value::Bool(false),
@@ -77,14 +83,14 @@ impl<'a> EdnParser<'a> {
             }
             items.push(self.parse_nested(depth)?);
         }
-        Err(format!("the line ends before `{end}`"))
+        Err(format!("expected a closing `{end}`, but reached the end of the line"))
     }
 
     fn parse_map(&mut self, depth: usize) -> Result<Map<String, Value>, String> {
         let (mut items, mut map) = (self.parse_items("}", depth)?.into_iter(), Map::new());
         while let Some(key) = items.next() {
             let key = if let Value::String(key) = key { key } else { key.to_string() };
-            map.insert(key, items.next().ok_or("a key of a map has no value")?);
+            map.insert(key, items.next().ok_or("a map contains a key without a value")?);
         }
         Ok(map)
     }
@@ -93,7 +99,8 @@ impl<'a> EdnParser<'a> {
     fn parse_string(&mut self) -> Result<String, String> {
         let mut end = 0;
         while self.0.as_bytes().get(end) != Some(&b'"') {
-            let byte = self.0.as_bytes().get(end).ok_or("the line ends inside a text")?;
+            let byte =
+                self.0.as_bytes().get(end).ok_or("a string has no closing quotation mark")?;
             end += if *byte == b'\\' { 2 } else { 1 };
         }
         let text = &self.0[..end];
@@ -102,6 +109,7 @@ impl<'a> EdnParser<'a> {
             return Ok(text.to_owned());
         }
         // Decode the string as JSON, because EDN uses the same escape sequences.
-        serde_json::from_str(&format!("\"{text}\"")).map_err(|_| "a text has a wrong escape".into())
+        serde_json::from_str(&format!("\"{text}\""))
+            .map_err(|_| "a string contains an invalid escape sequence".into())
     }
 }

@@ -18,22 +18,30 @@ const PREFIX_BYTES: usize = 4;
 pub enum Broken {
     /// The other process closed its end of the pipe, either between frames or in the middle of a
     /// frame.
-    #[error("the pipe was closed")]
+    #[error("the pipe between the test and the submission's process was closed")]
     Closed,
     /// Reading from or writing to the pipe failed with an I/O error.
-    #[error("the pipe failed: {0}")]
+    #[error("cannot use the pipe between the test and the submission's process: {0}")]
     Pipe(io::Error),
     /// The frame exceeds the maximum size. The field is the frame's length in bytes.
-    #[error("a frame of {0} bytes came, and {MOST_BYTES} are the most")]
+    #[error(
+        "a message between the test and the submission's process has {0} bytes, but the limit is \
+         {MOST_BYTES} bytes"
+    )]
     TooLong(usize),
     /// The `ticket` in a node's report does not match the `ticket` of the current turn.
-    #[error("a report came that does not belong to its turn")]
+    #[error(
+        "the submission's process sent a message that does not answer the test's current request"
+    )]
     Unasked,
     /// The node was asked where it is stuck, but kept running without responding.
-    #[error("it was busy for seconds without a call into labrt, and did not say where")]
+    #[error(
+        "the server ran for several seconds without calling `labrt`, and did not report where it \
+         was stuck. Check your code for an endless loop"
+    )]
     Unanswered,
     /// The frame does not contain exactly one valid message.
-    #[error("a frame came that is no message: {0}")]
+    #[error("cannot decode a message between the test and the submission's process: {0}")]
     Malformed(postcard::Error),
 }
 

@@ -46,7 +46,10 @@ impl FromStr for OptionalFault {
     fn from_str(text: &str) -> Result<Self, String> {
         Self::ALL.into_iter().find(|fault| fault.to_string() == text).ok_or_else(|| {
             let all = Self::ALL.map(|fault| fault.to_string()).join(", ");
-            format!("`{}` is no optional fault; these are {all}", text.escape_debug())
+            format!(
+                "there is no optional fault `{}`. The optional faults are: {all}",
+                text.escape_debug()
+            )
         })
     }
 }

@@ -78,7 +78,10 @@ impl FromStr for CommonFault {
     fn from_str(text: &str) -> Result<Self, String> {
         Self::ALL.into_iter().find(|fault| fault.to_string() == text).ok_or_else(|| {
             let all = Self::ALL.map(|fault| fault.to_string()).join(", ");
-            format!("`{}` is no fault that can be left out; these are {all}", text.escape_debug())
+            format!(
+                "`{}` is not a fault that a lab can exclude. A lab can exclude these faults: {all}",
+                text.escape_debug()
+            )
         })
     }
 }

@@ -13,16 +13,16 @@ pub(super) struct PartParser<'a> {
     words: std::iter::Peekable<std::str::SplitWhitespace<'a>>,
 }
 
-const EXPECTED_ACTION: &str = "`submit`, `read`, `write`, `crash`, `restart`, `start`, \
-                      `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, \
-                      `discard`, `pause`, `resume` or `clock`";
-pub(super) const EXPECTED_VICTIM: &str = "the number of a server, `leader`, `others`, `all`, \
-                               `candidate`, `voter`, `refuser`, `follower` or `winner`";
+const EXPECTED_ACTION: &str = "one of the actions `submit`, `read`, `write`, `crash`, `restart`, \
+    `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, \
+    `pause`, `resume` or `clock`";
+pub(super) const EXPECTED_VICTIM: &str = "a server number, or one of the words `leader`, `others`, \
+    `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`";
 pub(super) const SAVER_KEYWORD: &str = "saver";
-const EXPECTED_ENDPOINT: &str = "the number of a server, `leader`, or a client such as `c0`";
-const EXPECTED_CLIENT: &str = "a client such as `c0`, or `clients`";
-const EXPECTED_SERVER_OR_ALL: &str = "the number of a server or `all`";
-const EXPECTED_SECONDS: &str = "seconds with at most three decimals";
+const EXPECTED_ENDPOINT: &str = "a server number, `leader`, or a client such as `c0`";
+const EXPECTED_CLIENT: &str = "a client such as `c0`, or the word `clients` for all clients";
+const EXPECTED_SERVER_OR_ALL: &str = "a server number or `all`";
+const EXPECTED_SECONDS: &str = "a time in seconds with at most three decimal places";
 
 impl<'a> PartParser<'a> {
     pub(super) fn new(part: &'a str) -> Self {
@@ -42,7 +42,9 @@ impl<'a> PartParser<'a> {
     }
 
     pub(super) fn expect_end(&mut self) -> Result<(), ParseError> {
-        self.words.next().map_or(Ok(()), |word| Err(self.invalid_word(word, "nothing more")))
+        self.words
+            .next()
+            .map_or(Ok(()), |word| Err(self.invalid_word(word, "`;` or the end of the scenario")))
     }
 
     /// Parses a number from 1 to `max`.
@@ -78,14 +80,15 @@ impl<'a> PartParser<'a> {
     }
 
     pub(super) fn parse_duration(&mut self) -> Result<Millis, ParseError> {
-        let expected = format!("{EXPECTED_SECONDS}, up to {MAX_UNTIL}: `8s`");
+        let expected = format!("{EXPECTED_SECONDS}, such as `8s` (the maximum is {MAX_UNTIL} s)");
         let word = self.next_word(&expected)?;
         let time = parse_seconds(word.strip_suffix('s').unwrap_or(word));
         time.filter(|time| *time <= MAX_UNTIL).ok_or_else(|| self.invalid_word(word, &expected))
     }
 
     pub(super) fn parse_with_unit(&mut self, unit: &str, max: u32) -> Result<u32, ParseError> {
-        let expected = format!("a whole number from 0 to {max} with its unit: `5{unit}`");
+        let expected =
+            format!("an integer from 0 to {max} followed by `{unit}`, such as `5{unit}`");
         let word = self.next_word(&expected)?;
         let value = word.strip_suffix(unit).and_then(|digits| digits.parse().ok());
         value.filter(|value| *value <= max).ok_or_else(|| self.invalid_word(word, &expected))
@@ -142,17 +145,19 @@ impl<'a> PartParser<'a> {
     fn parse_count(&mut self) -> Result<u32, ParseError> {
         let Some(word) = self.words.next_if(|word| word.starts_with('x')) else { return Ok(1) };
         let count = word[1..].parse().ok().filter(|count| (1..=1000).contains(count));
-        count.ok_or_else(|| self.invalid_word(word, "how often, from `x1` to `x1000`"))
+        count.ok_or_else(|| self.invalid_word(word, "a repeat count from `x1` to `x1000`"))
     }
 
     fn parse_message_filter(&mut self) -> Result<Messages, ParseError> {
         let are_replies = self.parse_keyword(&[("requests", false), ("replies", true)])?;
         let mut messages = Messages { are_replies, ..Messages::default() };
-        let expected = "`of METHOD`, `from SENDER`, `to RECEIVER` or `for SECONDS`, each once";
+        let expected = "`of METHOD`, `from SENDER`, `to RECEIVER` or `for SECONDS`. Each of these \
+                        options may appear only once";
         while let Some(word) = self.words.next() {
             match word {
                 "of" if messages.method.is_none() => {
-                    messages.method = Some(self.parse_name("a method: `InstallSnapshot`")?);
+                    messages.method =
+                        Some(self.parse_name("an RPC method name, such as `InstallSnapshot`")?);
                 }
                 "from" if messages.from.is_none() => messages.from = Some(self.parse_endpoint()?),
                 "to" if messages.to.is_none() => messages.to = Some(self.parse_endpoint()?),
@@ -171,7 +176,7 @@ impl<'a> PartParser<'a> {
 
     fn parse_drift(&mut self) -> Result<i32, ParseError> {
         let max = MAX_DRIFT_PERCENT;
-        let expected = format!("a drift from `-{max}%` to `+{max}%`");
+        let expected = format!("a clock drift from `-{max}%` to `+{max}%`");
         let word = self.next_word(&expected)?;
         let percent = word.strip_suffix('%').and_then(|digits| digits.parse().ok());
         percent
@@ -183,7 +188,13 @@ impl<'a> PartParser<'a> {
         let Some(word) = self.words.next() else { return Ok(1) };
         let nth = word.parse().ok().filter(|nth| (1..=MAX_SAVES).contains(nth));
         nth.ok_or_else(|| {
-            self.invalid_word(word, &format!("the number of a save, from 1 to {MAX_SAVES}"))
+            self.invalid_word(
+                word,
+                &format!(
+                    "a number from 1 to {MAX_SAVES}, which is how often the server saves its state \
+                     before the crash"
+                ),
+            )
         })
     }
 

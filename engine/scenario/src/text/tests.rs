@@ -33,11 +33,12 @@ fn the_words_for_clients_and_optional_faults_are_read_and_written() {
     assert_eq!(text.parse::<Scenario>().unwrap().to_string(), text);
     assert_eq!(
         error_message("servers 3; clients 2; until 8s; 1 read c2"),
-        "`1 read c2` needs `clients 3` or more; the first client is `c0`"
+        "the event `1 read c2` refers to a client that does not exist. Clients are numbered from \
+         `c0`, so the scenario needs the setting `clients 3` or higher"
     );
     assert_eq!(
         error_message("servers 3; until 8s; 1 clock 0 +11%"),
-        "`+11%` in `1 clock 0 +11%`: expected a drift from `-10%` to `+10%`"
+        "unexpected `+11%` in `1 clock 0 +11%`: expected a clock drift from `-10%` to `+10%`"
     );
 }
 
@@ -58,57 +59,67 @@ fn error_message(text: &str) -> String {
 fn an_error_names_the_word_and_what_would_be_right() {
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crush leader"),
-        "`crush` in `0.9 crush leader`: expected `submit`, `read`, `write`, `crash`, `restart`, \
-         `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, \
-         `discard`, `pause`, `resume` or `clock`"
+        "unexpected `crush` in `0.9 crush leader`: expected one of the actions `submit`, `read`, \
+         `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, \
+         `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crash laeder"),
-        "`laeder` in `0.9 crash laeder`: expected the number of a server, `leader`, `others`, \
-         `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
+        "unexpected `laeder` in `0.9 crash laeder`: expected a server number, or one of the words \
+         `leader`, `others`, `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crash"),
-        "`0.9 crash` ends too early: expected the number of a server, `leader`, `others`, `all`, \
-         `candidate`, `voter`, `refuser`, `follower` or `winner`"
+        "`0.9 crash` is incomplete: expected a server number, or one of the words `leader`, \
+         `others`, `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 1 cut 0 1"),
-        "`1` in `1 cut 0 1`: expected `to` or `and`"
+        "unexpected `1` in `1 cut 0 1`: expected `to` or `and`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; loss 10"),
-        "`10` in `loss 10`: expected a whole number from 0 to 100 with its unit: `5%`"
+        "unexpected `10` in `loss 10`: expected an integer from 0 to 100 followed by `%`, such as \
+         `5%`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 1 heal all"),
-        "`all` in `1 heal all`: expected nothing more"
+        "unexpected `all` in `1 heal all`: expected `;` or the end of the scenario"
     );
     assert_eq!(
         error_message("servers 0; until 8s"),
-        "`0` in `servers 0`: expected a number from 1 to 9"
+        "unexpected `0` in `servers 0`: expected a number from 1 to 9"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 1.2345 heal"),
-        "`1.2345` in `1.2345 heal`: expected seconds with at most three decimals"
+        "unexpected `1.2345` in `1.2345 heal`: expected a time in seconds with at most three \
+         decimal places"
     );
 }
 
 #[test]
 fn a_scenario_must_make_sense() {
-    assert_eq!(error_message(""), "a scenario needs `servers N`");
-    assert_eq!(error_message("servers 3"), "a scenario needs `until SECONDS`");
-    assert_eq!(error_message("servers 3; servers 3; until 1s"), "`servers` stands there twice");
+    assert_eq!(error_message(""), "the scenario is missing the required setting `servers N`");
+    assert_eq!(
+        error_message("servers 3"),
+        "the scenario is missing the required setting `until SECONDS`"
+    );
+    assert_eq!(
+        error_message("servers 3; servers 3; until 1s"),
+        "the setting `servers` appears twice in the scenario. Remove the duplicate"
+    );
     assert_eq!(
         error_message("servers 3; until 8s; 1 crash 3"),
-        "`1 crash 3`: there is no server 3; with 3 servers the last is 2"
+        "the event `1 crash 3` refers to server 3, which does not exist. The scenario has 3 \
+         servers, numbered from 0 to 2"
     );
     assert_eq!(
         error_message("servers 3; until 8s; 9 crash 2"),
-        "`9 crash 2` comes after the end of the safety phase, `until 8s`"
+        "the event `9 crash 2` is scheduled after `until 8s`, the time at which the faults end. \
+         Schedule the event earlier, or increase `until`"
     );
     let many = format!("servers 3; until 8s{}", "; 1 heal".repeat(1001));
-    assert_eq!(error_message(&many), "1001 events are too many: 1000 at most");
+    assert_eq!(error_message(&many), "the scenario has 1001 events, but the maximum is 1000");
 }
 
 fn any_single_server(servers: usize) -> impl Strategy<Value = Victim> + Clone {

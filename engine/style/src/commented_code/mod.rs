@@ -93,8 +93,8 @@ const MAX_QUOTED_CHARS: usize = 60;
 fn format_message(block: &[CommentLine]) -> String {
     let first: String = block[0].text.trim().chars().take(MAX_QUOTED_CHARS).collect();
     match block.len() {
-        1 => format!("code in a comment: `{first}`"),
-        lines => format!("code in a comment: `{first}` … ({lines} lines)"),
+        1 => format!("commented-out code: `{first}`"),
+        lines => format!("commented-out code: `{first}` … ({lines} lines)"),
     }
 }
 

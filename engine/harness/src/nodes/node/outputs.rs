@@ -64,7 +64,7 @@ impl Node {
             Output::Save(state) => launch.storage.save(state),
             Output::Event(event) => {
                 if !(launch.events)(event.into_vec()) {
-                    self.broke("an event does not decode");
+                    self.broke("the test cannot decode an event as the type that the API defines");
                 }
             }
             Output::Log { at, thread, severity, text } => {
@@ -106,7 +106,9 @@ impl Node {
     fn peer<'a>(&self, to: usize, launch: &'a Launch) -> &'a ClientEnd {
         launch.peers.get(to).unwrap_or_else(|| {
             let servers = launch.peers.len();
-            self.broke(&format!("it sends to server {to}, but the number of servers is {servers}"))
+            self.fail_protocol(&format!(
+                "the process sent an RPC to server {to}, but the cluster size is {servers}"
+            ))
         })
     }
 
@@ -149,13 +151,17 @@ impl Node {
             match exit_status {
                 Ok(order::NEVER_BEGAN) => {
                     let _ = self.common.loss_cause.set(Cause::Refused);
-                    let message = format!("the run has no process left for {}", self.name);
+                    let message = format!(
+                        "cannot create a process for {}. The run or the machine may have reached \
+                         its limit on the number of processes",
+                        self.name
+                    );
                     world::end(Failure::new(FailureKind::Crash, message))
                 }
                 Ok(status) => host::stand_still(|| exit_like_node(status)),
                 Err(error) => {
                     let _ = self.common.loss_cause.set(Cause::Killed);
-                    self.broke(&error.to_string())
+                    self.fail_protocol(&error.to_string())
                 }
             }
         }
@@ -163,16 +169,24 @@ impl Node {
             // The judge itself creates this error if a node prints too much, so show its message
             // unchanged.
             Broken::Pipe(error) if error.kind() == ErrorKind::QuotaExceeded => {
-                self.broke(&error.to_string())
+                self.fail_protocol(&error.to_string())
             }
-            _ => self.broke(&reason.to_string()),
+            _ => self.fail_protocol(&reason.to_string()),
         }
+    }
+
+    /// Ends the run because the node violated the node protocol. A violation of the lab's contract
+    /// is reported by [`Process::broke`] instead.
+    fn fail_protocol(&self, reason: &str) -> ! {
+        world::end(protocol_violation(&self.name, reason))
     }
 }
 
 /// Returns the failure for a node that violates the protocol.
 pub(super) fn protocol_violation(name: &str, reason: &str) -> Failure {
-    let message = format!("the process of {name} broke the node protocol: {reason}");
+    let message = format!(
+        "the test stopped because of a problem with the process that runs {name}: {reason}"
+    );
     Failure::new(FailureKind::Crash, message)
 }
 
