@@ -28,7 +28,7 @@ struct ElectionStats {
 }
 
 fn main() {
-    println!("servers  network     elections  no winner  mean leaderless  longest");
+    println!("servers  network     elections  no winner  mean leaderless  max leaderless");
     for size in [3, 5, 7] {
         for reliable in [true, false] {
             let mut total = ElectionStats::default();
@@ -49,7 +49,7 @@ fn main() {
             let elections = total.elections;
             println!(
                 "{size:>7}  {network:<10}  {elections:>9}  {no_winner:>7.2} %  {mean:>13.2} s  \
-                 {longest:>5.2} s"
+                 {longest:>12.2} s"
             );
         }
     }

@@ -12,7 +12,7 @@ impl State {
     /// Handles an incoming AppendEntries request and returns the reply.
     pub(crate) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
         let (prev, count) = (args.prev_log_index, args.entries.len());
-        trace!(server = self.me, leader = args.leader_id, prev, count, "asked to append");
+        trace!(server = self.me, leader = args.leader_id, prev, count, "received AppendEntries");
         // Reject a request from an earlier term without changing any state (Figure 2, receiver rule
         // 1; §5.1).
         if self.killed || args.term < self.current_term() {
@@ -24,7 +24,10 @@ impl State {
 
         // Reject the request if the log has no matching entry at `prev` (Figure 2, rule 2).
         if let Some(hint) = self.log().conflict_hint(prev, args.prev_log_term) {
-            debug!(server = self.me, prev, hint, "refused: the log differs before the entries");
+            debug!(
+                server = self.me,
+                prev, hint, "rejected AppendEntries: the log has no matching entry at prevLogIndex"
+            );
             return self.append_reply(false, hint);
         }
         // Delete conflicting entries and append the new entries (Figure 2, rules 3 and 4).
@@ -48,8 +51,15 @@ impl State {
             .count();
         let first_new = first_index + stored_count as LogIndex;
         if stored_count < entries.len() && first_new <= self.log().last_index() {
-            debug!(server = self.me, from = first_new, "conflict: deleted the rest of the log");
-            assert!(self.commit_index < first_new, "deletes committed entries (Figure 3)");
+            debug!(
+                server = self.me,
+                from = first_new,
+                "found a conflicting entry, and truncated the log"
+            );
+            assert!(
+                self.commit_index < first_new,
+                "a follower must not delete committed entries (Figure 3)"
+            );
             self.stable.truncate_from(first_new);
         }
         for entry in entries.drain(stored_count..) {
@@ -111,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "deletes committed entries")]
+    #[should_panic(expected = "must not delete committed entries")]
     fn a_committed_entry_is_never_deleted() {
         let mut state = follower();
         state.append_entries(append_request((0, 0), &[1, 1], 2));

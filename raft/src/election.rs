@@ -53,7 +53,7 @@ impl State {
     /// the next resend.
     fn prepare_resend(&mut self, now: Instant) -> (RequestVoteArgs, Vec<ServerId>) {
         let Role::Candidate { unanswered, resend_at: ask_again, .. } = &mut self.role else {
-            panic!("only a candidate asks for votes (Figure 4)");
+            panic!("only a candidate may request votes (Figure 4)");
         };
         *ask_again = now + BALLOT;
         let voters = unanswered.iter().copied().collect();

@@ -26,7 +26,9 @@ pub(crate) fn leader(count: LogIndex) -> State {
 
 /// Adds the vote of server `from` to a candidate's votes, without checking for a majority.
 pub(crate) fn add_vote(state: &mut State, from: ServerId) {
-    let Role::Candidate { votes, .. } = &mut state.role else { panic!("not a candidate") };
+    let Role::Candidate { votes, .. } = &mut state.role else {
+        panic!("the server is not a candidate")
+    };
     votes.insert(from);
 }
 

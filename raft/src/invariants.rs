@@ -42,28 +42,46 @@ impl State {
     }
 
     fn check_progress_since(&self, before: &Checkpoint) {
-        assert!(before.term <= self.current_term(), "the term went back (§5.1)");
-        assert!(before.commit_index <= self.commit_index, "the commit index went back");
-        assert!(before.last_applied <= self.last_applied, "last applied went back");
+        assert!(before.term <= self.current_term(), "the current term decreased (§5.1)");
+        assert!(before.commit_index <= self.commit_index, "the commit index decreased");
+        assert!(before.last_applied <= self.last_applied, "the last applied index decreased");
         if let (Some(old_last_index), Role::Leader { .. }) = (before.leader_last_index, &self.role)
         {
             let last = self.log().last_index();
             assert!(
                 old_last_index <= last,
-                "a leader never deletes entries (Figure 3, append-only)"
+                "the leader deleted entries from its log (Figure 3, Leader Append-Only)"
             );
         }
     }
 
     fn check_log(&self) {
         let (log, term) = (self.log(), self.current_term());
-        assert!(self.last_applied <= self.commit_index, "applied, not committed");
-        assert!(self.commit_index <= log.last_index(), "committed, not in the log");
-        assert!(self.stable.snapshot().index <= self.commit_index, "compacted, not committed");
-        assert!(log.last_term() <= term, "an entry of a term to come");
-        assert!(self.stable.image_follows_log(), "the image differs from the log");
+        assert!(
+            self.last_applied <= self.commit_index,
+            "the server applied an entry that is not committed"
+        );
+        assert!(
+            self.commit_index <= log.last_index(),
+            "the commit index is past the end of the log"
+        );
+        assert!(
+            self.stable.snapshot().index <= self.commit_index,
+            "the snapshot includes an entry that is not committed"
+        );
+        assert!(
+            log.last_term() <= term,
+            "the last log entry has a higher term than the current term"
+        );
+        assert!(
+            self.stable.image_follows_log(),
+            "the encoded persistent state does not match the log"
+        );
         if let Some(previous_term) = log.last_index().checked_sub(1).and_then(|i| log.term_at(i)) {
-            assert!(previous_term <= log.last_term(), "terms decrease along the log");
+            assert!(
+                previous_term <= log.last_term(),
+                "the last log entry has a lower term than the entry before it"
+            );
         }
     }
 
@@ -72,16 +90,23 @@ impl State {
         match &self.role {
             Role::Follower => {}
             Role::Candidate { votes, .. } => {
-                assert!(voted_for_itself, "a candidate that did not vote for itself");
-                assert!(votes.contains(&self.me), "a candidate that did not count its own vote");
-                assert!(votes.len() < majority(self.cluster_size()), "an elected candidate");
+                assert!(voted_for_itself, "the candidate did not vote for itself");
+                assert!(votes.contains(&self.me), "the candidate did not count its own vote");
+                assert!(
+                    votes.len() < majority(self.cluster_size()),
+                    "the candidate has a majority of the votes, but did not become the leader"
+                );
             }
             Role::Leader { followers } => {
-                assert!(voted_for_itself, "a leader that did not vote for itself");
+                assert!(voted_for_itself, "the leader did not vote for itself");
                 let last = self.log().last_index();
                 for follower in followers {
                     let (next, matched) = (follower.next_index, follower.match_index);
-                    assert!(matched < next && next <= last + 1, "0 <= match < next <= last + 1");
+                    assert!(
+                        matched < next && next <= last + 1,
+                        "a follower's indices must satisfy matchIndex < nextIndex <= last log \
+                         index + 1"
+                    );
                 }
             }
         }
@@ -104,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "committed, not in the log")]
+    #[should_panic(expected = "the commit index is past the end of the log")]
     fn a_commit_index_past_the_log_is_found() {
         let mut state = follower();
         state.commit_index = 1;
@@ -112,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "an entry of a term to come")]
+    #[should_panic(expected = "the last log entry has a higher term than the current term")]
     fn an_entry_of_a_later_term_is_found() {
         let mut state = follower();
         state.stable.append(entry(1));
@@ -120,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "the commit index went back")]
+    #[should_panic(expected = "the commit index decreased")]
     fn a_commit_index_that_goes_back_is_found() {
         let state = follower();
         let before = Checkpoint { commit_index: 1, ..Checkpoint::from_state(&state) };
@@ -128,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "a leader never deletes entries")]
+    #[should_panic(expected = "the leader deleted entries from its log")]
     fn a_leader_that_deletes_entries_is_found() {
         let mut state = leader(3);
         let before = Checkpoint::from_state(&state);
@@ -137,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "0 <= match < next <= last + 1")]
+    #[should_panic(expected = "matchIndex < nextIndex <= last log index + 1")]
     fn a_leader_that_believes_too_much_of_a_follower_is_found() {
         let mut state = leader(3);
         let Role::Leader { followers } = &mut state.role else { unreachable!() };

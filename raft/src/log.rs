@@ -67,9 +67,13 @@ impl Log {
     /// Returns at most `limit` entries, starting at index `first`. The slice is empty if `first` is
     /// past the end of the log.
     pub(crate) fn entries_from(&self, first: LogIndex, limit: usize) -> &[Entry] {
-        let offset = self
-            .offset_of(first)
-            .unwrap_or_else(|| panic!("entry {first} is not after the base {}", self.base_index));
+        let offset = self.offset_of(first).unwrap_or_else(|| {
+            panic!(
+                "cannot read from index {first}, because the log stores only the entries after \
+                 index {}",
+                self.base_index
+            )
+        });
         let rest = self.entries.get(offset..).unwrap_or_default();
         &rest[..rest.len().min(limit)]
     }
@@ -87,9 +91,13 @@ impl Log {
 
     /// Deletes the entry at index `first` and all later entries.
     pub(crate) fn truncate_from(&mut self, first: LogIndex) {
-        let offset = self
-            .offset_of(first)
-            .unwrap_or_else(|| panic!("entry {first} is not after the base {}", self.base_index));
+        let offset = self.offset_of(first).unwrap_or_else(|| {
+            panic!(
+                "cannot truncate from index {first}, because the log stores only the entries after \
+                 index {}",
+                self.base_index
+            )
+        });
         self.entries.truncate(offset);
     }
 

@@ -73,7 +73,7 @@ impl Persistent {
 
     /// Advances to the later term `term` and clears the vote (§5.1).
     pub(crate) fn enter_term(&mut self, term: Term) {
-        assert!(term > self.current_term, "terms only increase (§5.1)");
+        assert!(term > self.current_term, "a new term must be higher than the current term (§5.1)");
         self.current_term = term;
         self.voted_for = None;
         self.changed = true;
@@ -88,7 +88,10 @@ impl Persistent {
                 self.changed = true;
             }
             Some(previous_vote) => {
-                assert_eq!(previous_vote, candidate, "at most one vote a term (§5.2)");
+                assert_eq!(
+                    previous_vote, candidate,
+                    "a server may vote for at most one candidate in each term (§5.2)"
+                );
             }
         }
     }
@@ -187,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "at most one vote a term")]
+    #[should_panic(expected = "at most one candidate in each term")]
     fn a_second_vote_in_a_term_is_a_bug() {
         let mut state = Persistent::restore(Persister::new());
         state.enter_term(1);

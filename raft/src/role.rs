@@ -54,10 +54,14 @@ impl State {
     /// leader may only step down for a later term. A candidate also steps down in its current term.
     pub(crate) fn become_follower(&mut self, term: Term) {
         let is_later_term = term > self.current_term();
-        assert!(is_later_term || term == self.current_term(), "terms only increase (§5.1)");
+        assert!(
+            is_later_term || term == self.current_term(),
+            "the current term must never decrease (§5.1)"
+        );
         assert!(
             is_later_term || !matches!(self.role, Role::Leader { .. }),
-            "server {} leads term {term} and met another leader of it (§5.2, election safety)",
+            "server {} is the leader of term {term}, but heard from another leader of the same \
+             term (§5.2, election safety)",
             self.me
         );
         if is_later_term {
@@ -81,7 +85,7 @@ impl State {
     pub(crate) fn become_candidate(&mut self) {
         assert!(
             !matches!(self.role, Role::Leader { .. }),
-            "a leader does not run for leader (Figure 4)"
+            "a leader must not start an election (Figure 4)"
         );
         self.stable.enter_term(self.current_term() + 1);
         self.stable.vote_for(self.me);
@@ -93,11 +97,11 @@ impl State {
     /// the replicator threads, so that the first AppendEntries requests are sent immediately.
     pub(crate) fn become_leader(&mut self) {
         let Role::Candidate { votes, .. } = &self.role else {
-            panic!("only a candidate becomes leader (Figure 4)");
+            panic!("only a candidate may become the leader (Figure 4)");
         };
         assert!(
             votes.len() >= majority(self.cluster_size()),
-            "only a majority elects a leader (§5.2)"
+            "a candidate needs a majority of the votes to become the leader (§5.2)"
         );
         let (next_index, now) = (self.log().last_index() + 1, Instant::now());
         let progress = |id: &ServerId| Progress::new(*id, next_index, 0, now);
@@ -136,13 +140,13 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "only a candidate becomes leader")]
+    #[should_panic(expected = "only a candidate may become the leader")]
     fn a_follower_does_not_become_leader() {
         follower().become_leader();
     }
 
     #[test]
-    #[should_panic(expected = "only a majority elects a leader")]
+    #[should_panic(expected = "a candidate needs a majority of the votes")]
     fn a_minority_does_not_elect() {
         let mut state = follower();
         state.become_candidate();
@@ -150,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "a leader does not run for leader")]
+    #[should_panic(expected = "a leader must not start an election")]
     fn a_leader_does_not_become_candidate() {
         leader(0).become_candidate();
     }
@@ -162,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "terms only increase")]
+    #[should_panic(expected = "the current term must never decrease")]
     fn no_way_back_to_an_earlier_term() {
         let mut state = follower();
         state.become_candidate();

@@ -37,7 +37,7 @@ impl State {
         // a late or duplicate snapshot could roll the state machine back.
         let index = args.last_included_index;
         if index > self.commit_index {
-            debug!(server = self.me, index, "installs a snapshot");
+            debug!(server = self.me, index, "installing a snapshot");
             // Store the snapshot and discard the log entries that it replaces (Figure 13, rules 5
             // to 7). The applier thread then resets the state machine (rule 8).
             self.stable.compact(Snapshot { index, data: args.data }, args.last_included_term);

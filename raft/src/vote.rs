@@ -9,7 +9,12 @@ use crate::state::State;
 impl State {
     /// Handles an incoming RequestVote request and returns the reply.
     pub(crate) fn request_vote(&mut self, args: &RequestVoteArgs) -> RequestVoteReply {
-        trace!(server = self.me, candidate = args.candidate_id, term = args.term, "asked for vote");
+        trace!(
+            server = self.me,
+            candidate = args.candidate_id,
+            term = args.term,
+            "received RequestVote"
+        );
         let vote_granted = !self.killed && self.try_grant_vote(args);
         RequestVoteReply { term: self.current_term(), vote_granted }
     }

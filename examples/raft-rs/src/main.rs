@@ -26,7 +26,10 @@ fn main() -> Result<()> {
     for line in io::stdin().lines() {
         let actions = match serde_json::from_str(&line?)? {
             Event::Init(init) => server.insert(Server::new(init)?).handle_init()?,
-            event => server.as_mut().context("the first event is not `init`")?.handle(event)?,
+            event => server
+                .as_mut()
+                .context("the first event from the grader must be `init`")?
+                .handle(event)?,
         };
         for action in actions.iter().chain([&Action::Done]) {
             serde_json::to_writer(&mut output, action)?;

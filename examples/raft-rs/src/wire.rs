@@ -172,7 +172,9 @@ impl Request {
                 let snapshot = Snapshot::from_library(message.get_snapshot())?;
                 Ok(Self::Install { term, leader_id: sender, snapshot })
             }
-            other => bail!("the paper has no call for {other:?}"),
+            other => {
+                bail!("the raft-rs message type `{other:?}` has no matching RPC in the Raft paper")
+            }
         }
     }
 

@@ -35,6 +35,6 @@ impl Object<TwoPhaseCommit> for Server {
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
-        todo!("methods to ask for a vote, and to tell or ask for a decision")
+        todo!("provide RPC methods to request a vote, and to send or request a decision")
     }
 }

@@ -24,7 +24,7 @@ impl Client {
     /// After an error or a `Reply::Retry`, try the next server immediately. After all servers have
     /// failed, sleep for 100 ms with `labrt::thread::sleep`. Never stop retrying.
     fn execute(&mut self, key: &str, action: Action) -> String {
-        todo!("send a request until a server has done it")
+        todo!("retry a request until a server has executed it")
     }
 }
 

@@ -39,7 +39,7 @@ impl KvServer for Server {
     /// The Raft in `config` is already running. After a crash, it delivers the committed state
     /// again.
     fn make(config: ServerConfig<MyRaft>) -> Arc<Self> {
-        todo!("make a server and start its thread")
+        todo!("create a server and start its thread")
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
@@ -58,7 +58,7 @@ impl Server {
     /// 3. If the store [has applied](Store::has_applied) the request, return `Done` with the result
     ///    of `Store::answer`. Otherwise, return `Retry`.
     fn execute(&self, request: &Request) -> Reply {
-        todo!("put a request into the log, and wait for it")
+        todo!("add a request to Raft's log, and wait until the request is applied")
     }
 
     /// Applies each update from Raft to the store, until the channel is closed.
@@ -71,6 +71,6 @@ impl Server {
     /// Encode the whole store, and release the lock. Then pass the bytes and the last applied index
     /// to `Snapshots::snapshot`.
     fn apply_all(&self, updates: &Receiver<Update>, snapshot_every: Option<u64>) {
-        todo!("apply what Raft commits")
+        todo!("apply the commands and snapshots that Raft delivers")
     }
 }

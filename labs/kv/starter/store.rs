@@ -22,19 +22,19 @@ impl Store {
     /// A client makes one call at a time, so all requests *before* its latest applied request have
     /// also been applied. The network may deliver those older requests again.
     pub(super) fn has_applied(&self, request: &Request) -> bool {
-        todo!("look a request up in the duplicate table")
+        todo!("check the duplicate table to see whether a request was already applied")
     }
 
     /// Applies a committed request, unless it has already been applied. `Get` requests are also
     /// recorded in the duplicate table.
     pub(super) fn apply(&mut self, request: Request) {
-        todo!("apply a request once")
+        todo!("apply a request, unless the request is a duplicate")
     }
 
     /// Returns the result of `request` in the current state. For a `Get`, the result is the key's
     /// value, or an empty string if the key has no value. For other requests, the result is an
     /// empty string.
     pub(super) fn answer(&self, request: &Request) -> String {
-        todo!("answer a request")
+        todo!("return the result of a request")
     }
 }

@@ -19,7 +19,7 @@ impl Application for Credit {
         contents: &str,
         emit: &mut dyn FnMut(&str, &str),
     ) -> Result<(), Error> {
-        todo!("emit the agency of each row that counts")
+        todo!("emit the agency of each row with the year 2023 and a score above 400")
     }
 
     /// Returns the number of matching rows for the agency `key`.

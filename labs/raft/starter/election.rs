@@ -52,7 +52,7 @@ impl State {
         args: RequestVoteArgs,
         reply: RequestVoteReply,
     ) {
-        todo!("count a vote")
+        todo!("handle a reply to RequestVote, and count the vote")
     }
 }
 

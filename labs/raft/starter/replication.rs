@@ -13,7 +13,7 @@ impl State {
     /// flight. It would also send all missing entries to an unreachable server with every
     /// heartbeat.
     pub(super) fn has_entries_for(&self, peer: ServerId) -> bool {
-        todo!("say whether a follower should get entries")
+        todo!("return whether the leader should send entries to a follower")
     }
 
     /// Builds the leader's next AppendEntries request for `peer` (§5.2, §5.3).
@@ -25,7 +25,7 @@ impl State {
     /// `prev_log_index` and `prev_log_term` describe the entry directly before the peer's next
     /// index. The follower accepts the request only if its own log contains that entry.
     pub(super) fn message_for(&mut self, peer: ServerId) -> AppendEntriesArgs {
-        todo!("make the AppendEntries for one follower")
+        todo!("build the AppendEntries request for one follower")
     }
 
     /// Handles a leader's AppendEntries request, which may be a heartbeat (Figure 2, "AppendEntries
@@ -80,7 +80,7 @@ impl State {
         args: AppendEntriesArgs,
         reply: AppendEntriesReply,
     ) {
-        todo!("use the answer to an AppendEntries")
+        todo!("handle a reply to AppendEntries")
     }
 
     /// Advances the leader's commit index (Figure 2, last rule for leaders; §5.4.2).

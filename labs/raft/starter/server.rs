@@ -33,7 +33,7 @@ impl Raft for Server {
     ///    onwards one thread for `apply_committed`. Name each thread with
     ///    `labrt::thread::Builder::new().name("…")`. The name appears in logs and test results.
     fn make(config: Config) -> Arc<Self> {
-        todo!("make a server and start its threads")
+        todo!("create a server and start its threads")
     }
 
     /// Starts agreement on a client's `command` (§5.3, §8).
@@ -47,12 +47,12 @@ impl Raft for Server {
     /// threads that wait on `changed` replicate and apply the entry. There is no guarantee that the
     /// command will ever be committed.
     fn start(&self, command: Command) -> Option<Started> {
-        todo!("append a client's command, if this is the leader")
+        todo!("append a client's command to the log, if this server is the leader")
     }
 
     /// Returns the current term, and whether this server believes that it is the leader.
     fn state(&self) -> (Term, bool) {
-        todo!("say the term and whether this is its leader")
+        todo!("return the current term, and whether this server is the leader")
     }
 
     /// Shuts the server down. The server should no longer act on requests, and its threads must
@@ -62,7 +62,7 @@ impl Raft for Server {
     /// also notify any thread that waits on a condition variable. The state machine learns of the
     /// shutdown when the last sender of the `apply` channel is dropped.
     fn kill(&self) {
-        todo!("tell all threads to end")
+        todo!("tell all threads of this server to exit")
     }
 
     /// Returns the RPC handlers that peers can call. Each call runs on a separate thread.
@@ -96,7 +96,7 @@ impl Server {
     /// send it to all other servers in parallel. Run each [`send_ballot`](Server::send_ballot) call
     /// on a separate thread, so that an unreachable server does not delay the other requests.
     pub(super) fn run_elections(self: &Arc<Self>) {
-        todo!("wait for the election timer and hold elections")
+        todo!("start an election whenever the election timer expires")
     }
 
     /// Sends the RequestVote request `ballot` to `peer`, and handles the reply.
@@ -109,7 +109,7 @@ impl Server {
     /// candidate in the request's term, resend the request after [`BALLOT_AGAIN`](super::timing). A
     /// single lost message should not make an election fail (§5.1).
     pub(super) fn send_ballot(&self, peer: ServerId, ballot: RequestVoteArgs) {
-        todo!("send a ballot and count the vote")
+        todo!("send a RequestVote request, and handle the reply")
     }
 
     /// Sends entries and heartbeats to the follower `peer` whenever this server is the leader

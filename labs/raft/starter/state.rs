@@ -79,13 +79,13 @@ impl State {
     /// the server was the leader. A follower or a candidate must not restart its timer only because
     /// it sees a later term.
     pub(super) fn observe_term(&mut self, term: Term) {
-        todo!("enter a later term as a follower")
+        todo!("move to a higher term, and become a follower")
     }
 
     /// Makes this server a candidate after its election timer has expired. The candidate enters a
     /// new term and votes for itself (§5.2). `start_election` calls this method.
     pub(super) fn become_candidate(&mut self) {
-        todo!("become a candidate of a new term")
+        todo!("become a candidate in a new term")
     }
 
     /// Makes this candidate the leader, after a majority has voted for it (§5.2).
@@ -103,6 +103,6 @@ impl State {
     /// votes can split again and again. Use `labrt::rand::rng()` with `rand::RngExt::random_range`,
     /// so that the same seed reproduces the same timeouts.
     pub(super) fn restart_election_timer(&mut self) {
-        todo!("draw a new deadline for the election timer")
+        todo!("restart the election timer with a new random timeout")
     }
 }

@@ -23,5 +23,5 @@ pub fn aggregator(
     out: Sender<WeatherReport>,
     quit: Receiver<()>,
 ) {
-    todo!("average with channels")
+    todo!("report the average temperatures, using channels and no lock")
 }

@@ -21,5 +21,5 @@ pub fn aggregator(
     out: Sender<WeatherReport>,
     quit: Receiver<()>,
 ) {
-    todo!("average with a lock")
+    todo!("report the average temperatures, using a lock")
 }

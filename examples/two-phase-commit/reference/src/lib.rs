@@ -36,7 +36,10 @@ impl Object<TwoPhaseCommit> for Server {
         match (self, call) {
             (Self::Coordinator(server), Call::Begin(txn)) => server.begin(txn),
             (Self::Participant(server), Call::Execute(txn, vote)) => server.execute(txn, vote),
-            (_, call) => panic!("{call:?} is for the other role"),
+            (_, call) => panic!(
+                "`{call:?}` was sent to the wrong server. Only the coordinator handles `Begin`, \
+                 and only participants handle `Execute`"
+            ),
         }
     }
 

@@ -55,15 +55,18 @@ impl Checker {
     pub fn observe(&mut self, server: ServerId, event: Event) -> Result {
         let (Event::Prepared(txn) | Event::Decided(txn, _)) = event;
         let violated = |property: &str, reason: String| {
-            Err(violation(property, format!("server {server} emits {event:?}, but {reason}")))
+            Err(violation(property, format!("server {server} emitted `{event:?}`, but {reason}")))
         };
         let Some(history) = self.txns.get_mut(&txn) else {
-            return violated("validity", "there is no such transaction".into());
+            return violated("validity", "that transaction does not exist".into());
         };
         let has_earlier_event = history.latest_events.insert(server, event).is_some();
         let Event::Decided(_, decision) = event else {
             if !history.yes_voters.contains(&server) {
-                return violated("validity", "it was not told to vote yes".into());
+                return violated(
+                    "validity",
+                    "the test did not tell this server to vote yes".into(),
+                );
             }
             history.prepared.insert(server);
             return Ok(());
@@ -71,19 +74,32 @@ impl Checker {
         if let Some(earlier) =
             history.decided.get(&server).filter(|previous| **previous != decision)
         {
-            return violated("stability", format!("it has decided {earlier:?} before"));
+            return violated(
+                "stability",
+                format!("this server had already decided `{earlier:?}` for the same transaction"),
+            );
         }
         if let Some((other, other_decision)) =
             history.decided.iter().find(|(_, value)| **value != decision)
         {
-            return violated("agreement", format!("server {other} has decided {other_decision:?}"));
+            return violated(
+                "agreement",
+                format!("server {other} decided `{other_decision:?}` for the same transaction"),
+            );
         }
         let unprepared = (1..self.servers).find(|other| !history.prepared.contains(other));
         if let (Decision::Commit, Some(other)) = (decision, unprepared) {
-            return violated("validity", format!("server {other} has not prepared"));
+            return violated(
+                "validity",
+                format!("server {other} has not emitted `Prepared` for this transaction"),
+            );
         }
         if decision == Decision::Commit && server != COORDINATOR && !has_earlier_event {
-            return violated("durability", "it has not emitted Prepared since it restarted".into());
+            return violated(
+                "durability",
+                "this server has not emitted `Prepared` for the transaction since its restart"
+                    .into(),
+            );
         }
         history.decided.insert(server, decision);
         Ok(())

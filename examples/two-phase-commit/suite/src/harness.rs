@@ -18,7 +18,8 @@ use crate::checker::Checker;
 
 /// Time limit for deciding a transaction on a healthy network. The limit is generous, because an
 /// RPC that was sent before the network healed can take 7 s to fail.
-pub const DECIDE: Limit = Limit::new("decide-s", 15.0, "seconds to decide on a healthy network");
+pub const DECIDE: Limit =
+    Limit::new("decide-s", 15.0, "maximum seconds to decide a transaction on a healthy network");
 const CALL_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Harness {
@@ -62,7 +63,7 @@ impl Harness {
 
     pub fn expect(&self, txn: Txn, decision: Decision) -> Result {
         let actual = self.checker.lock().decision(txn);
-        equal(&format!("the decision of transaction {txn}"), actual, Some(decision))
+        equal(&format!("the decision for transaction {txn}"), actual, Some(decision))
     }
 
     /// Waits until every server has emitted all decisions that are required of it. Fails if the
@@ -73,7 +74,7 @@ impl Harness {
             let Some((server, txn)) = self.checker.lock().undecided() else { return Ok(()) };
             if start.elapsed() > limit {
                 let problem =
-                    format!("server {server} has emitted no decision of transaction {txn}");
+                    format!("server {server} did not emit a decision for transaction {txn}");
                 return Err(self.cluster.ctx().overdue(format!("{problem} within {limit:?}")));
             }
             sleep(Duration::from_millis(10));
@@ -91,7 +92,9 @@ impl Harness {
 impl Workload for &Harness {
     fn submit(&mut self, servers: &[ServerId], count: u32) -> String {
         if !servers.contains(&COORDINATOR) {
-            return ": it does not reach the coordinator".into();
+            return ": skipped, because the coordinator is down, paused, or not a target of this \
+                    action"
+                .into();
         }
         let txns: Vec<Txn> = (0..count).map(|_| self.begin(&self.random_votes())).collect();
         format!(": transactions {txns:?}")

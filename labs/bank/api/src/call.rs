@@ -76,12 +76,12 @@ impl fmt::Display for Call {
 impl fmt::Display for BankError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::DuplicateAccount(id) => write!(f, "account {id} exists already"),
-            Self::UnknownAccount(id) => write!(f, "there is no account {id}"),
+            Self::DuplicateAccount(id) => write!(f, "account {id} already exists"),
+            Self::UnknownAccount(id) => write!(f, "account {id} does not exist"),
             Self::NegativeAmount(amount) => {
-                write!(f, "an amount is at least 0, and {amount} is not")
+                write!(f, "the amount {amount} is negative, but amounts must be at least 0")
             }
-            Self::Overflow(id) => write!(f, "the balance of account {id} would not fit"),
+            Self::Overflow(id) => write!(f, "the balance of account {id} would overflow"),
         }
     }
 }

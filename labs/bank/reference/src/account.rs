@@ -27,7 +27,10 @@ impl Account {
     /// account with the lower ID is locked first, to prevent deadlocks.
     #[track_caller]
     pub(crate) fn lock_both<'a>(&'a self, other: &'a Self) -> (Balance<'a>, Balance<'a>) {
-        assert_ne!(self.id, other.id, "the second lock would never come");
+        assert_ne!(
+            self.id, other.id,
+            "cannot lock the same account twice, because the thread would deadlock"
+        );
         if self.id < other.id {
             let self_balance = self.lock();
             (self_balance, other.lock())

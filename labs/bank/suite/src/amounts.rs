@@ -10,9 +10,12 @@ use super::balances::{check_call, create_bank};
 pub(super) const AMOUNTS: Test = Test {
     id: "amounts",
     course_name: "TestAmounts",
-    description: "0 is a valid amount, even for an empty account; a negative amount is an error \
-                  and changes nothing",
-    steps: &["1. Move 0, in every operation", "2. Move a negative amount, in every operation"],
+    description: "An amount of 0 is valid, even for an empty account. A negative amount returns an \
+                  error and changes nothing",
+    steps: &[
+        "1. Deposit, withdraw and transfer an amount of 0",
+        "2. Try to deposit, withdraw and transfer negative amounts",
+    ],
     run: run_amounts,
     ..DEFAULT_TEST
 };
@@ -67,11 +70,11 @@ fn check_cases(ctx: &Context, initial: [Amount; 2], cases: &[CallCase]) -> Resul
 pub(super) const OVERDRAW: Test = Test {
     id: "overdraw",
     course_name: "TestOverdraw",
-    description: "Only a transfer that may overdraw takes more than the account holds",
+    description: "An account can be overdrawn only by a transfer with `allow_overdraw` set",
     steps: &[
-        "1. Take more than the account holds",
-        "2. Take exactly what it holds",
-        "3. Transfer more than it holds, with overdrafts allowed",
+        "1. Try to withdraw and transfer more than the account's balance",
+        "2. Take exactly the whole balance out of the account",
+        "3. Transfer more than the account's balance, with `allow_overdraw` set",
     ],
     run: run_overdraw,
     ..DEFAULT_TEST
@@ -112,12 +115,12 @@ fn run_overdraw(ctx: &Context) -> Result<(), Failure> {
 pub(super) const OVERFLOW: Test = Test {
     id: "overflow",
     course_name: "TestOverflow",
-    description: "A balance that would overflow is an error that names the account and changes \
-                  nothing; comparisons are correct over the whole range",
+    description: "An overflow returns an error with the account's ID and changes nothing. \
+                  Comparisons work for extreme amounts",
     steps: &[
-        "1. Add to a full account",
-        "2. Overdraw an account below the smallest balance",
-        "3. Compare with the largest and the smallest amount",
+        "1. Try to add money to an account so that its balance would overflow",
+        "2. Try to overdraw an account below the minimum balance, `Amount::MIN`",
+        "3. Call operations that compare a balance with `Amount::MAX` or `Amount::MIN`",
     ],
     run: run_overflow,
     ..DEFAULT_TEST

@@ -14,12 +14,12 @@ use super::scale::{by_clock, run_jobs};
 pub(super) const HIDDEN_BONUS: Test = Test {
     id: "hidden-bonus",
     course_name: "TestHiddenBonus",
-    description: "All operations stay correct while threads add accounts",
+    description: "All operations stay correct while other threads create accounts",
     steps: &[
-        "1. Deposit, withdraw and transfer, and create accounts meanwhile, all at once",
-        "2. Compare the balances with the ledger",
-        "3. Expect every new account to be there, and empty",
-        "4. Create one of them again, which is an error",
+        "1. Deposit, withdraw, transfer and create new accounts, all concurrently",
+        "2. Check that each balance matches the operations that succeeded",
+        "3. Check that every new account exists and has a balance of 0",
+        "4. Create one of the new accounts again, and expect an error",
     ],
     time_limit_s: 8.0,
     run: |ctx| run_race_test(ctx, run_hidden_bonus),

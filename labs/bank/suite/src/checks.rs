@@ -26,7 +26,9 @@ impl CallExt for Call {
     }
 
     fn into_failure(self, error: BankError) -> Failure {
-        Failure::check(format!("expected {self} to succeed; it failed: {error}"))
+        Failure::check(format!(
+            "expected `{self}` to succeed, but the call returned an error: {error}"
+        ))
     }
 }
 

@@ -61,9 +61,10 @@ impl CheckCount {
 pub(super) const CONSERVED: Test = Test {
     id: "conserved",
     course_name: "TestMoneyIsConserved",
-    description: "While one account pays another, nobody who reads both sees money appear or \
-                  vanish",
-    steps: &["1. Pay from one account to another, again and again, while others look at both"],
+    description: "During transfers between two accounts, other threads always see the same total \
+                  of the two balances",
+    steps: &["1. Transfer money repeatedly from one account to another, while other threads read \
+              both balances"],
     run: |ctx| run_race_test(ctx, run_conserved),
     ..DEFAULT_TEST
 };
@@ -79,7 +80,7 @@ fn run_conserved(ctx: &Context) -> Result<(), Failure> {
     let payments = by_clock(20_000, 200);
     let bank = create_bank(ctx, &[(PAYER, payments), (PAYEE, 0)])?;
     let check_count =
-        CheckCount::register(ctx, "no observer read both accounts between two payments");
+        CheckCount::register(ctx, "no thread managed to read both balances between two transfers");
     ctx.step(1);
     let is_over = Arc::new(AtomicBool::new(false));
     let spawn_observer = |_| {
@@ -119,7 +120,8 @@ fn check_total(bank: &Bank, total: Amount, check_count: &CheckCount) -> Result<(
         return Ok(());
     }
     Err(conservation_failure(format!(
-        "expected accounts {PAYER} and {PAYEE} to hold {total} together at every moment; while \
-         {PAYER} held {before}, {PAYEE} held {payee_balance}: {sum} together"
+        "the balances of accounts {PAYER} and {PAYEE} must always add up to {total}. A thread saw \
+         {before} in account {PAYER} and {payee_balance} in account {PAYEE} at the same time, \
+         which adds up to {sum}. Keep both accounts locked during a transfer"
     )))
 }

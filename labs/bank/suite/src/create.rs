@@ -12,8 +12,8 @@ use crate::proxy::Bank;
 pub(super) const CREATE_ONE: Test = Test {
     id: "create-account-basic",
     course_name: "TestCreateAccountBasic",
-    description: "An account that was created exists, and is empty",
-    steps: &["1. Create an account", "2. Look at it"],
+    description: "A newly created account exists and has a balance of 0",
+    steps: &["1. Create an account", "2. Check that the new account's balance is 0"],
     run: |ctx| run_create(ctx, 1),
     ..DEFAULT_TEST
 };
@@ -21,8 +21,12 @@ pub(super) const CREATE_ONE: Test = Test {
 pub(super) const CREATE_MANY: Test = Test {
     id: "create-account-many",
     course_name: "TestCreateAccountMany",
-    description: "A hundred accounts that a hundred threads create at once all exist and are empty",
-    steps: &["1. Create 100 accounts at once, one thread each", "2. Look at each of them"],
+    description: "When 100 threads each create an account concurrently, all accounts exist and \
+                  have a balance of 0",
+    steps: &[
+        "1. Create 100 accounts concurrently, each in its own thread",
+        "2. Check that each account's balance is 0",
+    ],
     run: |ctx| run_race_test(ctx, |ctx| run_create(ctx, 100)),
     ..DEFAULT_TEST
 };

@@ -15,11 +15,11 @@ use super::scale::{by_clock, run_jobs};
 pub(super) const MANY_DEPOSITS: Test = Test {
     id: "many-deposits-and-withdraws",
     course_name: "TestManyDepositsAndWithdraws",
-    description: "However deposits and withdrawals overlap, each balance is the sum of those that \
-                  succeeded, and never negative",
+    description: "After concurrent deposits and withdrawals, each balance matches the successful \
+                  operations and is not negative",
     steps: &[
-        "1. Deposit to each account and withdraw from it, again and again, all at once",
-        "2. Compare the balances with the ledger",
+        "1. Run many concurrent deposits and withdrawals on each account",
+        "2. Check that each balance matches the operations that succeeded",
     ],
     time_limit_s: 10.0,
     run: |ctx| run_race_test(ctx, run_many_deposits),
@@ -76,7 +76,10 @@ impl Operation {
 fn checked_balance(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
     let balance = recorded.balance(id)?;
     check(balance >= 0, || {
-        format!("account {id}: expected withdrawals to leave at least 0 in it, saw {balance}")
+        format!(
+            "account {id} has the negative balance {balance}, but a withdrawal must never overdraw \
+             an account. Check the balance and subtract the amount under one lock"
+        )
     })?;
     Ok(balance)
 }
@@ -84,12 +87,12 @@ fn checked_balance(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Fai
 pub(super) const DEPOSIT_AND_COMPARE: Test = Test {
     id: "deposit-and-compare",
     course_name: "TestDepositAndCompare",
-    description: "A deposit and its comparison are one step: of many at once, exactly those that \
-                  leave less than the threshold report it",
+    description: "`deposit_and_compare` is atomic: each concurrent call compares the balance right \
+                  after its own deposit",
     steps: &[
-        "1. Deposit to each account and compare, one thread each",
-        "2. Count the answers",
-        "3. Compare the balances with the ledger",
+        "1. Call `deposit_and_compare` many times on each account, each call in its own thread",
+        "2. Check how many calls returned `false` for each account",
+        "3. Check that each balance matches the operations that succeeded",
     ],
     time_limit_s: 8.0,
     run: |ctx| run_race_test(ctx, run_deposit_and_compare),
@@ -122,8 +125,8 @@ fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
         let below_count: Amount =
             answers.iter().map(|answer| Amount::from(*answer == (id, Answer::Was(false)))).sum();
         let label = format!(
-            "account {id}: how many of {deposits} deposits of {DEPOSIT_AMOUNT} reported a balance \
-             below {threshold}"
+            "number of `deposit_and_compare` calls on account {id} that returned `false` \
+             ({deposits} deposits of {DEPOSIT_AMOUNT} each, threshold {threshold})"
         );
         equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT)?;
     }

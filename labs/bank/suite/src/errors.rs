@@ -16,12 +16,12 @@ use crate::proxy::Bank;
 pub(super) const ERRORS: Test = Test {
     id: "errors",
     course_name: "TestErrors",
-    description: "A duplicate or unknown account is an error that names the account; the bank is \
-                  unchanged and keeps working",
+    description: "A duplicate or unknown account causes an error with the account's ID. The bank \
+                  is unchanged and keeps working",
     steps: &[
-        "1. Create an account that exists already",
-        "2. Use an account that does not exist, in every operation",
-        "3. Expect other operations to work as before",
+        "1. Try to create an account that already exists",
+        "2. Call every operation on an account that does not exist",
+        "3. Check that valid operations still work after the errors",
     ],
     run: run_errors,
     ..DEFAULT_TEST
@@ -60,7 +60,11 @@ fn run_errors(ctx: &Context) -> Result<(), Failure> {
     let (actual, allowed) =
         (bank.perform(both_missing), [MISSING_ID, OTHER_MISSING_ID].map(UnknownAccount));
     check(actual.is_err_and(|error| allowed.contains(&error)), || {
-        format!("{both_missing}: expected {:?} or {:?}, saw {actual:?}", allowed[0], allowed[1])
+        format!(
+            "expected `{both_missing}` to return the error `{:?}` or `{:?}`, but the call returned \
+             `{actual:?}`",
+            allowed[0], allowed[1]
+        )
     })?;
     check_balances(bank, both_missing, EXISTING_ACCOUNTS)?;
 
@@ -81,12 +85,12 @@ fn run_errors(ctx: &Context) -> Result<(), Failure> {
 pub(super) const CREATE_ONCE: Test = Test {
     id: "create-account-once",
     course_name: "TestCreateAccountOnce",
-    description: "When many threads create the same account at once, exactly one succeeds, and no \
-                  later deposit is lost",
+    description: "When many threads create the same account concurrently, exactly one thread \
+                  succeeds, and no deposit is lost",
     steps: &[
-        "1. Create each account in several threads, and deposit 10 in each thread",
-        "2. Expect exactly one thread to have created each account",
-        "3. Expect all deposits in it",
+        "1. Create each account from several threads at once. Each thread then deposits 10",
+        "2. Check that `create_account` succeeded in exactly one thread for each account",
+        "3. Check that each account's balance includes all deposits",
     ],
     run: |ctx| run_race_test(ctx, run_create_once),
     ..DEFAULT_TEST
@@ -114,7 +118,9 @@ fn run_create_once(ctx: &Context) -> Result<(), Failure> {
     ctx.step(2);
     for id in 0..accounts {
         let creator_count = created.iter().filter(|created| **created == Some(id)).count();
-        let label = format!("threads (of {threads}) that created account {id}");
+        let label = format!(
+            "number of successful `create_account({id})` calls among {threads} concurrent calls"
+        );
         equal(&label, creator_count, 1)?;
     }
     ctx.step(3);

@@ -35,8 +35,8 @@ impl Ledger {
             let actual = bank.balance(id).map_err(|error| Call::Balance(id).into_failure(error))?;
             check(actual == expected, || {
                 format!(
-                    "account {id}: expected a balance of {expected}, the sum of the operations \
-                     that succeeded; saw {actual}"
+                    "account {id} has a balance of {actual}, but the operations that succeeded add \
+                     up to {expected}"
                 )
             })?;
         }

@@ -11,8 +11,12 @@ use super::checks::{CallExt, check_result};
 pub(super) const LOGGING: Test = Test {
     id: "logging",
     course_name: "TestLogging",
-    description: "Every error and every overdraft, refused or allowed, is logged with `tracing`",
-    steps: &["1. Make each error", "2. Make each overdraft"],
+    description: "The bank logs every error, every refused overdraft and every allowed overdraft \
+                  with `tracing`",
+    steps: &[
+        "1. Cause each kind of error, and expect a log line for each call",
+        "2. Cause refused and allowed overdrafts, and expect a log line for each call",
+    ],
     run: run_logging,
     ..DEFAULT_TEST
 };
@@ -27,12 +31,16 @@ fn run_logging(ctx: &Context) -> Result<(), Failure> {
         let lines =
             bank.0.logged_lines().zip(lines_before).map(|(new, old)| new.saturating_sub(old));
         check_result(&call.to_string(), &actual, &expected)?;
-        let not_observed = lines.is_none().then(|| "what the bank logs cannot be seen".to_owned());
+        let not_observed =
+            lines.is_none().then(|| "the test cannot read the bank's log in this run".to_owned());
         ctx.record_check(PropertyCheck::new(LOGGING_PROPERTY, 1, not_observed));
         check(lines != Some(0), || {
             let answer =
                 actual.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
-            format!("expected {call} ({answer}) to be logged with a macro of `tracing`; it was not")
+            format!(
+                "the bank did not log the call `{call}` ({answer}). Log every error and every \
+                 refused or allowed overdraft with a `tracing` macro such as `warn!`"
+            )
         })
     };
     ctx.step(1);

@@ -22,11 +22,12 @@ use crate::proxy::Bank;
 pub(super) const PAUSED_TRANSFER: Test = Test {
     id: "paused-transfer",
     course_name: "TestPausedTransfer",
-    description: "Wherever a transfer is paused, other threads see all of it, see none of it, or \
-                  wait for it",
+    description: "While a transfer is paused at any point, other threads never see a half-finished \
+                  transfer",
     steps: &[
-        "1. Pause a transfer at each of its steps in turn, look at both accounts, and let it go on",
-        "2. Expect a transfer that was never paused to succeed",
+        "1. Pause a transfer, read both balances, and resume the transfer. Repeat for every \
+         possible pause point",
+        "2. Check that a transfer succeeds when it is not paused",
     ],
     time_limit_s: 120.0,
     run: |ctx| run_race_test(ctx, run_paused_transfer),
@@ -50,7 +51,7 @@ fn run_paused_transfer(ctx: &Context) -> Result<(), Failure> {
         ctx,
         by_clock(
             "threads can be paused only on the simulated clock",
-            "the bank's threads cannot be paused",
+            "the test could not pause the bank's threads",
         ),
     );
     for point in 0..MAX_PAUSE_POINTS {
@@ -75,8 +76,8 @@ fn run_paused_transfer(ctx: &Context) -> Result<(), Failure> {
         }
     }
     ctx.warn(format!(
-        "a transfer has more than {MAX_PAUSE_POINTS} points of choice; it was paused only at the \
-         first {MAX_PAUSE_POINTS}"
+        "a transfer has more than {MAX_PAUSE_POINTS} points at which the scheduler can switch \
+         threads. The test paused the transfer only at the first {MAX_PAUSE_POINTS} points"
     ));
     Ok(())
 }
@@ -85,9 +86,9 @@ fn run_paused_transfer(ctx: &Context) -> Result<(), Failure> {
 /// clock, no other thread can run during such a transfer, so a race would go undetected.
 fn no_scheduling_point_failure(ctx: &Context) -> Failure {
     ctx.failure(format!(
-        "expected {TRANSFER} to take a lock of labrt, or to use its channels or atomics; it does \
-         neither, so no other thread can come between its steps, and nobody can say whether it is \
-         right. Use labrt::sync instead of std::sync"
+        "`{TRANSFER}` uses no lock, channel or atomic from `labrt`. The simulator can switch \
+         threads only at those operations, so the test cannot check that the transfer is atomic. \
+         Use `labrt::sync` instead of `std::sync`"
     ))
 }
 
@@ -149,16 +150,17 @@ impl RunningTransfer {
         let observed: Vec<_> =
             observed.iter().map(|(id, balance)| format!("{balance} in account {id}")).collect();
         let failure = conservation_failure(format!(
-            "while {TRANSFER} was paused at {location}: expected {} in account {PAYER} and {} in \
-             account {PAYEE}, or {} and {}; saw {}",
+            "other threads saw a half-finished transfer while `{TRANSFER}` was paused at \
+             {location}. Accounts {PAYER} and {PAYEE} must have the balances {} and {} (before the \
+             transfer) or {} and {} (after the transfer). The threads saw {}",
             BALANCES_BEFORE[0].1,
             BALANCES_BEFORE[1].1,
             BALANCES_AFTER[0].1,
             BALANCES_AFTER[1].1,
             observed.join(" and ")
         ));
-        let lock_hint =
-            "a thread that is releasing a lock is shown at the line where it took the lock";
+        let lock_hint = "if the thread was paused while releasing a lock, the location shown is \
+                         the line that acquired the lock";
         Err(Failure { details: vec![lock_hint.to_owned()], ..failure })
     }
 

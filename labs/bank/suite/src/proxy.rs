@@ -13,7 +13,12 @@ impl Bank {
     /// Creates a bank that has no accounts.
     pub(crate) fn new(ctx: &Context) -> Result<Self, Failure> {
         let instance = ctx.submission().start("bank", &(), Env::default());
-        instance.map(Self).ok_or_else(|| Failure::check("the submission has no bank"))
+        instance.map(Self).ok_or_else(|| {
+            Failure::check(
+                "the submission does not provide a bank. Register your bank with \
+                 `Submission::bank`",
+            )
+        })
     }
 
     /// Makes `call` on the bank. If the answer has the wrong type for the call, the run ends with a
@@ -26,7 +31,9 @@ impl Bank {
                 Call::Withdraw(..) | Call::Transfer(..) | Call::DepositAndCompare(..),
                 answer @ Answer::Was(_),
             ) => Ok(answer),
-            (_, other) => self.0.contract_violated(&format!("{call} was answered by {other:?}")),
+            (_, other) => self.0.contract_violated(&format!(
+                "`{call}` returned `{other:?}`, which is the wrong type of result for this call"
+            )),
         }
     }
 

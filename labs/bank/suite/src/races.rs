@@ -17,7 +17,8 @@ pub(super) fn run_race_test(ctx: &Context, test: fn(&Context) -> Result) -> Resu
     // On the real clock any lock is fine, because the operating system can switch threads anywhere.
     match by_clock(None, foreign_lock) {
         Some(lock) => Err(ctx.failure(format!(
-            "this test looks for races, and cannot where the bank bypasses the runtime: {lock}"
+            "the bank uses a lock or an atomic that is not from `labrt::sync`. The simulator \
+             cannot switch threads there, so this test cannot find race conditions. Found: {lock}"
         ))),
         None => test(ctx),
     }

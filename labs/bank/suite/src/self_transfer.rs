@@ -13,12 +13,13 @@ use super::transfers::{account_pairs, thread_name};
 pub(super) const SELF_TRANSFER: Test = Test {
     id: "self-transfer",
     course_name: "TestSelfTransfer",
-    description: "A transfer from an account to itself changes nothing and never blocks, even \
-                  beside other transfers",
+    description: "A transfer from an account to itself changes nothing and never deadlocks, even \
+                  during other transfers",
     steps: &[
-        "1. Transfer from an account to itself",
-        "2. Do the same while transfers run between all pairs, one thread each",
-        "3. Compare the balances with the ledger",
+        "1. Transfer money from an account to the same account",
+        "2. Transfer from each account to itself and to every other account, each transfer in its \
+         own thread",
+        "3. Check that each balance matches the operations that succeeded",
     ],
     run: |ctx| run_race_test(ctx, run_self_transfer),
     ..DEFAULT_TEST

@@ -12,10 +12,11 @@ use super::scale::{by_clock, run_jobs};
 pub(super) const FEW_TRANSFERS: Test = Test {
     id: "few-transfers",
     course_name: "TestFewTransfers",
-    description: "Transfers between two accounts in both directions at once all succeed",
+    description: "Concurrent transfers in both directions between two accounts all succeed",
     steps: &[
-        "1. Transfer 2 one way and 1 the other, 40 times each, one thread a transfer",
-        "2. Expect 60 and 140 in the accounts",
+        "1. Concurrently run 40 transfers of 2 from account 0 to account 1, and 40 transfers of 1 \
+         in the opposite direction",
+        "2. Check that account 0 has a balance of 60 and account 1 has a balance of 140",
     ],
     time_limit_s: 2.0,
     run: |ctx| run_race_test(ctx, run_few_transfers),
@@ -34,8 +35,8 @@ fn run_few_transfers(ctx: &Context) -> Result<(), Failure> {
                     recorded.perform_and_record(Call::Transfer(from, to, amount, false))?;
                 check(answer == Answer::Was(true), || {
                     format!(
-                        "expected account {from} to hold {amount} at any time; a transfer was \
-                         refused"
+                        "the bank refused to transfer {amount} from account {from}, although that \
+                         account always has enough money in this test"
                     )
                 })
             })
@@ -45,18 +46,22 @@ fn run_few_transfers(ctx: &Context) -> Result<(), Failure> {
     ctx.step(2);
     let (first, second) = (recorded.balance(0)?, recorded.balance(1)?);
     check((first, second) == (60, 140), || {
-        format!("expected 60 and 140 in accounts 0 and 1, saw {first} and {second}")
+        format!(
+            "after all transfers, accounts 0 and 1 must have the balances 60 and 140, but their \
+             balances are {first} and {second}"
+        )
     })
 }
 
 pub(super) const MANY_TRANSFERS: Test = Test {
     id: "many-transfers",
     course_name: "TestManyTransfers",
-    description: "Transfers between all pairs of accounts at once never deadlock, and each balance \
-                  is the sum of those that succeeded",
+    description: "Concurrent transfers between all accounts never deadlock, and each balance \
+                  matches the successful transfers",
     steps: &[
-        "1. Transfer 2 from each account to each other, again and again, one thread a transfer",
-        "2. Compare the balances with the ledger",
+        "1. Repeatedly transfer an amount of 2 between all pairs of accounts, each transfer in its \
+         own thread",
+        "2. Check that each balance matches the transfers that succeeded",
     ],
     time_limit_s: 4.0,
     run: |ctx| run_race_test(ctx, run_many_transfers),

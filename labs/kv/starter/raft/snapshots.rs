@@ -34,7 +34,7 @@ impl Snapshots for Server {
     /// Creates a server that supports snapshots. Move the body of `make` here, and implement `make`
     /// as `Self::make_with_snapshots(config.into())`.
     fn make_with_snapshots(config: Config<Updates>) -> Arc<Self> {
-        todo!("make a server that takes snapshots")
+        todo!("create a server that supports snapshots")
     }
 
     /// Handles a snapshot from the state machine. `snapshot.data` is the state after applying all
@@ -44,7 +44,7 @@ impl Snapshots for Server {
     /// have sent a newer snapshot in the meantime. Otherwise, record the term of the entry at
     /// `snapshot.index`, discard the log up to that entry, store the snapshot, and save the state.
     fn snapshot(&self, snapshot: Snapshot) {
-        todo!("discard the log up to a snapshot")
+        todo!("store a snapshot, and discard the log entries that it includes")
     }
 }
 
@@ -76,6 +76,6 @@ impl State {
         args: &InstallSnapshotArgs,
         reply: &InstallSnapshotReply,
     ) {
-        todo!("use the answer to an InstallSnapshot")
+        todo!("handle a reply to InstallSnapshot")
     }
 }

@@ -8,12 +8,21 @@ use labrt::time::{Duration, Instant};
 use crate::DEFAULT_TEST;
 use crate::service::{Service, Setup, run_on_service};
 
-pub(crate) const MAX_MEAN_LATENCY: Limit =
-    Limit::new("latency-ms", 33.0, "milliseconds for a call on average, where a message takes 2");
-pub(crate) const MAX_STORAGE_GROWTH: Limit =
-    Limit::new("growth-bytes", 250.0, "bytes by which a server's storage may grow in 200 calls");
-pub(crate) const MAX_THREADS: Limit =
-    Limit::new("threads", 50.0, "threads of an idle server, or client, after these calls");
+pub(crate) const MAX_MEAN_LATENCY: Limit = Limit::new(
+    "latency-ms",
+    33.0,
+    "maximum average duration of a client call in milliseconds, if each message takes 2 ms",
+);
+pub(crate) const MAX_STORAGE_GROWTH: Limit = Limit::new(
+    "growth-bytes",
+    250.0,
+    "maximum growth of a server's persisted state over 200 client calls, in bytes",
+);
+pub(crate) const MAX_THREADS: Limit = Limit::new(
+    "threads",
+    50.0,
+    "maximum number of threads in an idle server or client after 240 client calls",
+);
 
 const SETUP: Setup = Setup { servers: 3, clients: 1, snapshot_every: None };
 const CLIENT: usize = 3;
@@ -21,8 +30,13 @@ const CLIENT: usize = 3;
 pub(crate) const LATENCY_TEST: Test = Test {
     id: "latency",
     course_name: "TestLatencyKv",
-    description: "A call waits for no heartbeat, and for no search for the leader",
-    steps: &["1. Let a client find the leader", "2. Time its calls", "3. Restart the leader"],
+    description: "Client calls are fast: a call does not wait for a heartbeat, and does not search \
+                  for the leader again",
+    steps: &[
+        "1. Let a client find the leader",
+        "2. Measure the average duration of the client's calls",
+        "3. Restart the leader",
+    ],
     run: |ctx| run_on_service(ctx, SETUP, latency),
     ..DEFAULT_TEST
 };
@@ -41,8 +55,8 @@ fn latency(service: &Service) -> Result {
         let mean_ms = (started_at.elapsed() / CALLS).as_secs_f64() * 1e3;
         expect::check(mean_ms <= MAX_MEAN_LATENCY.value(), || {
             format!(
-                "a call takes {mean_ms:.0} ms on average, more than {}: something sleeps or polls, \
-                 or waits for a heartbeat",
+                "a client call took {mean_ms:.0} ms on average, but the limit is {} ms. Check \
+                 whether your code sleeps, polls, or waits for the next heartbeat during a call",
                 MAX_MEAN_LATENCY.value()
             )
         })?;
@@ -55,11 +69,12 @@ fn latency(service: &Service) -> Result {
 pub(crate) const BOUNDED_MEMORY: Test = Test {
     id: "bounded-memory",
     course_name: "TestBoundedMemoryKv",
-    description: "Log, snapshot and threads do not grow with the number of calls",
+    description: "The log, the snapshot and the number of threads do not grow with the number of \
+                  client calls",
     steps: &[
-        "1. Put and get, and see how little each server has saved",
-        "2. Make 200 more calls",
-        "3. See that again, and count the threads",
+        "1. Make Put and Get calls, and measure the smallest size of each server's persisted state",
+        "2. Make 200 more client calls",
+        "3. Measure each server's persisted state again, and count the threads",
     ],
     run: |ctx| run_on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, bounded_memory),
     ..DEFAULT_TEST
@@ -94,19 +109,24 @@ fn bounded_memory(service: &Service) -> Result {
     for (server, (before, after)) in before.into_iter().zip(min_stored_bytes()?).enumerate() {
         expect::check(after.saturating_sub(before) as u64 <= MAX_STORAGE_GROWTH.count(), || {
             format!(
-                "what server {server} saves grows from {before} to {after} bytes, with one key and \
-                 one client: it takes no snapshots, or they keep something for each call"
+                "the persisted state of server {server} grew from {before} to {after} bytes, \
+                 although the test uses only one key and one client. Either the server takes no \
+                 snapshots, or its snapshots keep data for every call"
             )
         })?;
     }
     cluster.servers().chain(cluster.clients()).try_for_each(|node| {
         let threads = cluster.instance(node).and_then(|(instance, _)| instance.threads());
-        let unobserved_reason =
-            threads.is_none().then(|| "the servers do not report threads".to_owned());
+        let unobserved_reason = threads
+            .is_none()
+            .then(|| "the servers do not report which threads they are running".to_owned());
         cluster.ctx().record_check(PropertyCheck::new("threads end", 1, unobserved_reason));
         let (threads, name) = (threads.map_or(0, |threads| threads.len()), cluster.name(node));
         expect::check(threads as u64 <= MAX_THREADS.count(), || {
-            format!("{name} has {threads} threads after 240 calls: threads of calls do not end")
+            format!(
+                "{name} still has {threads} threads after 240 calls. Make sure that each thread \
+                 that is started for a call also exits"
+            )
         })
     })
 }

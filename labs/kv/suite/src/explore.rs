@@ -65,7 +65,7 @@ fn run_scenario(ctx: &Context, scenario: &Scenario) -> Result {
         let mut player = Player::new(cluster, workload);
         player.play_and_heal(scenario)?;
 
-        ctx.at("After everything has healed");
+        ctx.at("After all faults were repaired");
         service.wait_for_calls(std::mem::take(&mut player.workload.batches).into_values())?;
         let client_keys = cluster.clients().skip(MAX_SHARING_CLIENTS).map(key_for_client);
         service.run_calls(reader, client_keys.map(Call::Get).collect())?;
@@ -73,13 +73,14 @@ fn run_scenario(ctx: &Context, scenario: &Scenario) -> Result {
         service.check_history()?;
         if cluster.size() > 2 {
             let leader = service.wait_for_leader()?;
-            player
-                .record_event(&format!("server {leader} crashes as leader, and all keys are read"));
+            player.record_event(&format!(
+                "the leader, server {leader}, crashes, and then a client reads all keys"
+            ));
             cluster.crash(leader);
             service.read_all(reader)?;
             service.check_history()?;
         }
-        player.record_event("all servers restart, and all keys are read");
+        player.record_event("all servers restart, and then a client reads all keys");
         service.restart_all()
     })
 }
@@ -122,9 +123,10 @@ impl Workload for KvWorkload<'_> {
     fn submit(&mut self, _: &[ServerId], count: u32) -> String {
         let mut clients = self.service.cluster.clients();
         let writer = clients.find(|client| self.call(*client, Access::Write, count));
-        writer.map_or(": every client is in a call".into(), |client| {
-            format!(": client {client} writes")
-        })
+        writer.map_or(
+            ": skipped, because every client is still waiting for a call to return".into(),
+            |client| format!(": client {client} writes"),
+        )
     }
 
     fn call(&mut self, client: ServerId, access: Access, count: u32) -> bool {

@@ -19,8 +19,8 @@ const FIVE_SERVERS: Setup = Setup { servers: 5, ..THREE_SERVERS };
 pub(crate) const BASIC: Test = Test {
     id: "basic",
     course_name: "TestBasicKv",
-    description: "One client gets, puts and appends",
-    steps: &["1. Read, put and append, also with empty, long and unusual texts"],
+    description: "Get, Put and Append work correctly for a single client",
+    steps: &["1. Call Get, Put and Append, including with empty, long and unusual strings"],
     run: |ctx| run_on_service(ctx, Setup { clients: 1, ..THREE_SERVERS }, basic),
     ..DEFAULT_TEST
 };
@@ -49,8 +49,8 @@ fn basic(service: &Service) -> Result {
 pub(crate) const MANY_CLIENTS: Test = Test {
     id: "many-clients",
     course_name: "TestManyClientsKv",
-    description: "Twelve clients use three keys at once",
-    steps: &["1. Let all clients call at once"],
+    description: "The results are correct when twelve clients use three keys concurrently",
+    steps: &["1. Let all clients make calls concurrently"],
     run: |ctx| run_on_service(ctx, Setup { clients: 12, ..THREE_SERVERS }, run_bursts),
     ..DEFAULT_TEST
 };
@@ -67,8 +67,9 @@ fn run_bursts(service: &Service) -> Result {
 pub(crate) const LOST_REPLIES: Test = Test {
     id: "lost-replies",
     course_name: "TestLostRepliesKv",
-    description: "A call takes effect once, although requests and replies are lost",
-    steps: &["1. Let all clients call at once, on an unreliable network"],
+    description: "Each call takes effect exactly once, even if the network loses requests and \
+                  replies",
+    steps: &["1. Let all clients make calls concurrently on an unreliable network"],
     run: |ctx| {
         run_on_service(ctx, THREE_SERVERS, |service| {
             service.cluster.reliable(false);
@@ -81,7 +82,7 @@ pub(crate) const LOST_REPLIES: Test = Test {
 pub(crate) const PARTITIONS: Test = Test {
     id: "partitions",
     course_name: "TestPartitionsKv",
-    description: "Servers and clients are partitioned while calls are in flight",
+    description: "The results are correct when the network is partitioned during client calls",
     steps: FAULT_STEPS,
     run: |ctx| run_on_service(ctx, FIVE_SERVERS, |service| run_with_fault(service, 6, partition)),
     ..DEFAULT_TEST
@@ -90,7 +91,7 @@ pub(crate) const PARTITIONS: Test = Test {
 pub(crate) const CRASHES: Test = Test {
     id: "crashes",
     course_name: "TestCrashesKv",
-    description: "The leader, or all servers, crash while calls are in flight",
+    description: "The results are correct when the leader or all servers crash during client calls",
     steps: FAULT_STEPS,
     run: |ctx| run_on_service(ctx, THREE_SERVERS, |service| run_with_fault(service, 6, crash)),
     ..DEFAULT_TEST
@@ -99,7 +100,8 @@ pub(crate) const CRASHES: Test = Test {
 pub(crate) const ALL_FAULTS: Test = Test {
     id: "everything",
     course_name: "TestEverythingKv",
-    description: "Crashes, partitions and an unreliable network, with frequent snapshots",
+    description: "The results are correct under crashes, partitions, an unreliable network and \
+                  frequent snapshots",
     steps: FAULT_STEPS,
     run: |ctx| {
         run_on_service(ctx, Setup { snapshot_every: Some(5), ..FIVE_SERVERS }, |service| {
@@ -114,9 +116,9 @@ pub(crate) const ALL_FAULTS: Test = Test {
 };
 
 const FAULT_STEPS: &[&str] = &[
-    "1. Let all clients call at once",
-    "2. Bring on the fault while they wait",
-    "3. Heal everything, and wait for the calls",
+    "1. Let all clients make calls concurrently",
+    "2. Inject the test's fault (a crash or a partition) while the clients wait for replies",
+    "3. Repair the network, restart any crashed server, and wait for all calls to return",
 ];
 
 /// Runs `rounds` bursts of client calls, and injects `fault` during each burst. `fault` receives

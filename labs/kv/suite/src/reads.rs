@@ -123,7 +123,10 @@ impl<'a> PartitionPlan<'a> {
         }
         thread::sleep(HEARTBEAT_TIME);
         if pending_read.is_done() {
-            let cause = format!("server {} answers a read after another was elected", self.leader);
+            let cause = format!(
+                "server {} answered a read after another server had been elected leader",
+                self.leader
+            );
             service.check_history_with(&cause).map_err(|mut failure| {
                 failure.details.push(format!("in this round, {setting}"));
                 failure
@@ -150,11 +153,13 @@ fn poll_until(period: Duration, condition: impl Fn() -> bool) {
 pub(crate) const LEASE_AND_VOTES: Test = Test {
     id: "lease-and-votes",
     course_name: "TestLeaseAndVotesKv",
-    description: "No follower votes while a leader reads on its word, also after a restart",
+    description: "If the leader serves reads under a lease, no follower votes during that lease, \
+                  even after the follower restarts",
     steps: &[
-        "1. Cut one follower's link to the leader; in round 2, keep restarting the other",
-        "2. Cut the leader off once the other has answered a vote request",
-        "3. Write at the new leader, and read at the old one",
+        "1. Disconnect one follower from the leader. In round 2, also restart the second follower \
+         repeatedly",
+        "2. Disconnect the leader as soon as its remaining follower has replied to a RequestVote",
+        "3. Write through the new leader, and read from the old leader",
     ],
     run: |ctx| run_on_service(ctx, SETUP, lease_and_votes),
     ..FAST_FAILURE_TEST
@@ -170,7 +175,7 @@ fn lease_and_votes(service: &Service) -> Result {
         let votes = cluster.hold(Messages::replies().from(voter).method("RequestVote"));
         let setting = if round == 1 {
             votes.wait_for(1, ELECTION_TIME);
-            "a follower was asked for its vote just after it had heard the old leader"
+            "a follower received a RequestVote just after a message from the old leader"
         } else {
             // Restart the voter after each reply to a heartbeat, so that its next incarnation does
             // not remember that heartbeat.
@@ -183,7 +188,8 @@ fn lease_and_votes(service: &Service) -> Result {
                 }
             }
             replies.discard();
-            "a follower was restarted and asked for its vote just after it had heard the old leader"
+            "a follower was restarted and received a RequestVote just after a message from the old \
+             leader"
         };
 
         cluster.step(2);
@@ -198,10 +204,12 @@ fn lease_and_votes(service: &Service) -> Result {
 pub(crate) const LEASE_AND_CLOCKS: Test = Test {
     id: "lease-and-clocks",
     course_name: "TestLeaseAndClocksKv",
-    description: "A lease ends in time, although clocks drift by 10 % or the leader is paused",
+    description: "A leader's read lease expires in time, even if clocks drift by 10 % or the \
+                  leader is paused",
     steps: &[
-        "1. Slow the leader's clock and speed up the others; in round 1, pause the leader instead",
-        "2. Cut it off, write at the new leader, and read at the old one",
+        "1. Slow down the leader's clock, and speed up the followers' clocks. In round 1, pause \
+         the leader instead",
+        "2. Disconnect the leader, write through the new leader, and read from the old leader",
     ],
     run: |ctx| run_on_service(ctx, SETUP, lease_and_clocks),
     ..FAST_FAILURE_TEST
@@ -238,8 +246,8 @@ fn lease_and_clocks(service: &Service) -> Result {
             );
         }
         let setting = format!(
-            "the old leader's clock ran {MAX_DRIFT_PERCENT} % slow, and the others' \
-             {MAX_DRIFT_PERCENT} % fast"
+            "the old leader's clock ran {MAX_DRIFT_PERCENT} % too slow, and the other servers' \
+             clocks ran {MAX_DRIFT_PERCENT} % too fast"
         );
         plan.race_read_with_write(ActionTiming::BeforeRead, || {}, &setting)
     })
@@ -248,11 +256,13 @@ fn lease_and_clocks(service: &Service) -> Result {
 pub(crate) const OLD_REPLIES: Test = Test {
     id: "reads-and-old-replies",
     course_name: "TestReadsAndOldRepliesKv",
-    description: "Replies from before an election confirm no read, and renew no lease",
+    description: "A deposed leader does not use delayed replies from before the election to \
+                  confirm a read or renew a lease",
     steps: &[
-        "1. Hold all replies to the leader, while a client reads",
-        "2. Cut the leader off with a minority, and write at the new leader",
-        "3. Deliver the replies just before another read at the old leader, or during it",
+        "1. Delay all replies to the leader while a client reads",
+        "2. Partition the leader into a minority, and write through the new leader",
+        "3. Read from the old leader again, and deliver the delayed replies just before or during \
+         that read",
     ],
     run: old_replies,
     ..FAST_FAILURE_TEST
@@ -279,7 +289,8 @@ fn old_replies(ctx: &Context) -> Result {
                 cluster.step(3);
                 replies.release();
             };
-            let setting = "the old leader got replies that were sent before the election";
+            let setting =
+                "the old leader received delayed replies that were sent before the election";
             plan.race_read_with_write(timing, deliver, setting)?;
             service.wait_for_calls([early_read])
         })
@@ -289,10 +300,12 @@ fn old_replies(ctx: &Context) -> Result {
 pub(crate) const NEW_LEADER: Test = Test {
     id: "reads-at-a-new-leader",
     course_name: "TestReadsAtANewLeaderKv",
-    description: "A read sees the last write of the leader before, whose commit nobody was told",
+    description: "A read at a new leader returns the previous leader's last write, even if no \
+                  follower learned of its commit",
     steps: &[
-        "1. Let a write return, and cut its leader off before it tells the followers",
-        "2. Read at the others",
+        "1. Let a write complete, and disconnect the leader before the followers learn of the \
+         commit",
+        "2. Read from the remaining servers",
     ],
     run: |ctx| run_on_service(ctx, SETUP, new_leader),
     ..FAST_FAILURE_TEST
@@ -311,7 +324,7 @@ fn new_leader(service: &Service) -> Result {
 
     cluster.step(2);
     service.wait_for_calls(plan.writers.map(|client| service.start_calls(client, read_calls())))?;
-    service.check_history_with("a read misses the last write of the leader before")?;
+    service.check_history_with("a read did not return the previous leader's last write")?;
     cluster.heal();
     service.wait_for_calls([write])
 }
@@ -319,10 +332,12 @@ fn new_leader(service: &Service) -> Result {
 pub(crate) const STALE_LOG: Test = Test {
     id: "reads-beside-a-stale-log",
     course_name: "TestReadsBesideAStaleLogKv",
-    description: "The messages that confirm a read commit none of a deposed leader's entries",
+    description: "The messages that a new leader sends to confirm a read do not make the old \
+                  leader commit its stale entries",
     steps: &[
-        "1. Cut the leader off with two writes, and write at the new leader",
-        "2. Heal the partition, hold back AppendEntries to the old leader, and read",
+        "1. Disconnect the leader, send it two writes, and write through the new leader",
+        "2. Heal the partition, block AppendEntries to the old leader, and read from the new \
+         leader",
     ],
     run: |ctx| run_on_service(ctx, SETUP, stale_log),
     ..FAST_FAILURE_TEST

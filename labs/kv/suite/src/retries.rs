@@ -14,11 +14,13 @@ use crate::service::{Service, Setup, run_on_service};
 pub(crate) const AFTER_MANY_CLIENTS: Test = Test {
     id: "retry-after-many-clients",
     course_name: "TestRetryAfterManyClientsKv",
-    description: "A retry has no second effect after up to 140 other clients, and a minute",
+    description: "A retried request is not applied twice, even after a minute and after up to 140 \
+                  other clients have written",
     steps: &[
-        "1. Let two clients append: one gets no reply, the other's request is kept",
-        "2. Pause all servers for a minute, and let many new clients write",
-        "3. Let the first client retry, and deliver the kept request again",
+        "1. Let two clients append. Drop the reply to the first client, and record the second \
+         client's request",
+        "2. Pause all servers for a minute, and then let many new clients write",
+        "3. Let the first client retry, and deliver the second client's recorded request again",
     ],
     run: |ctx| {
         let setup = Setup { servers: 3, clients: 3, snapshot_every: Some(20) };
@@ -69,6 +71,7 @@ fn after_many_clients(service: &Service) -> Result {
     thread::sleep(Duration::from_millis(250));
     service.read_all(other_client)?;
     service.check_history_with(&format!(
-        "the service forgets a client, whose request came again after {clients} other clients"
+        "the service forgot a client whose request arrived again after {clients} other clients had \
+         written"
     ))
 }

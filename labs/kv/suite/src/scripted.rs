@@ -20,13 +20,14 @@ const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const DEPOSED_LEADER: Test = Test {
     id: "deposed-leader",
     course_name: "TestDeposedLeaderKv",
-    description: "A leader that is cut off from the majority answers neither reads nor writes",
+    description: "A leader that is disconnected from the majority does not answer reads or writes",
     steps: &[
         "1. Let three clients find the leader",
-        "2. Cut it off with two of them, one of which appends",
-        "3. Let the third append at the new leader",
-        "4. Let the other client of the old leader read",
-        "5. Heal the partition, and wait for both",
+        "2. Partition the leader and two clients from the other servers, and let one of these \
+         clients append",
+        "3. Let the third client append through the new leader",
+        "4. Let the second client in the old leader's partition read",
+        "5. Heal the partition, and wait for the pending append and the pending read to return",
     ],
     run: |ctx| run_on_service(ctx, SETUP, deposed_leader),
     ..DEFAULT_TEST
@@ -59,27 +60,30 @@ fn deposed_leader(service: &Service) -> Result {
         thread::sleep(SECOND);
         if read.is_done() || append.is_done() {
             service.run_calls(CLIENT_C, vec![Call::Get("y".into())])?;
-            service
-                .check_history_with(&format!("server {old_leader} answered as a deposed leader"))?;
+            service.check_history_with(&format!(
+                "server {old_leader} answered a client although it had been replaced as the leader"
+            ))?;
         }
 
         cluster.step(5);
         cluster.heal_links();
         service.wait_for_calls([append, read])?;
         service.run_calls(CLIENT_C, vec![Call::Get("y".into())])?;
-        service
-            .check_history_with("an answer is wrong after a deposed leader's entries were replaced")
+        service.check_history_with(
+            "a client received a wrong result after the old leader's log entries were overwritten",
+        )
     })
 }
 
 pub(crate) const REPEATED_REQUESTS: Test = Test {
     id: "repeated-requests",
     course_name: "TestRepeatedRequestsKv",
-    description: "Requests that arrive again, also after later ones, have no second effect",
+    description: "A duplicate request is not applied again, even if it arrives after newer \
+                  requests",
     steps: &[
-        "1. Let a client put and append, and keep its requests",
-        "2. Deliver them again",
-        "3. Restart all servers, and deliver them again",
+        "1. Let a client call Put and Append, and record the client's requests",
+        "2. Deliver the recorded requests again",
+        "3. Restart all servers, and deliver the recorded requests again",
     ],
     run: |ctx| run_on_service(ctx, SETUP, repeated_requests),
     ..DEFAULT_TEST
@@ -89,7 +93,11 @@ fn repeated_requests(service: &Service) -> Result {
     let requests = write_and_repeat(service)?;
     service.cluster.step(3);
     service.restart_all()?;
-    repeat_requests(service, &requests, "a request came again after a restart")
+    repeat_requests(
+        service,
+        &requests,
+        "a result was wrong after the test restarted all servers and delivered old requests again",
+    )
 }
 
 /// Runs steps 1 and 2 of a test: makes writes, repeats their requests, and checks that the
@@ -107,8 +115,16 @@ fn write_and_repeat(service: &Service) -> Result<Vec<Sent>> {
 
     service.cluster.step(2);
     let latest_request = &requests[requests.len().saturating_sub(1)..];
-    repeat_requests(service, latest_request, "a client's latest request came again")?;
-    repeat_requests(service, &requests, "a client's older requests came again")?;
+    repeat_requests(
+        service,
+        latest_request,
+        "a result was wrong after the test delivered a client's latest request again",
+    )?;
+    repeat_requests(
+        service,
+        &requests,
+        "a result was wrong after the test delivered a client's older requests again",
+    )?;
     Ok(requests)
 }
 
@@ -127,13 +143,16 @@ fn repeat_requests(service: &Service, requests: &[Sent], cause: &str) -> Result 
 pub(crate) const DUPLICATES_IN_SNAPSHOTS: Test = Test {
     id: "duplicates-in-snapshots",
     course_name: "TestDuplicatesInSnapshotsKv",
-    description: "A snapshot has all values, and knows which requests have taken effect",
+    description: "A snapshot contains all values, and records which requests have already been \
+                  applied",
     steps: &[
-        "1. Cut a server off; let a client put and append, and keep its requests",
-        "2. Deliver them again",
-        "3. Let the server catch up by a snapshot, and restart leaders until it leads",
-        "4. Deliver the requests again",
-        "5. Restart all servers from their snapshots, and deliver them again",
+        "1. Disconnect one server. Let a client call Put and Append, and record the client's \
+         requests",
+        "2. Deliver the recorded requests again",
+        "3. Reconnect the server so that it catches up from a snapshot, and restart each leader \
+         until that server is elected",
+        "4. Deliver the recorded requests again",
+        "5. Restart all servers from their snapshots, and deliver the recorded requests again",
     ],
     run: |ctx| {
         run_on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, duplicates_in_snapshots)
@@ -142,15 +161,17 @@ pub(crate) const DUPLICATES_IN_SNAPSHOTS: Test = Test {
 };
 
 fn duplicates_in_snapshots(service: &Service) -> Result {
-    const LOST_TABLE_CAUSE: &str = "a snapshot lacks the duplicate table, since a request that \
-                        came again took effect again";
+    const LOST_TABLE_CAUSE: &str = "a duplicate request was applied again, so the snapshot \
+        probably lacks the table that detects duplicate requests";
     let cluster = &service.cluster;
     // Write enough entries to move all earlier entries into a snapshot.
     let compact =
         || service.run_calls(CLIENT_B, (0..10).map(|_| service.append_call("z")).collect());
     let check_restored = || {
         service.read_all(CLIENT_C)?;
-        service.check_history_with("values are wrong after a server has restored a snapshot")
+        service.check_history_with(
+            "a read returned a wrong value after a server restored its state from a snapshot",
+        )
     };
     let lagging_server = cluster.random_server();
     service.read_all(CLIENT_C)?;

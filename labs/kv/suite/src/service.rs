@@ -15,8 +15,12 @@ use linearizability::{Model, kv};
 use raft_suite::RaftCheckers;
 use rand::RngExt;
 
-pub(crate) const PROGRESS_TIMEOUT: Limit =
-    Limit::new("progress-s", 15.0, "seconds for a call, while a majority can be reached");
+pub(crate) const PROGRESS_TIMEOUT: Limit = Limit::new(
+    "progress-s",
+    15.0,
+    "maximum duration of a client call in seconds, if the client can reach a majority of the \
+     servers",
+);
 
 /// The keys that most tests use.
 pub(crate) const KEYS: [&str; 3] = ["x", "y", "z"];
@@ -88,7 +92,7 @@ pub(crate) fn run_with_intervals(
         Service { cluster, raft, history: Arc::default(), value_count: AtomicU64::new(0) };
     test(&service)?;
     ctx.rounds_over();
-    ctx.at("End: read all keys, and check the history");
+    ctx.at("Final step: read all keys, and check that the history of calls is linearizable");
     service.read_all(servers)?;
     service.check_history()?;
     service.cluster.stop();
@@ -134,7 +138,9 @@ impl Service {
                     Call::Get(key) => kv::Call::get(key),
                     Call::Put(key, value) => kv::Call::put(key, value),
                     Call::Append(key, value) => kv::Call::append(key, value),
-                    Call::Leads | Call::Kill => unreachable!("no call of a client"),
+                    Call::Leads | Call::Kill => {
+                        unreachable!("clients only make Get, Put and Append calls")
+                    }
                 };
                 *progress.lock() = (number, Some(model_call.clone()));
                 history.record(client, model_call, || match instance.call(&call) {
@@ -159,8 +165,8 @@ impl Service {
                         .map(|call| kv::Kv::describe_operation(&call, None))
                         .unwrap_or_default();
                     return Err(self.no_progress_failure(format!(
-                        "client {client}'s {call} has not returned for {} s, although it can reach \
-                         a majority of the servers",
+                        "client {client}'s {call} has not returned for {} s, although the client \
+                         can reach a majority of the servers",
                         PROGRESS_TIMEOUT.value()
                     )));
                 }
@@ -173,7 +179,7 @@ impl Service {
     /// answer, returns that failure instead, because it is more informative.
     fn no_progress_failure(&self, message: String) -> Failure {
         let message = match self.raft.stuck_after_snapshot() {
-            Some(cause) => format!("{cause}; {message}"),
+            Some(cause) => format!("{message}. Likely cause: {cause}"),
             None => message,
         };
         let liveness_failure =
@@ -232,8 +238,10 @@ impl Service {
             }
             thread::sleep(Duration::from_millis(200));
         }
-        Err(self
-            .no_progress_failure(format!("no server leads after {} s", PROGRESS_TIMEOUT.value())))
+        Err(self.no_progress_failure(format!(
+            "no server became the leader within {} s",
+            PROGRESS_TIMEOUT.value()
+        )))
     }
 
     /// Calls `round` `count` times, and passes the round number, which starts at 1.

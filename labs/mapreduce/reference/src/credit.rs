@@ -68,17 +68,23 @@ fn parse_fields(row: &ByteRecord) -> Result<Option<[&str; 4]>, Error> {
     match texts?.as_slice() {
         [""] => Ok(None),
         &[user, agency, year, score] => Ok(Some([user, agency, year, score])),
-        fields => Err(format!("expected {} fields, found {}", HEADER.len(), fields.len()).into()),
+        fields => {
+            Err(format!("expected {} fields in the row, found {}", HEADER.len(), fields.len())
+                .into())
+        }
     }
 }
 
 fn parse_field(bytes: &[u8]) -> Result<&str, Error> {
-    let text = std::str::from_utf8(bytes).map_err(|_| "a field is not UTF-8")?;
+    let text = std::str::from_utf8(bytes).map_err(|_| "a field is not valid UTF-8")?;
     let trimmed = text.trim();
     // Reject a quote that follows a space. The CSV parser treats such a quote as ordinary text, so
     // a comma between the quotes would end the field.
     if text.starts_with(' ') && trimmed.starts_with('"') {
-        return Err(format!("a quote after a space quotes nothing: {trimmed}").into());
+        return Err(format!(
+            "the field `{trimmed}` has a space before its opening quote. Remove the space"
+        )
+        .into());
     }
     Ok(trimmed)
 }
@@ -88,7 +94,7 @@ fn check_header(fields: &[&str; 4]) -> Result<(), Error> {
     if is_match {
         Ok(())
     } else {
-        Err(format!("expected the header `{}`", HEADER.join(",")).into())
+        Err(format!("expected the header row `{}`", HEADER.join(",")).into())
     }
 }
 
@@ -99,7 +105,7 @@ fn agency_to_count<'a>(
 ) -> Result<Option<&'a str>, Error> {
     for (name, field) in [(HEADER[0], user), (HEADER[1], agency)] {
         if field.is_empty() {
-            return Err(format!("the field {name} is empty").into());
+            return Err(format!("the field `{name}` is empty").into());
         }
     }
     let year = parse_integer(HEADER[2], year)?;
@@ -108,7 +114,8 @@ fn agency_to_count<'a>(
 }
 
 fn parse_integer(name: &str, field: &str) -> Result<i64, Error> {
-    let to_message = |_| format!("the field {name} is no whole number: `{field}`");
+    let to_message =
+        |_| format!("the field `{name}` must be an integer, but its value is `{field}`");
     Ok(field.parse().map_err(to_message)?)
 }
 
@@ -175,20 +182,30 @@ mod tests {
         let count_rows =
             |rows: &str| count_by_agency(&format!("User ID,Agency,Year,Credit Score\n{rows}"));
         for (rows, reason) in [
-            ("1,Equifax,2023,660\n2,Equifax,2023\n", "line 3: expected 4 fields, found 3"),
-            ("\r\n\r\n1,Equifax,2023,660,9", "line 4: expected 4 fields, found 5"),
+            (
+                "1,Equifax,2023,660\n2,Equifax,2023\n",
+                "line 3: expected 4 fields in the row, found 3",
+            ),
+            ("\r\n\r\n1,Equifax,2023,660,9", "line 4: expected 4 fields in the row, found 5"),
             (
                 "1,\"a\nb\",2023,660\n2,Equifax,2023,high",
-                "line 4: the field Credit Score is no whole number: `high`",
+                "line 4: the field `Credit Score` must be an integer, but its value is `high`",
             ),
-            ("1,Equifax,,660", "line 2: the field Year is no whole number: ``"),
-            ("1,,2023,660", "line 2: the field Agency is empty"),
-            ("1, \"Yellow\",2023,660", "line 2: a quote after a space quotes nothing: \"Yellow\""),
-            ("1,\"Equifax,2023,660\n2,Equifax,2023,660\n", "line 2: expected 4 fields, found 2"),
+            ("1,Equifax,,660", "line 2: the field `Year` must be an integer, but its value is ``"),
+            ("1,,2023,660", "line 2: the field `Agency` is empty"),
+            (
+                "1, \"Yellow\",2023,660",
+                "line 2: the field `\"Yellow\"` has a space before its opening quote. Remove the \
+                 space",
+            ),
+            (
+                "1,\"Equifax,2023,660\n2,Equifax,2023,660\n",
+                "line 2: expected 4 fields in the row, found 2",
+            ),
         ] {
             assert_eq!(count_rows(rows), Err(format!("`t.csv`, {reason}")), "{rows:?}");
         }
-        let header = "`t.csv`, line 1: expected the header `User ID,Agency,Year,Credit Score`";
+        let header = "`t.csv`, line 1: expected the header row `User ID,Agency,Year,Credit Score`";
         assert_eq!(count_by_agency("1,Equifax,2023,660\n"), Err(header.to_owned()));
     }
 }

@@ -18,7 +18,8 @@ pub enum Error {
         source: io::Error,
     },
     /// An input file is not valid UTF-8.
-    #[error("the input `{}` is not UTF-8: byte {offset} (counted from 0) is wrong", file.display())]
+    #[error("the input file `{}` is not valid UTF-8. The first invalid byte is at offset {offset} \
+             (counted from 0)", file.display())]
     NotUtf8 {
         /// Path of the input file.
         file: PathBuf,
@@ -26,7 +27,7 @@ pub enum Error {
         offset: usize,
     },
     /// An intermediate file is truncated or corrupt.
-    #[error("the intermediate file `{}` is damaged: {what}", path.display())]
+    #[error("the intermediate file `{}` is corrupt: {what}", path.display())]
     Damaged {
         /// Path of the damaged file.
         path: PathBuf,

@@ -108,7 +108,7 @@ impl SegmentReader {
         if bytes_read as u64 == length {
             Ok(())
         } else {
-            Err(self.damage_error("it ends too early"))
+            Err(self.damage_error("unexpected end of file"))
         }
     }
 
@@ -120,7 +120,7 @@ impl SegmentReader {
 
 /// Reads all of `file` as UTF-8 text. Error messages refer to the file as `name`.
 pub(crate) fn read_text(file: &Path, name: &Path) -> Result<String> {
-    let bytes = std::fs::read(file).with_path("read the input", name)?;
+    let bytes = std::fs::read(file).with_path("read the input file", name)?;
     String::from_utf8(bytes).map_err(|error| {
         let offset = error.utf8_error().valid_up_to();
         Error::NotUtf8 { file: name.to_owned(), offset }

@@ -31,7 +31,7 @@ const LOCK_FILE: &str = "mr-job.lock";
 
 /// Checks that `folder` exists and can be read.
 pub(crate) fn check_readable(folder: &Path) -> Result<()> {
-    fs::read_dir(folder).with_path("use the folder", folder).map(drop)
+    fs::read_dir(folder).with_path("open the folder", folder).map(drop)
 }
 
 /// A job's temporary folder and its lock on the shared folder. The coordinator or the sequential
@@ -54,20 +54,23 @@ impl JobFolder {
             .with_path("write to the folder", folder)?;
         let Some(lock) = lock else {
             let folder = folder.display();
-            return Err(Error::Other(format!("another job is running in the folder `{folder}`")));
+            return Err(Error::Other(format!(
+                "another job is running in the folder `{folder}`. Wait until that job finishes, or \
+                 choose a different output folder"
+            )));
         };
         let old_paths = find_leftovers(folder)?;
         if let Some(input) = inputs.iter().find(|input| is_one_of(input, &old_paths)) {
             let input = input.display();
             return Err(Error::Other(format!(
-                "the input `{input}` has the name of an output and is in the output's folder: it \
-                 would be replaced; choose another folder for the output"
+                "the input file `{input}` would be deleted, because it is in the output folder and \
+                 is named like an output file. Choose a different output folder"
             )));
         }
         for path in old_paths {
             let is_folder = path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
             let result = if is_folder { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-            result.with_path("remove what an earlier job left:", &path)?;
+            result.with_path("remove an earlier job's file or folder", &path)?;
         }
         let temp_folder = tempfile::Builder::new().prefix(JOB_FOLDER_PREFIX).tempdir_in(folder);
         let temp_folder = temp_folder.with_path("write to the folder", folder)?.keep();

@@ -21,14 +21,16 @@ pub(crate) fn validate_all(files: &[PathBuf]) -> Result<Vec<InputFile>> {
 }
 
 fn validate_file(file: &Path) -> Result<InputFile> {
-    let metadata = file.metadata().with_path("read the input", file)?;
+    let metadata = file.metadata().with_path("read the input file", file)?;
     // Accept only regular files. A pipe can be read only once, but several workers may run the same
     // task.
     if !metadata.is_file() {
-        let kind = if metadata.is_dir() { "a folder" } else { "no regular file" };
-        return Err(Error::Other(format!("the input `{}` is {kind}", file.display())));
+        let problem =
+            if metadata.is_dir() { "is a folder, not a file" } else { "is not a regular file" };
+        return Err(Error::Other(format!("the input `{}` {problem}", file.display())));
     }
-    File::open(file).with_path("read the input", file)?;
-    let path = std::path::absolute(file).with_path("find the input", file)?;
+    File::open(file).with_path("read the input file", file)?;
+    let path = std::path::absolute(file)
+        .with_path("determine the absolute path of the input file", file)?;
     Ok(InputFile { name: file.to_string_lossy().into_owned(), path })
 }

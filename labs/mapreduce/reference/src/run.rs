@@ -61,5 +61,5 @@ fn application_error(error: contracts::mapreduce::Error, name: &str, kind: &str)
     if error.to_string().contains(name) {
         return Error::Application(error);
     }
-    Error::Other(format!("the application failed at the {kind} `{name}`: {error}"))
+    Error::Other(format!("the application failed while processing the {kind} `{name}`: {error}"))
 }

@@ -184,8 +184,10 @@ fn handshake(
         ))),
         Err(FrameError::Closed) => Ok(None),
         Err(error) => {
-            let reason =
-                format!("what listens at `{socket}` is no coordinator of this build: {error}");
+            let reason = format!(
+                "the handshake with the program at the socket `{socket}` failed: {error}. Check \
+                 that this program is a coordinator of the same build as the worker"
+            );
             Err(Error::Other(reason))
         }
     }
@@ -205,7 +207,9 @@ fn request_task(
         Err(FrameError::Closed) => Ok(None),
         Err(error) => {
             let socket = socket.display();
-            Err(Error::Other(format!("lost the coordinator at `{socket}`: {error}")))
+            Err(Error::Other(format!(
+                "lost the connection to the coordinator at `{socket}`: {error}"
+            )))
         }
     }
 }

@@ -26,12 +26,13 @@ const POLL_INTERVAL: Duration = Duration::from_micros(200);
 pub(super) const ATOMIC_OUTPUT: Test = test(
     "atomic-output",
     "TestAtomicOutputMapReduce",
-    "An output file appears as a whole, never with a part of its lines",
+    "Each output file appears atomically, so a partly written file is never visible",
     &[
-        "1. Start a coordinator and two workers; one reduce is held up",
-        "2. Expect its output file not to be there, for 1 s",
-        "3. Let it go on, and watch the folder: expect no file to change",
-        "4. Compare the output with that of a sequential run, and wait for the workers to end",
+        "1. Start a coordinator and two workers, and block one reduce call",
+        "2. Check for 1 s that the output file of the blocked reduce task does not exist",
+        "3. Unblock the reduce call, and check that no output file changes size after it appears",
+        "4. Compare the output with the output of a sequential run, and wait for the workers to \
+         exit",
     ],
     |ctx| {
         ctx.step(1);
@@ -44,21 +45,26 @@ pub(super) const ATOMIC_OUTPUT: Test = test(
         let mut sizes = InitialFileSizes::default();
         job.start_job(2, &app)?;
         let blocked_file = output_file(bucket(BLOCKED_KEY, REDUCES));
-        job.wait_for("the reduce to begin", JOB_TIMEOUT.time(), |job| {
-            let entries = job.journal();
-            sizes.expect_unchanged(job)?;
-            Ok(started_calls(&entries, Phase::Reduce)
-                .any(|entry| entry.name == BLOCKED_KEY)
-                .then_some(()))
-        })?;
+        job.wait_for(
+            "expected a worker to call `reduce` for the key `sierra`",
+            JOB_TIMEOUT.time(),
+            |job| {
+                let entries = job.journal();
+                sizes.expect_unchanged(job)?;
+                Ok(started_calls(&entries, Phase::Reduce)
+                    .any(|entry| entry.name == BLOCKED_KEY)
+                    .then_some(()))
+            },
+        )?;
 
         ctx.step(2);
         job.watch_for(BLOCK_DURATION, |job| {
             sizes.expect_unchanged(job)?;
             if job.output_folder().join(&blocked_file).exists() {
                 return Err(job.failure(format!(
-                    "{blocked_file} existed before all reduces of its task had ended: write to a \
-                     temporary file, and rename it when it is complete"
+                    "the output file `{blocked_file}` appeared before its reduce task had \
+                     finished. Write the output to a temporary file, and rename the file when it \
+                     is complete"
                 )));
             }
             Ok(())
@@ -66,7 +72,7 @@ pub(super) const ATOMIC_OUTPUT: Test = test(
 
         ctx.step(3);
         job.open_gate(BLOCKED_KEY);
-        job.wait_for("the job to end", JOB_TIMEOUT.time(), |job| {
+        job.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             for _ in 0..20 {
                 sizes.expect_unchanged(job)?;
                 sleep(POLL_INTERVAL);
@@ -99,8 +105,9 @@ impl InitialFileSizes {
             let initial_size = *self.0.entry(file.clone()).or_insert(current_size);
             if initial_size != current_size {
                 return Err(job.failure(format!(
-                    "{file} had {initial_size} bytes at first and {current_size} later: write to a \
-                     temporary file, and rename it when it is complete"
+                    "the output file `{file}` had {initial_size} bytes when it appeared, and \
+                     {current_size} bytes later. Write the output to a temporary file, and rename \
+                     the file when it is complete"
                 )));
             }
         }

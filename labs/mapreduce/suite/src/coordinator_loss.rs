@@ -13,13 +13,15 @@ use super::texts::add_numbered_texts;
 pub(super) const COORDINATOR_LOST: Test = test(
     "coordinator-lost",
     "TestCoordinatorLostMapReduce",
-    "Workers end when their coordinator is gone; a new one takes over the socket and does the job",
+    "Workers exit when their coordinator is gone. A new coordinator can reuse the socket and \
+     finish the job",
     &[
-        "1. Start a worker without a coordinator: expect it to end",
-        "2. Start a coordinator and two workers; one map is held up",
-        "3. Kill the coordinator: expect the worker with nothing to do to end",
-        "4. Let the map go on: expect its worker to end, without a reduce",
-        "5. Start a coordinator at the same socket, and a worker: expect the job to end",
+        "1. Start a worker without a coordinator, and expect the worker to exit",
+        "2. Start a coordinator and two workers, and block one map call",
+        "3. Kill the coordinator, and expect the idle worker to exit",
+        "4. Unblock the map call, and expect its worker to exit without calling `reduce`",
+        "5. Start a new coordinator on the same socket and a new worker, and expect the job to \
+         finish",
     ],
     |ctx| {
         ctx.step(1);
@@ -38,9 +40,10 @@ pub(super) const COORDINATOR_LOST: Test = test(
 
         ctx.step(2);
         job.start_job(2, &app)?;
-        let busy_pid = job.wait_for("the map to begin", JOB_TIMEOUT.time(), |job| {
-            Ok(started_calls(&job.journal(), Phase::Map).next().map(|entry| entry.pid))
-        })?;
+        let busy_pid =
+            job.wait_for("expected a worker to call `map`", JOB_TIMEOUT.time(), |job| {
+                Ok(started_calls(&job.journal(), Phase::Map).next().map(|entry| entry.pid))
+            })?;
 
         ctx.step(3);
         if let Some(coordinator) = &mut job.coordinator {
@@ -48,11 +51,12 @@ pub(super) const COORDINATOR_LOST: Test = test(
         }
         job.coordinator = None;
         let busy_index = job.workers.iter().position(|worker| worker.id() == busy_pid);
-        let busy_index = busy_index
-            .ok_or_else(|| ctx.failure("the map did not begin in any worker's process"))?;
+        let busy_index = busy_index.ok_or_else(|| {
+            ctx.failure("`map` was called from a process that is not one of the job's workers")
+        })?;
         let mut busy_worker = job.workers.remove(busy_index);
         let mut idle_worker = job.workers.remove(0);
-        let description = "the worker with nothing to do and without a coordinator";
+        let description = "the idle worker whose coordinator was killed";
         job.wait_for_exit(&mut idle_worker, description, SHORT_TIMEOUT.time())?;
         job.expect_orderly_exit(&mut idle_worker)?;
 
@@ -60,12 +64,15 @@ pub(super) const COORDINATOR_LOST: Test = test(
         job.open_gate("text-1.txt");
         job.wait_for_exit(
             &mut busy_worker,
-            "the other worker without a coordinator",
+            "the busy worker whose coordinator was killed",
             SHORT_TIMEOUT.time(),
         )?;
         job.expect_orderly_exit(&mut busy_worker)?;
         if started_calls(&job.journal(), Phase::Reduce).next().is_some() {
-            return Err(job.failure("a reduce began although there was no coordinator"));
+            return Err(job.failure(
+                "a worker called `reduce` although no coordinator was running. A worker must run \
+                 only the tasks that the coordinator assigns",
+            ));
         }
 
         ctx.step(5);

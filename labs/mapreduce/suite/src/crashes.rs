@@ -15,7 +15,7 @@ pub(super) const CRASH: Test = Test {
     ..test(
         "crash",
         "TestCrashMapReduce",
-        "Workers crash or stall in two of three tasks, and the output is that of a sequential run",
+        "The job's output is correct although workers crash or stall in two out of three tasks",
         &CRASH_STEPS,
         |ctx| {
             run_crash_test(
@@ -31,15 +31,16 @@ pub(super) const CRASH: Test = Test {
 pub(super) const CRASH_FAST: Test = test(
     "crash-fast",
     "TestCrashFastMapReduce",
-    "The same with tasks handed out again after 2 s, so that many workers deliver too late",
+    "The job's output is correct although workers crash or stall, and many finish after their task \
+     was reassigned (2 s)",
     &CRASH_STEPS,
     |ctx| run_crash_test(ctx, FAST_REISSUE_AFTER, Duration::from_secs(4), Duration::from_secs(40)),
 );
 
 const CRASH_STEPS: [&str; 3] = [
     "1. Start a coordinator and three workers",
-    "2. Replace workers that end until the job ends",
-    "3. Compare the output with that of a sequential run, and wait for the workers to end",
+    "2. Start a new worker whenever a worker exits, until the job finishes",
+    "3. Compare the output with the output of a sequential run, and wait for the workers to exit",
 ];
 
 const FAST_REISSUE_AFTER: Duration = Duration::from_secs(2);
@@ -76,7 +77,7 @@ fn run_crash_test(
     let mut last_worker_start = Instant::now();
     let (mut event_count, mut last_event_time) = (0, Instant::now());
     let timeout = reissue_after + max_stall + SHORT_TIMEOUT.time();
-    job.wait_for("the job to end", time_limit, |job| {
+    job.wait_for("expected the job to finish", time_limit, |job| {
         if last_worker_start.elapsed() > MIN_RESTART_INTERVAL && job.replace_worker(&app)? {
             last_worker_start = Instant::now();
         }
@@ -100,8 +101,9 @@ impl TestJob<'_> {
     /// coordinator should have reassigned each lost task to a running worker.
     fn no_progress_failure(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
         let message = format!(
-            "the job has not ended, and no map or reduce has begun or ended for {} s; a task whose \
-             worker does not finish it must be handed out again after {} s",
+            "the job is stuck: no map or reduce call has started or returned for {} s. If a worker \
+             does not finish a task within {} s, the coordinator must reassign the task to another \
+             worker",
             timeout.as_secs(),
             reissue_after.as_secs()
         );
@@ -112,13 +114,18 @@ impl TestJob<'_> {
 pub(super) const REISSUE_LATE: Test = test(
     "reissue",
     "TestReissueMapReduce",
-    "An unfinished task goes to another worker; what the first delivers later does no harm",
+    "The coordinator reassigns an unfinished task, and a late result from the first worker does no \
+     harm",
     &[
-        "1. Start four workers; the first map of one file and all of another are held up",
-        "2. Expect the first map to be handed out again after 2 s, not earlier",
-        "3. Let the first map go on: expect no reduce while the other is held up",
-        "4. Let the other go on; a reduce is held up: expect the job to end without it",
-        "5. Let the reduce go on: expect the same output, and its worker to end",
+        "1. Start four workers. Block the first map call for `late.txt` and every map call for \
+         `held.txt`",
+        "2. Expect the coordinator to reassign the map task for `late.txt` after 2 s, and not \
+         earlier",
+        "3. Unblock the first map call for `late.txt`. Expect no reduce call while `held.txt` is \
+         still blocked",
+        "4. Unblock the map calls for `held.txt`, and block one worker in a reduce call. Expect \
+         the other workers to finish the job",
+        "5. Unblock the reduce call. Expect all workers to exit and the output to stay the same",
     ],
     |ctx| {
         ctx.step(1);
@@ -137,15 +144,20 @@ pub(super) const REISSUE_LATE: Test = test(
         for _ in 0..4 {
             job.start_worker(&app)?;
         }
-        job.wait_for("the maps of late.txt and held.txt to begin", JOB_TIMEOUT.time(), |job| {
-            let entries = job.journal();
-            let has_begun = |name| count_events(&entries, Phase::Map, EventKind::Begin, name) > 0;
-            Ok((has_begun("late.txt") && has_begun("held.txt")).then_some(()))
-        })?;
+        job.wait_for(
+            "expected the workers to call `map` for `late.txt` and `held.txt`",
+            JOB_TIMEOUT.time(),
+            |job| {
+                let entries = job.journal();
+                let has_begun =
+                    |name| count_events(&entries, Phase::Map, EventKind::Begin, name) > 0;
+                Ok((has_begun("late.txt") && has_begun("held.txt")).then_some(()))
+            },
+        )?;
 
         ctx.step(2);
-        let expectation =
-            "the unfinished map of late.txt to go to another worker after 2 s, and to end there";
+        let expectation = "the coordinator must reassign the blocked map task for `late.txt` after \
+                           2 s. The test expected another worker to finish that task";
         job.wait_for(expectation, FAST_REISSUE_AFTER + SHORT_TIMEOUT.time(), |job| {
             let entries = job.journal();
             let was_reassigned =
@@ -153,8 +165,9 @@ pub(super) const REISSUE_LATE: Test = test(
             if was_reassigned && start.elapsed() < FAST_REISSUE_AFTER {
                 let elapsed_s = start.elapsed().as_secs_f64();
                 let message = format!(
-                    "the map of late.txt was handed out again {elapsed_s:.1} s after the first \
-                     worker was started; it is due 2 s after it was handed out"
+                    "the coordinator reassigned the map task for `late.txt` too early, \
+                     {elapsed_s:.1} s after the first worker started. Reassign a task only after \
+                     `job.reissue_after` (2 s in this test) has passed since the task was assigned"
                 );
                 return Err(job.failure(message));
             }
@@ -163,10 +176,15 @@ pub(super) const REISSUE_LATE: Test = test(
 
         ctx.step(3);
         job.open_gate("late.txt");
-        job.wait_for("the first map of late.txt to end", SHORT_TIMEOUT.time(), |job| {
-            let end_count = count_events(&job.journal(), Phase::Map, EventKind::End, "late.txt");
-            Ok((end_count > 1).then_some(()))
-        })?;
+        job.wait_for(
+            "expected the unblocked map call for `late.txt` to return",
+            SHORT_TIMEOUT.time(),
+            |job| {
+                let end_count =
+                    count_events(&job.journal(), Phase::Map, EventKind::End, "late.txt");
+                Ok((end_count > 1).then_some(()))
+            },
+        )?;
         job.watch_for(Duration::from_secs(1), |job| job.expect_no_reduce("held.txt"))?;
 
         ctx.step(4);

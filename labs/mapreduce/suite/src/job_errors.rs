@@ -16,13 +16,14 @@ use super::texts::add_numbered_texts;
 pub(super) const BAD_INPUT: Test = test(
     "bad-input",
     "TestBadInputMapReduce",
-    "A job whose input cannot be used fails: the coordinator's error names it",
+    "A job with invalid input fails, and the coordinator's error message contains the file name or \
+     the key",
     &[
-        "1. Give a coordinator a file that is missing",
-        "2. Give it a folder",
-        "3. Give it a file that is not UTF-8",
-        "4. Give it a file that the application refuses",
-        "5. Give it a key that the application refuses",
+        "1. Start a coordinator with an input file that does not exist, and expect an error",
+        "2. Start a coordinator with a folder as an input file, and expect an error",
+        "3. Run a job with an input file that is not valid UTF-8, and expect an error",
+        "4. Run a job in which `map` returns an error for one file, and expect the job to fail",
+        "5. Run a job in which `reduce` returns an error for one key, and expect the job to fail",
     ],
     |ctx| {
         ctx.step(1);
@@ -55,13 +56,16 @@ pub(super) const BAD_INPUT: Test = test(
 pub(super) const BAD_PLACE: Test = test(
     "bad-place",
     "TestBadPlaceMapReduce",
-    "A bad folder, a taken socket and a full disk are errors that name the place",
+    "An invalid output folder, a socket that is in use and a full disk each cause an error that \
+     contains the path",
     &[
-        "1. Give a coordinator a folder that is a file",
-        "2. Start a second coordinator at the socket of another",
-        "3. Expect the first one to do its job",
-        "4. Start a worker whose disk is full: expect an error, and no part of a file",
-        "5. The same when the disk is full only at the end of a file, which is still in a buffer",
+        "1. Start a coordinator whose output folder is a regular file, and expect an error",
+        "2. Start two coordinators on the same socket, and expect an error from the second \
+         coordinator",
+        "3. Expect the first coordinator to finish its job",
+        "4. Start a worker whose disk is full. Expect an error and no partly written output file",
+        "5. Start a worker whose disk fills up only when the last buffer is flushed. Expect an \
+         error and no partly written output file",
     ],
     |ctx| {
         ctx.step(1);
@@ -129,10 +133,10 @@ fn expect_startup_error(
     config: CoordinatorConfig,
     culprit: &str,
 ) -> Result<(), Failure> {
-    let mut process = job.spawn_coordinator("refusing coordinator", config)?;
+    let mut process = job.spawn_coordinator("misconfigured coordinator", config)?;
     job.wait_for_exit(
         &mut process,
-        &format!("a coordinator that cannot use {culprit}"),
+        &format!("a coordinator that cannot use the path `{culprit}`"),
         SHORT_TIMEOUT.time(),
     )?;
     job.expect_error(&mut process, culprit)
@@ -148,14 +152,18 @@ fn expect_job_failure(
 ) -> Result<(), Failure> {
     let ready_file = config.ready.clone();
     job.coordinator = Some(job.spawn_coordinator("coordinator", config)?);
-    let has_started = job.poll("`make` to return", SHORT_TIMEOUT.time(), |job| {
-        let is_running = job.is_coordinator_running();
-        Ok((ready_file.exists() || !is_running).then_some(is_running))
-    })?;
+    let has_started =
+        job.poll("expected `Coordinator::make` to return", SHORT_TIMEOUT.time(), |job| {
+            let is_running = job.is_coordinator_running();
+            Ok((ready_file.exists() || !is_running).then_some(is_running))
+        })?;
     for _ in 0..if has_started { 2 } else { 0 } {
         job.start_worker(app)?;
     }
-    let expectation = format!("a job that cannot use {culprit} to fail");
+    let expectation = format!(
+        "the job cannot process `{culprit}`, so the test expected the coordinator to exit with an \
+         error"
+    );
     job.poll(&expectation, JOB_TIMEOUT.time(), |job| {
         job.expect_workers_remain()?;
         Ok((!job.is_coordinator_running()).then_some(()))
@@ -163,9 +171,11 @@ fn expect_job_failure(
     if let Some(mut coordinator) = job.coordinator.take() {
         job.expect_error(&mut coordinator, culprit)?;
     }
-    job.poll("the workers of a failed job to end", SHORT_TIMEOUT.time(), |job| {
-        Ok(job.workers.iter_mut().all(|worker| worker.poll_exit().is_some()).then_some(()))
-    })?;
+    job.poll(
+        "the job has failed, so the test expected all workers to exit",
+        SHORT_TIMEOUT.time(),
+        |job| Ok(job.workers.iter_mut().all(|worker| worker.poll_exit().is_some()).then_some(())),
+    )?;
     job.expect_complete_files(app)
 }
 
@@ -183,7 +193,8 @@ impl TestJob<'_> {
         }
         let description = process.describe();
         Err(self.failure(format!(
-            "expected the process to fail with a one-line error that names {culprit}; {description}"
+            "expected the process to fail without a panic, and to print a one-line error that \
+             contains `{culprit}`. Instead, {description}"
         )))
     }
 
@@ -201,8 +212,9 @@ impl TestJob<'_> {
         match actual.first_incomplete_file(&expected) {
             None => Ok(()),
             Some(file) => Err(self.failure(format!(
-                "{file} is not complete: write to a temporary file, and rename it when it is \
-                 complete"
+                "the output file `{file}` was left incomplete after an error. Write the output to \
+                 a temporary file, and rename the file only after every write and the final flush \
+                 have succeeded"
             ))),
         }
     }

@@ -83,13 +83,13 @@ impl JobOutput {
         let file_exists = |reduce| self.0.contains_key(reduce);
         let missing_file = expected.non_empty_files().find(|(reduce, _)| !file_exists(*reduce));
         let mut text = missing_file.map_or_else(String::new, |(&reduce, _)| {
-            format!("there is no {}", output_file(reduce))
+            format!("the output file `{}` does not exist", output_file(reduce))
         });
         if missing.is_empty() && unexpected.is_empty() {
             append_clause(&mut text, &self.describe_misplaced_line(expected));
         }
         append_line_list(&mut text, "missing", &missing);
-        append_line_list(&mut text, "not expected", &unexpected);
+        append_line_list(&mut text, "unexpected", &unexpected);
         Some(text)
     }
 
@@ -123,12 +123,12 @@ impl JobOutput {
                     correct_file.map_or_else(String::new, |(&reduce, _)| output_file(reduce));
                 let file = output_file(*reduce);
                 return format!(
-                    "`{}` is in {file} and belongs in {correct_file}",
+                    "the line `{}` is in `{file}`, but belongs in `{correct_file}`",
                     truncate_line(line)
                 );
             }
         }
-        "a line occurs more than once".into()
+        "an output line occurs more than once".into()
     }
 }
 
@@ -137,7 +137,7 @@ impl JobOutput {
 fn strip_newline_or_mark(line: &str) -> String {
     match line.strip_suffix('\n') {
         Some(content) => content.to_owned(),
-        None => format!("{line} (without a line break)"),
+        None => format!("{line} (missing its final newline)"),
     }
 }
 
@@ -224,19 +224,22 @@ mod tests {
     fn a_difference_shows_lines() {
         assert_eq!(
             output_with_lines(&["a 1", "b 2"], None).difference(&expected_output()).as_deref(),
-            Some("there is no mr-out-0; 2 lines missing: `b 3`, `c 1`; 1 line not expected: `b 2`")
+            Some(
+                "the output file `mr-out-0` does not exist; 2 lines missing: `b 3`, `c 1`; 1 line \
+                 unexpected: `b 2`"
+            )
         );
         assert_eq!(
             output_with_lines(&["a 1", "b 3", "c 1", "c 1"], None)
                 .difference(&expected_output())
                 .as_deref(),
-            Some("a line occurs more than once")
+            Some("an output line occurs more than once")
         );
         let difference =
             output_with_lines(&["a 1", "b 3", "c 1"], Some("b 3")).difference(&expected_output());
-        let correct_file = output_file(bucket("b", 10));
+        let expected_end = format!("belongs in `{}`", output_file(bucket("b", 10)));
         assert!(
-            difference.as_ref().is_some_and(|text| text.ends_with(&correct_file)),
+            difference.as_ref().is_some_and(|text| text.ends_with(&expected_end)),
             "{difference:?}"
         );
     }
@@ -249,7 +252,7 @@ mod tests {
         assert!(
             actual
                 .difference(&expected_output())
-                .is_some_and(|text| text.contains("without a line"))
+                .is_some_and(|text| text.contains("missing its final newline"))
         );
         assert_eq!(actual.first_incomplete_file(&expected_output()).as_deref(), Some("mr-out-3"));
     }

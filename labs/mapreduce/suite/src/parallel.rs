@@ -15,29 +15,30 @@ use super::texts::add_numbered_texts;
 pub(super) const MAP_PARALLELISM: Test = test(
     "map-parallelism",
     "TestMapParallelismMapReduce",
-    "Two workers run maps at the same time",
+    "Two workers run map tasks at the same time",
     &STEPS,
     |ctx| {
         let entries = run_with_two_workers(ctx, Phase::Map)?;
-        expect_parallel_calls(ctx, &entries, Phase::Map, "maps")
+        expect_parallel_calls(ctx, &entries, Phase::Map, "map")
     },
 );
 
 pub(super) const REDUCE_PARALLELISM: Test = test(
     "reduce-parallelism",
     "TestReduceParallelismMapReduce",
-    "Two workers run reduces at the same time",
+    "Two workers run reduce tasks at the same time",
     &STEPS,
     |ctx| {
         let entries = run_with_two_workers(ctx, Phase::Reduce)?;
-        expect_parallel_calls(ctx, &entries, Phase::Reduce, "reduces")
+        expect_parallel_calls(ctx, &entries, Phase::Reduce, "reduce")
     },
 );
 
 const STEPS: [&str; 3] = [
-    "1. Start a coordinator and two workers; the first call waits for one in the other worker",
-    "2. Wait for the end of the job",
-    "3. Expect calls in both workers, some at the same time, and none twice",
+    "1. Start a coordinator and two workers. Block the first map or reduce call until the other \
+     worker also makes a call",
+    "2. Wait for the job to finish",
+    "3. Check that both workers ran tasks at the same time, and that no task ran twice",
 ];
 
 /// Runs a job with two workers and eight input files. Each call of `phase` waits until both workers
@@ -71,26 +72,35 @@ fn expect_parallel_calls(
     // Reject repeated calls. Otherwise one worker could do the whole job while the other worker
     // repeats calls only to appear busy.
     if let Some(name) = first_repeated_call(entries, phase) {
-        let message = format!("expected {calls_label} to run once each; that of {name} ran twice");
+        let message = format!(
+            "`{calls_label}` was called twice for `{name}`. No worker fails in this test, so each \
+             task must run exactly once"
+        );
         return Err(ctx.failure(message));
     }
     let problem = match (worker_pids(entries, phase).len(), count_overlapping_calls(entries, phase))
     {
         (2, 1..) => return Ok(()),
-        (2, 0) => "each ran alone".into(),
-        (worker_count, _) => format!("they ran in {worker_count} of the 2 workers"),
+        (2, 0) => "the calls of the two workers never overlapped".into(),
+        (worker_count, _) => format!("{worker_count} of the 2 workers made such calls"),
     };
-    Err(ctx.failure(format!("expected {calls_label} in two workers at the same time; {problem}")))
+    Err(ctx.failure(format!(
+        "expected two workers to call `{calls_label}` at the same time, but {problem}. Check that \
+         the coordinator assigns a task to each idle worker without waiting for other tasks to \
+         finish"
+    )))
 }
 
 pub(super) const JOB_COUNT: Test = test(
     "job-count",
     "TestJobCountMapReduce",
-    "Each of eight maps, which take 2 to 5 s, runs exactly once",
+    "Each of eight slow map tasks (2 to 5 s each) runs exactly once",
     &[
-        "1. Start a coordinator and four workers, one after the other",
-        "2. Expect no map to run twice until the job ends, and not all in one worker",
-        "3. Compare the output with that of a sequential run, and wait for the workers to end",
+        "1. Start a coordinator, and then start four workers one by one",
+        "2. Wait for the job to finish. Check that no map task runs twice, and that several \
+         workers run map tasks",
+        "3. Compare the output with the output of a sequential run, and wait for the workers to \
+         exit",
     ],
     |ctx| {
         ctx.step(1);
@@ -106,18 +116,20 @@ pub(super) const JOB_COUNT: Test = test(
         }
 
         ctx.step(2);
-        job.wait_for("the job to end", JOB_TIMEOUT.time(), |job| {
+        job.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
             if let Some(name) = first_repeated_call(&entries, Phase::Map) {
                 let message = format!(
-                    "the map of {name} ran twice; a task may be handed out again only after 10 s"
+                    "the map task for `{name}` ran twice. The coordinator may reassign an \
+                     unfinished task only after `job.reissue_after` (10 s in this test)"
                 );
                 return Err(job.failure(message));
             }
             Ok(job.is_job_over()?.then_some(()))
         })?;
         if worker_pids(&job.journal(), Phase::Map).len() == 1 {
-            let message = "one worker ran all maps, one after the other, and the others got none";
+            let message = "one worker ran all map tasks, and the other three workers ran no map \
+                           task. The coordinator must assign tasks to all idle workers";
             return Err(job.failure(message));
         }
 

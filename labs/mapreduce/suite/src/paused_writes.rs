@@ -31,13 +31,15 @@ const PROPERTY: &str = "files of a worker that was held up do no harm";
 pub(super) const STOPPED_MAP: Test = test(
     "stopped-map",
     "TestStoppedMapMapReducePlus",
-    "A worker is held up while it writes a map's results; it goes on when another has done the map",
+    "The output is correct if a worker pauses while writing a map task's files, and resumes after \
+     the task was redone",
     &[
-        "1. Hold up a worker in the middle of the first file that it writes for a map",
-        "2. Expect another worker to do the map",
-        "3. Let the first go on to its next file, and hold it up there",
-        "4. Expect the job to end without it, with the output of a sequential run",
-        "5. Let it go on: expect the same output, and its worker to end",
+        "1. Pause a worker halfway through writing the first file of a map task",
+        "2. Expect another worker to run the same map task",
+        "3. Resume the first worker, and pause that worker again at its next file",
+        "4. Expect the job to finish with the correct output while the first worker is still \
+         paused",
+        "5. Resume the paused worker. Expect all workers to exit and the output to stay the same",
     ],
     |ctx| {
         ctx.step(1);
@@ -70,7 +72,8 @@ pub(super) const STOPPED_MAP: Test = test(
 pub(super) const SHARED_MAP: Test = test(
     "shared-map",
     "TestSharedMapMapReducePlus",
-    "Two workers write the results of the same map; the second begins when the first is done",
+    "The output is correct if two workers open files for the same map task, and write one after \
+     the other",
     &SHARED_STEPS,
     |ctx| {
         ctx.step(1);
@@ -80,20 +83,22 @@ pub(super) const SHARED_MAP: Test = test(
 );
 
 const SHARED_STEPS: [&str; 4] = [
-    "1. Hold up a worker in the middle of the first file that it writes for a task",
-    "2. Hold up the next worker that has the task, when it has opened its first file",
-    "3. Let the first go on: expect the job to end, with the output of a sequential run",
-    "4. Let the second go on: expect the same output, and its worker to end",
+    "1. Pause a worker halfway through writing the first file of a task",
+    "2. Wait until a second worker gets the same task, and pause that worker after it opens its \
+     first file",
+    "3. Resume the first worker, and expect the job to finish with the correct output",
+    "4. Resume the second worker. Expect all workers to exit and the output to stay the same",
 ];
 
 pub(super) const STOPPED_REDUCE: Test = test(
     "stopped-reduce",
     "TestStoppedReduceMapReducePlus",
-    "A worker is held up while it writes an output file; it goes on when the job is done",
+    "The output is correct if a worker pauses while writing an output file, and resumes after the \
+     job is done",
     &[
-        "1. Hold up a worker in the middle of an output file",
-        "2. Expect the job to end without it, with the output of a sequential run",
-        "3. Let it go on: expect the same output, and its worker to end",
+        "1. Pause a worker halfway through writing an output file",
+        "2. Expect the job to finish with the correct output while one worker is still paused",
+        "3. Resume the paused worker. Expect all workers to exit and the output to stay the same",
     ],
     |ctx| {
         ctx.step(1);
@@ -116,7 +121,8 @@ pub(super) const STOPPED_REDUCE: Test = test(
 pub(super) const SHARED_REDUCE: Test = test(
     "shared-reduce",
     "TestSharedReduceMapReducePlus",
-    "Two workers write the same output file; the second begins when the first is done",
+    "The output is correct if two workers open files for the same reduce task, and write one after \
+     the other",
     &SHARED_STEPS,
     |ctx| {
         ctx.step(1);
@@ -206,7 +212,10 @@ impl TestJob<'_> {
     /// worker's process ID. A plan lists the points (stops) at which one worker is paused. Returns
     /// `None` if the test cannot pause the workers because of the way they write their files.
     fn wait_for_pause(&mut self, hold: &Hold, plan: usize) -> Result<Option<u32>, Failure> {
-        let expectation = format!("a worker to write the results for {}", hold.after);
+        let expectation = format!(
+            "expected a worker to write the results of the task that processes `{}`",
+            hold.after
+        );
         self.wait_for(&expectation, JOB_TIMEOUT.time(), |job| {
             let paused_pid = hold.held(plan, 0);
             let is_missed = paused_pid.is_none() && (job.is_job_over()? || job.has_missed_pause());
@@ -229,7 +238,7 @@ impl TestJob<'_> {
             (0..stops.len()).try_for_each(|stop| self.check_io(hold.let_go(plan, stop)))?;
         }
         self.open_gate(BLOCKED_FILE);
-        let reason = "workers write their files in a way that the test cannot hold up";
+        let reason = "the workers write their files in a way that the test cannot pause";
         self.ctx.record_check(PropertyCheck {
             property: PROPERTY,
             checks: 0,
@@ -242,7 +251,10 @@ impl TestJob<'_> {
     /// Expects a worker other than `first_pid` to run the map call for `PAUSE_FILE`. Then gives
     /// that worker time to report the finished task.
     fn expect_map_by_other_worker(&mut self, first_pid: u32) -> Result<(), Failure> {
-        let expectation = format!("the map of {PAUSE_FILE} to be done by another worker");
+        let expectation = format!(
+            "one worker is paused, so the test expected another worker to run the map task for \
+             `{PAUSE_FILE}`"
+        );
         let other_pid = self.wait_for(&expectation, JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
             let end_event =
@@ -258,7 +270,7 @@ impl TestJob<'_> {
     /// failure, because workers are not required to meet the condition.
     fn wait_for_optional_step(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), Failure> {
         let start = Instant::now();
-        self.wait_for("a moment to pass", JOB_TIMEOUT.time(), |job| {
+        self.wait_for("expected the test's own short wait to finish", JOB_TIMEOUT.time(), |job| {
             Ok((condition(job) || start.elapsed() > OPTIONAL_STEP_TIMEOUT).then_some(()))
         })
     }

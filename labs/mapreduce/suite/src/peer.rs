@@ -29,7 +29,9 @@ impl Read for PeerReader {
         #[cfg(not(target_os = "linux"))]
         let (bytes_read, sender) = (self.stream.read(buffer)?, self.pid);
         if bytes_read > 0 && sender != self.pid {
-            return Err(io::Error::other("it came from another process"));
+            return Err(io::Error::other(
+                "the data came from another process, not from the worker",
+            ));
         }
         Ok(bytes_read)
     }

@@ -17,8 +17,11 @@ use super::texts::{add_numbered_texts, add_texts};
 const BLOCK_DURATION: Duration = Duration::from_secs(3);
 /// Limit on the CPU demand of idle processes. The demand is the fraction of the time during which
 /// at least one of the processes would run if the machine had no other load.
-pub(super) const MAX_IDLE_CPU_SHARE: Limit =
-    Limit::new("idle-share", 0.2, "part of a core that idlers may want");
+pub(super) const MAX_IDLE_CPU_SHARE: Limit = Limit::new(
+    "idle-share",
+    0.2,
+    "maximum fraction of one CPU core that idle processes may try to use",
+);
 /// Minimum CPU usage that can count as busy-waiting, as a fraction of one core. Processes that
 /// together use less pass the check, regardless of `MAX_IDLE_CPU_SHARE`.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
@@ -30,12 +33,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) const PHASES: Test = test(
     "phases",
     "TestPhasesMapReduce",
-    "While one map is still running, no reduce starts, and idle workers neither end nor spin",
+    "While a map task is still running, no reduce task starts, and idle workers do not exit or \
+     busy-wait",
     &[
-        "1. Start a coordinator and three workers; one map is held up",
-        "2. Wait until the other maps have ended",
-        "3. For 3 s, expect no reduce, no process to end, and little processor time to be used",
-        "4. Let the map go on, and wait for the end of the job",
+        "1. Start a coordinator and three workers, and block one map call",
+        "2. Wait until all map calls except the blocked call have returned",
+        "3. Check for 3 s that no reduce call starts, no process exits, and the processes use \
+         little CPU time",
+        "4. Unblock the map call, and wait for the job to finish",
     ],
     |ctx| {
         ctx.step(1);
@@ -50,7 +55,8 @@ pub(super) const PHASES: Test = test(
 
         ctx.step(2);
         job.wait_for(
-            "all maps but one to end, and that one to begin",
+            "expected the workers to start the map task for `held.txt` and to finish all other map \
+             tasks",
             JOB_TIMEOUT.time(),
             |job| {
                 let entries = job.journal();
@@ -66,7 +72,7 @@ pub(super) const PHASES: Test = test(
         ctx.step(3);
         job.expect_idle(|job| {
             job.expect_no_reduce("held.txt")?;
-            job.expect_all_running("while a map was still running")
+            job.expect_all_running("while a map task was still running")
         })?;
 
         ctx.step(4);
@@ -78,13 +84,13 @@ pub(super) const PHASES: Test = test(
 pub(super) const EARLY_EXIT: Test = test(
     "early-exit",
     "TestEarlyExitMapReduce",
-    "No worker and no coordinator ends before the output is complete",
+    "The coordinator and the workers do not exit before the output is complete",
     &[
-        "1. Start a coordinator and three workers; one reduce is held up",
-        "2. Wait until the reduce has begun",
-        "3. Expect no process to end for 3 s",
-        "4. Let the reduce go on, and wait for the first process to end",
-        "5. Expect the output to have been complete at that moment",
+        "1. Start a coordinator and three workers, and block the reduce call for one key",
+        "2. Wait until the blocked reduce call has started",
+        "3. Check for 3 s that no process exits",
+        "4. Unblock the reduce call, and wait for the first process to exit",
+        "5. Check that the output was complete when the first process exited",
     ],
     |ctx| {
         ctx.step(1);
@@ -97,25 +103,33 @@ pub(super) const EARLY_EXIT: Test = test(
         job.start_job(3, &app)?;
 
         ctx.step(2);
-        job.wait_for("the reduce of `sherlock` to begin", JOB_TIMEOUT.time(), |job| {
-            let entries = job.journal();
-            let is_blocked_key = |entry: &JournalEntry| entry.name == "sherlock";
-            Ok(started_calls(&entries, Phase::Reduce).any(is_blocked_key).then_some(()))
-        })?;
+        job.wait_for(
+            "expected a worker to call `reduce` for the key `sherlock`",
+            JOB_TIMEOUT.time(),
+            |job| {
+                let entries = job.journal();
+                let is_blocked_key = |entry: &JournalEntry| entry.name == "sherlock";
+                Ok(started_calls(&entries, Phase::Reduce).any(is_blocked_key).then_some(()))
+            },
+        )?;
 
         ctx.step(3);
         job.watch_for(BLOCK_DURATION, |job| {
-            job.expect_all_running("while a reduce was still running")
+            job.expect_all_running("while a reduce task was still running")
         })?;
 
         ctx.step(4);
         job.open_gate("sherlock");
-        let output_at_first_exit = job.wait_for("a process to end", JOB_TIMEOUT.time(), |job| {
-            if job.processes().all(|process| process.poll_exit().is_none()) {
-                return Ok(None);
-            }
-            job.read_output().map(Some)
-        })?;
+        let output_at_first_exit = job.wait_for(
+            "expected the coordinator or a worker to exit",
+            JOB_TIMEOUT.time(),
+            |job| {
+                if job.processes().all(|process| process.poll_exit().is_none()) {
+                    return Ok(None);
+                }
+                job.read_output().map(Some)
+            },
+        )?;
 
         ctx.step(5);
         job.finish(&app)?;
@@ -123,7 +137,8 @@ pub(super) const EARLY_EXIT: Test = test(
             None => Ok(()),
             Some(difference) => {
                 let message = format!(
-                    "the output was not complete when the first process ended: {difference}"
+                    "the coordinator or a worker exited before the job's output was complete: \
+                     {difference}"
                 );
                 Err(job.failure(message))
             }
@@ -138,7 +153,10 @@ impl TestJob<'_> {
         let exited_name =
             self.processes().find_map(|process| process.poll_exit().map(|_| process.name.clone()));
         match exited_name {
-            Some(name) => Err(self.failure(format!("{name} ended {when}"))),
+            Some(name) => Err(self.failure(format!(
+                "{name} exited {when}. The coordinator and all workers must keep running until the \
+                 job is done"
+            ))),
             None => Ok(()),
         }
     }
@@ -182,8 +200,9 @@ impl TestJob<'_> {
                     |process: &(u32, String)| after.used(&before, |id| id == process.0).worked;
                 let busiest = processes.iter().max_by(|a, b| cpu_usage(a).total_cmp(&cpu_usage(b)));
                 return Err(self.failure(format!(
-                    "the processes had nothing to do for {} s, but wanted the processor for \
-                     {:.0} % of that time, most of all {}: they spin instead of sleeping",
+                    "the processes had no work for {} s, but tried to use the CPU for {:.0} % of \
+                     that time. The busiest process was `{}`. Sleep or block while waiting for a \
+                     task, instead of busy-waiting",
                     BLOCK_DURATION.as_secs(),
                     100.0 * total_usage.wanted,
                     busiest.map_or_else(String::new, |(_, name)| name.clone()),
@@ -191,8 +210,8 @@ impl TestJob<'_> {
             }
         }
         self.ctx.warn(
-            "whether idle processes spin was not observed: this system does not report their \
-             processor time",
+            "the test could not check for busy-waiting (not observed), because this system does \
+             not report the CPU time of processes",
         );
         Ok(())
     }
@@ -223,7 +242,9 @@ impl TestJob<'_> {
             Some(entry) => {
                 let key = &entry.name;
                 let message = format!(
-                    "the reduce of `{key}` began before the map of {blocked_file} had ended"
+                    "a worker called `reduce` for the key `{key}` while the map task for \
+                     `{blocked_file}` was still running. The coordinator must assign reduce tasks \
+                     only after all map tasks have finished"
                 );
                 Err(self.failure(message))
             }

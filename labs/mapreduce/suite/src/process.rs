@@ -150,9 +150,11 @@ impl Process {
         };
         let details = match (self.stderr.panic(), self.last_line()) {
             (Some(Panic { location, message, .. }), _) => {
-                format!("; it panicked at {location}: {message}")
+                format!(". The process panicked at {location}: {message}")
             }
-            (None, Some(line)) => format!("; its last line: {line}"),
+            (None, Some(line)) => {
+                format!(". The process's last line on standard error was: {line}")
+            }
             (None, None) => String::new(),
         };
         format!("{} {status_text}{details}", self.name)
@@ -172,11 +174,14 @@ pub(super) fn still_running_message(name: &str) -> String {
 /// Describes an exit status for a failure message.
 pub(super) fn describe_status(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
-        (Some(code), _) => format!("ended with status {code}"),
+        (Some(code), _) => format!("exited with code {code}"),
         (None, Some(SIGSEGV)) => {
-            format!("died of signal 11, as when a stack overflows: {OVERFLOW_ADVICE}")
+            format!(
+                "was killed by signal 11 (SIGSEGV), which can mean a stack overflow: \
+                 {OVERFLOW_ADVICE}"
+            )
         }
         (None, Some(signal)) => format!("was killed by signal {signal}"),
-        (None, None) => "ended".into(),
+        (None, None) => "exited".into(),
     }
 }

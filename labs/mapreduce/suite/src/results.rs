@@ -12,7 +12,8 @@ use super::probe::AppKind;
 pub(super) const WC: Test = test(
     "wc",
     "TestWcMapReduce",
-    "Three workers count the words of eight books, one with other line ends, one empty",
+    "Three workers count the words in eight books. One book has CRLF line endings, and one book is \
+     empty",
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
@@ -25,7 +26,7 @@ pub(super) const WC: Test = test(
 pub(super) const INDEXER: Test = test(
     "indexer",
     "TestIndexerMapReduce",
-    "Two workers list the books in which each word occurs",
+    "Two workers build an index that lists the books in which each word occurs",
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
@@ -39,7 +40,7 @@ pub(super) const INDEXER: Test = test(
 pub(super) const CREDIT: Test = test(
     "credit",
     "TestCreditMapReduce",
-    "The submission's own application counts the scores of 2023 above 400 by agency",
+    "The submission's `credit` application counts each agency's credit scores above 400 in 2023",
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
@@ -50,8 +51,8 @@ pub(super) const CREDIT: Test = test(
 
 const STEPS: [&str; 3] = [
     "1. Start a coordinator and workers",
-    "2. Wait for the end of the job",
-    "3. Compare the output with that of a sequential run, and wait for the workers to end",
+    "2. Wait for the job to finish",
+    "3. Compare the output with the output of a sequential run, and wait for the workers to exit",
 ];
 
 fn run_and_check_output(mut job: TestJob<'_>, workers: usize, app: &App) -> Result<(), Failure> {

@@ -73,8 +73,9 @@ impl Server {
             Ok(call) => Some(call),
             Err(Broken::Closed) => None,
             Err(error) => {
-                let violation =
-                    format!("sent the test something that is not a function call: {error}");
+                let violation = format!(
+                    "the test program received data that is not a valid map or reduce call: {error}"
+                );
                 self.fail_run(&violation)
             }
         }
@@ -104,6 +105,6 @@ impl Server {
     /// Ends the run with a failure, because the worker process broke a rule. `violation` describes
     /// what the process did.
     fn fail_run(&self, violation: &str) -> ! {
-        self.ctx.fail(self.ctx.failure(format!("{} {violation}", self.name)))
+        self.ctx.fail(self.ctx.failure(format!("{}: {violation}", self.name)))
     }
 }

@@ -117,7 +117,10 @@ impl Updates {
                 sender.send(message).map_err(|_| Closed)
             }
             (Channel::Commands(_), Update::Snapshot(_)) => {
-                panic!("a snapshot is sent to a state machine that has never taken one")
+                panic!(
+                    "Raft sent a snapshot to a state machine that never takes snapshots and \
+                     accepts only commands"
+                )
             }
         }
     }

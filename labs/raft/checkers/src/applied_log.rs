@@ -104,11 +104,11 @@ fn gap_violation(
     command: &impl Display,
 ) -> Violation {
     let message = format!(
-        "server {server} applied {command} at index {index}, expected index {expected}: since its \
-         start it has applied {}",
+        "server {server} applied command {command} at index {index}, but the next index to apply \
+         was {expected}. Since its start, the server had applied {}",
         match expected {
             1 => "nothing".to_string(),
-            _ => format!("up to index {}", expected - 1),
+            _ => format!("the entries up to index {}", expected - 1),
         }
     );
     Violation::new(Property::NoGaps, message)
@@ -126,13 +126,13 @@ fn conflict_violation<C: Display>(
     let AppliedEntry { command: earlier, first_server: first } = entry;
     let message = if *first == server {
         format!(
-            "server {server} applied {command} at index {index}, where it had applied {earlier} \
-             before its last restart"
+            "server {server} applied command {command} at index {index}. Before its last restart, \
+             the server had applied a different command ({earlier}) at that index"
         )
     } else {
         format!(
             "servers {first} and {server} applied different commands at index {index}: server \
-             {first} applied {earlier}, server {server} applied {command}"
+             {first} applied {earlier}, but server {server} applied {command}"
         )
     };
     Violation::new(Property::StateMachineSafety, message).servers([*first, server]).index(index)
@@ -156,13 +156,13 @@ mod tests {
         state.record(0, 1, &7).unwrap();
         assert_eq!(
             state.record(0, 3, &9).unwrap_err().message,
-            "server 0 applied 9 at index 3, expected index 2: since its start it has applied up to \
-             index 1"
+            "server 0 applied command 9 at index 3, but the next index to apply was 2. Since its \
+             start, the server had applied the entries up to index 1"
         );
         assert_eq!(
             state.record(1, 0, &9).unwrap_err().message,
-            "server 1 applied 9 at index 0, expected index 1: since its start it has applied \
-             nothing"
+            "server 1 applied command 9 at index 0, but the next index to apply was 1. Since its \
+             start, the server had applied nothing"
         );
     }
 
@@ -179,8 +179,8 @@ mod tests {
         state.record(2, 1, &7).unwrap();
         assert_eq!(
             state.record(0, 1, &8).unwrap_err().message,
-            "servers 2 and 0 applied different commands at index 1: server 2 applied 7, server 0 \
-             applied 8"
+            "servers 2 and 0 applied different commands at index 1: server 2 applied 7, but server \
+             0 applied 8"
         );
     }
 
@@ -191,7 +191,8 @@ mod tests {
         state.skip_to(0, 0);
         assert_eq!(
             state.record(0, 1, &8).unwrap_err().message,
-            "server 0 applied 8 at index 1, where it had applied 7 before its last restart"
+            "server 0 applied command 8 at index 1. Before its last restart, the server had \
+             applied a different command (7) at that index"
         );
     }
 }

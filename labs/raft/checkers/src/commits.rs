@@ -282,7 +282,10 @@ impl Checkers {
             self.history.add(server, EventKind::AnnouncesCommit { term, commit });
         }
         let claim = || {
-            format!("server {server}, leader of term {term}, says that index {commit} is committed")
+            format!(
+                "server {server}, the leader of term {term}, announced that index {commit} is \
+                 committed"
+            )
         };
         if commit > self.commits.last_committable() {
             return Err(self
@@ -351,17 +354,17 @@ impl Checkers {
                 self.leaders.values().next_back().is_some_and(|leader| leader.server != server);
             let claim = if is_follower && index > self.servers[server].known_commit {
                 format!(
-                    "server {server}, a follower, applies index {index} before any leader has said \
-                     that it is committed"
+                    "server {server}, a follower, applied index {index} before any leader \
+                     announced that this index is committed"
                 )
             } else {
-                format!("server {server} applies index {index}")
+                format!("server {server} applied the entry at index {index}")
             };
             return Err(self.uncommitted_violation(claim, index).servers([server]));
         };
         let message = format!(
-            "server {server} applies {command} at index {index}; a majority holds another command \
-             there, in an entry of term {term}"
+            "server {server} applied command {command} at index {index}, but a majority of the \
+             servers stores a different command (from term {term}) at that index"
         );
         Err(Violation::new(StateMachineSafety, message)
             .servers([server])
@@ -374,10 +377,10 @@ impl Checkers {
     /// leader has not met.
     pub(crate) fn uncommitted_violation(&self, claim: String, index: LogIndex) -> Violation {
         let reason = self.leaders.iter().next_back().map_or_else(
-            || "nobody has led yet".to_owned(),
+            || "No leader has been elected yet".to_owned(),
             |(term, leader)| self.explain_uncommitted(*term, leader, index),
         );
-        Violation::new(CommitRule, format!("{claim}; {reason}")).index(index)
+        Violation::new(CommitRule, format!("{claim}. {reason}")).index(index)
     }
 
     fn explain_uncommitted(&self, term: Term, leader: &Leader, index: LogIndex) -> String {
@@ -388,19 +391,19 @@ impl Checkers {
         let server = leader.server;
         if holders.len() >= self.majority() {
             return format!(
-                "a majority holds it, but it is an entry of an earlier term: it is committed only \
-                 together with an entry of term {term}, which server {server} leads (§5.4.2)"
+                "A majority stores the entry at index {index}, but the entry is from an earlier \
+                 term. Server {server}, the leader of term {term}, may commit that entry only \
+                 together with an entry of term {term} (§5.4.2)"
             );
         }
         let others: Vec<ServerId> = holders.into_iter().filter(|other| *other != server).collect();
-        let who = match others.as_slice() {
-            [] => "no other server has".to_owned(),
-            [follower] => format!("only server {follower} has"),
-            others => format!("only {} have", name_servers(others)),
+        let followers = match others.as_slice() {
+            [] => "no follower".to_owned(),
+            others => format!("only {}", name_servers(others)),
         };
         format!(
-            "it takes a majority, and {who} acknowledged it to server {server}, leader of term \
-             {term}"
+            "A commit requires a majority, but {followers} acknowledged index {index} to server \
+             {server}, the leader of term {term}"
         )
     }
 }

@@ -66,24 +66,31 @@ impl Coverage {
         let remedy = if self.has_no_contract {
             ""
         } else {
-            "; give it the contract's fields, beside your own"
+            ". Include all the fields that the lab's API defines for this message. You may add \
+             your own fields"
         };
         hidden_reason.get_or_insert_with(|| format!("a {part} {method} {reason}{remedy}"));
     }
 
     pub(crate) fn record_wrong_candidate_id(&mut self) {
         self.hidden_votes_reason.get_or_insert_with(|| {
-            format!("a {REQUEST_VOTE} does not name its sender; number the servers from 0")
+            format!(
+                "the candidate ID in a {REQUEST_VOTE} request is not the ID of the sender. Number \
+                 the servers from 0"
+            )
         });
     }
 
     /// Disables the checks of entries, because the logs start with entries that no leader created.
     /// Some libraries store the cluster configuration in such entries.
     pub(crate) fn record_preset_logs(&mut self) {
-        let remedy =
-            if self.has_no_contract { "" } else { "; leave them out of the messages' indices" };
+        let remedy = if self.has_no_contract {
+            ""
+        } else {
+            ". Do not count these initial entries in the log indices that your servers send"
+        };
         self.hidden_entries_reason.get_or_insert_with(|| {
-            format!("the logs begin with entries that no leader has made{remedy}")
+            format!("the servers' logs begin with entries that no leader created{remedy}")
         });
     }
 
@@ -97,11 +104,11 @@ impl Coverage {
         self.hidden_entries_reason.get_or_insert(reason);
     }
 
-    /// Formats the reason why checks are disabled, such as "entries may travel in Raft.Install,
-    /// which the checkers cannot read; send them …".
+    /// Formats the reason why checks are disabled, such as "the servers may be sending entries in
+    /// Raft.Install, which the safety checkers cannot parse. Send entries in …".
     fn format_opaque_reason(&self, content: &str, method: &str) -> String {
         let describe_method = |method_name: &str| match method_name {
-            REQUEST_VOTE | APPEND_ENTRIES => format!("{method_name} in a form of your own"),
+            REQUEST_VOTE | APPEND_ENTRIES => format!("{method_name} (in a custom format)"),
             other => other.to_owned(),
         };
         let method_names: Vec<_> = self
@@ -111,15 +118,16 @@ impl Coverage {
             .map(|method_name| describe_method(method_name))
             .collect();
         let others =
-            if self.opaque_methods.len() > MAX_LISTED_METHODS { " and others" } else { "" };
+            if self.opaque_methods.len() > MAX_LISTED_METHODS { " and other RPCs" } else { "" };
         let reason = format!(
-            "{content} may travel in {}{others}, which the checkers cannot read",
+            "the servers may be sending {content} in {}{others}, which the safety checkers cannot \
+             parse",
             method_names.join(", ")
         );
         if self.has_no_contract {
             reason
         } else {
-            format!("{reason}; send them in a plain {method}")
+            format!("{reason}. Send {content} in a standard {method} request")
         }
     }
 

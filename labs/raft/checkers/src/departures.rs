@@ -28,7 +28,7 @@ impl Departures {
             .latest_messages
             .iter()
             .filter(|((_, server), _)| violation.servers.contains(server));
-        related.map(|(_, message)| format!("before that, {message}"))
+        related.map(|(_, message)| format!("earlier in this run, {message}"))
     }
 }
 

@@ -71,8 +71,8 @@ impl Checkers {
         let known_commit = &mut self.servers[server].known_commit;
         *known_commit = end.index.max(*known_commit);
         let message = format!(
-            "server {server} takes index {index} for committed before its leader says so, which is \
-             safe only where two servers are a majority"
+            "server {server} treated index {index} as committed before the leader announced the \
+             commit. This is safe only in a cluster in which two servers are a majority"
         );
         self.record_departure(Violation::new(CommitRule, message).servers([server]));
     }

@@ -69,8 +69,9 @@ impl Candidate {
 /// server. `waited` is the time between the vote and the election.
 pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> String {
     format!(
-        "server {server} stood for election {} ms after it had voted for another. Look at whether \
-         the RequestVote handler restarts the election timer when it grants a vote (Figure 2)",
+        "server {server} started an election only {} ms after it voted for another server. Look at \
+         whether the RequestVote handler restarts the election timer when it grants a vote (Figure \
+         2)",
         waited.as_millis()
     )
 }
@@ -94,7 +95,7 @@ impl Checkers {
     }
 
     /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
-    /// elections several servers stood, and split the votes".
+    /// elections, several servers were candidates in the same term and split the votes".
     ///
     /// Returns `None` if the outcome is unknown. Usually also returns `None` if a server has won
     /// one of these elections. The exceptions are a cluster of one server, and a winner that
@@ -118,7 +119,10 @@ impl Checkers {
     /// exceptions are a cluster of one server, and a winner that another server refuses to follow.
     pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<String> {
         if self.sees_traffic && self.servers.len() == 1 {
-            return Some("one server is a majority by itself".to_owned());
+            return Some(
+                "the cluster has only one server, so that server's own vote is already a majority"
+                    .to_owned(),
+            );
         }
         let mut terms: BTreeMap<Term, Vec<_>> = BTreeMap::new();
         for (&(term, server), candidacy) in &self.candidates {
@@ -144,24 +148,27 @@ impl Checkers {
         let Some(last_started_at) =
             terms.values().flatten().map(|(_, candidacy)| candidacy.started_at).max()
         else {
-            let who = name_servers(scope.servers);
-            return Some(format!("none of {who} has asked for votes. Look at the election timer"));
+            let servers = name_servers(scope.servers);
+            return Some(format!(
+                "{servers} sent no RequestVote, so no election started. Look at the election timer"
+            ));
         };
         let elections = terms.into_iter().map(|(term, candidates)| Election { term, candidates });
         let elections = Elections(elections.collect());
         let cause = self.explain_failed_step(&elections, scope.servers).or_else(|| {
             (self.elapsed_since(last_started_at) > MAX_ELECTION_GAP).then(|| {
                 format!(
-                    "the last election had no winner, and nobody has stood for {:.1} s. Look at \
-                     the election timer, which must also run on a candidate",
+                    "the last election had no winner, and no server has started a new election for \
+                     {:.1} s. Look at the election timer, which must also run while a server is a \
+                     candidate",
                     self.elapsed_since(last_started_at).as_secs_f64()
                 )
             })
         });
         Some(cause.or_else(|| self.explain_timing_fault(&elections)).unwrap_or_else(|| {
             match elections.0.len() {
-                1 => "an election had no winner".to_owned(),
-                count => format!("{count} elections had no winner"),
+                1 => "one election was held, but no candidate won".to_owned(),
+                count => format!("{count} elections were held, but no candidate won"),
             }
         }))
     }
@@ -176,7 +183,7 @@ impl Checkers {
         let is_over = |candidacy: &Candidate| {
             self.elapsed_since(candidacy.started_at) > CANDIDATE_GRACE_PERIOD
         };
-        if let Some((often, (server, term))) =
+        if let Some((some_elections, (server, term))) =
             elections.find_frequent(4, |election, server, candidacy| {
                 let has_won =
                     candidacy.term_at_majority == Some(election.term) && is_over(candidacy);
@@ -184,14 +191,15 @@ impl Checkers {
             })
         {
             return Some(format!(
-                "in {often} a candidate got the votes of a majority and did not lead, last server \
-                 {server} in term {term}. Look at how it counts the replies to RequestVote"
+                "in {some_elections}, a candidate received votes from a majority but did not \
+                 become the leader (most recently server {server} in term {term}). Look at how a \
+                 candidate counts the replies to RequestVote"
             ));
         }
         // Ignore refusals by other candidates of the same term. Such a candidate has already voted
         // for itself, but the checkers see that vote only when the candidate sends its own
         // requests.
-        if let Some((often, (voter, server, term))) =
+        if let Some((some_elections, (voter, server, term))) =
             elections.find_frequent(4, |election, server, candidacy| {
                 let is_no_candidate =
                     |voter: &ServerId| !self.candidates.contains_key(&(election.term, *voter));
@@ -199,21 +207,22 @@ impl Checkers {
             })
         {
             return Some(format!(
-                "in {often} a server that had not voted in that term refused a candidate whose \
-                 log was as up to date as its own (last: {voter} refused {server} in term \
-                 {term}). Look at the RequestVote handler, and whether a new term clears the vote"
+                "in {some_elections}, a server refused its vote, although it had not voted in that \
+                 term and the candidate's log was up to date. Most recently, server {voter} \
+                 refused server {server} in term {term}. Look at the RequestVote handler, and \
+                 whether a new term clears votedFor"
             ));
         }
-        if let Some((often, voter)) =
+        if let Some((some_elections, voter)) =
             elections.find_frequent(2, |_, _, candidacy| candidacy.refused_by_older_term)
         {
             return Some(format!(
-                "in {often} a server refused its vote with an earlier term than the candidate's, \
-                 last server {voter}. Look at how the RequestVote handler enters a later term \
-                 (§5.1)"
+                "in {some_elections}, a server refused its vote and replied with a term lower than \
+                 the candidate's term (most recently server {voter}). Look at how the RequestVote \
+                 handler updates currentTerm when a request has a higher term (§5.1)"
             ));
         }
-        let (often, (server, voter)) =
+        let (some_elections, (server, voter)) =
             elections.find_frequent(2, |election, server, candidacy| {
                 let find_unasked = |server, candidacy: &Candidate| {
                     servers
@@ -227,8 +236,9 @@ impl Checkers {
                 Some((server, *find_unasked(server, candidacy).filter(|_| is_usual)?))
             })?;
         Some(format!(
-            "in {often} not every server was asked for its vote (last: {server} did not ask \
-             {voter}). Look at how a candidate sends RequestVote: to all at once"
+            "in {some_elections}, the candidate did not send RequestVote to every server. Most \
+             recently, server {server} sent no request to server {voter}. Look at how a candidate \
+             sends RequestVote: the requests must go to all servers in parallel"
         ))
     }
 
@@ -238,20 +248,24 @@ impl Checkers {
         if elections.0.len() < 2 {
             return None;
         }
-        if let Some((often, ())) = elections.find_frequent(2, |election, _, candidacy| {
+        if let Some((some_elections, ())) = elections.find_frequent(2, |election, _, candidacy| {
             (candidacy.term_at_majority? > election.term).then_some(())
         }) {
             return Some(format!(
-                "in {often} the votes of a majority came back when the candidate was in a later \
-                 term already. Look at the election timer: its timeout, and when it restarts"
+                "in {some_elections}, the votes of a majority arrived only after the candidate had \
+                 moved to a later term. Look at the length of the election timeout, and when the \
+                 election timer restarts"
             ));
         }
         let early_candidacy = elections.find_frequent(4, |_, server, candidacy| {
             Some((server, candidacy.short_wait_after_vote()?))
         });
-        if let Some((often, (server, waited))) = early_candidacy {
-            let last = describe_early_candidacy(server, waited);
-            return Some(format!("in {often} a voter did not wait; in the last, {last}"));
+        if let Some((some_elections, (server, waited))) = early_candidacy {
+            let example = describe_early_candidacy(server, waited);
+            return Some(format!(
+                "in {some_elections}, a voter started its own election too early. Most recently, \
+                 {example}"
+            ));
         }
         let was_never_candidate = |voter: &ServerId| {
             elections
@@ -263,22 +277,24 @@ impl Checkers {
         let newer_log_refusal = elections.find_frequent(2, |_, _, candidacy| {
             candidacy.refused_by_newer_log.filter(was_never_candidate)
         });
-        if let Some((often, voter)) = newer_log_refusal {
+        if let Some((some_elections, voter)) = newer_log_refusal {
             return Some(format!(
-                "in {often} server {voter} refused a candidate whose log may be older than its \
-                 own, but it never stood itself. Look at its election timer, which a refused \
-                 RequestVote must not restart"
+                "in {some_elections}, server {voter} refused a candidate whose log may be out of \
+                 date, but server {voter} never started an election itself. Look at the election \
+                 timer, which must not restart when a server refuses a vote"
             ));
         }
         // Report a split vote only if a majority has voted. With fewer votes, no candidate could
         // have won anyway.
-        let (often, ()) = elections.find_frequent(2, |Election { term, candidates }, _, _| {
-            let voters = self.servers.iter().filter(|state| state.votes.contains_key(term));
-            (candidates.len() > 1 && voters.count() >= self.majority()).then_some(())
-        })?;
+        let (some_elections, ()) =
+            elections.find_frequent(2, |Election { term, candidates }, _, _| {
+                let voters = self.servers.iter().filter(|state| state.votes.contains_key(term));
+                (candidates.len() > 1 && voters.count() >= self.majority()).then_some(())
+            })?;
         Some(format!(
-            "in {often} several servers stood, and split the votes. Look at the election timer: \
-             when it restarts, and whether each timeout is drawn anew (§5.2)"
+            "in {some_elections}, several servers were candidates in the same term and split the \
+             votes. Look at when the election timer restarts, and whether each restart chooses a \
+             new random timeout (§5.2)"
         ))
     }
 

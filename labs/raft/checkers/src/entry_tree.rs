@@ -169,22 +169,22 @@ fn mismatch_violation(
     let first = node.first_server;
     let message = match (node.prev_term == before, first == server) {
         (true, true) => format!(
-            "the log of server {server} has had two different commands at index {index}, both in \
-             entries of term {term}"
+            "the log of server {server} contained two different commands at index {index} at \
+             different times, although both entries have term {term}"
         ),
         (true, false) => format!(
-            "the logs of servers {first} and {server} have different commands at index {index}, \
-             both in entries of term {term}"
+            "the logs of servers {first} and {server} contain different commands at index {index}, \
+             although both entries have term {term}"
         ),
         (false, true) => format!(
-            "the log of server {server} has an entry of term {term} at index {index}; before it \
-             stood an entry of term {}, and now stands one of term {before}",
+            "the log of server {server} contains an entry of term {term} at index {index}, but the \
+             preceding entry has changed from term {} to term {before}",
             node.prev_term
         ),
         (false, false) => format!(
-            "the logs of servers {first} and {server} have the entry of term {term} at index \
-             {index}, but before it server {first} has one of term {} and server {server} one of \
-             term {before}",
+            "servers {first} and {server} both store an entry of term {term} at index {index}, but \
+             their logs differ before that entry. The preceding entry has term {} on server \
+             {first}, and term {before} on server {server}",
             node.prev_term
         ),
     };
@@ -244,7 +244,9 @@ mod tests {
         assert_eq!((violation.index, &violation.terms[..]), (Some(2), &[2][..]));
         assert_eq!(violation.servers, [0, 1]);
         assert!(
-            violation.message.ends_with("server 0 has one of term 1 and server 1 one of term 2")
+            violation
+                .message
+                .ends_with("The preceding entry has term 1 on server 0, and term 2 on server 1")
         );
     }
 
@@ -255,7 +257,7 @@ mod tests {
         let other = [EntrySeen { term: 1, command: 8 }];
         let violation = tree.record_entries(2, position(0, 0), &other, |_, _| ()).unwrap_err();
         assert!(
-            violation.message.starts_with("the logs of servers 0 and 2 have different commands"),
+            violation.message.starts_with("the logs of servers 0 and 2 contain different commands"),
         );
     }
 }

@@ -109,8 +109,8 @@ impl Checkers {
             return Ok(());
         }
         let message = format!(
-            "server {server} accepts an AppendEntries of server {leader} for term {term}, although \
-             it was already in term {highest}"
+            "server {server} accepted an AppendEntries for the old term {term} from server \
+             {leader}, although server {server} was already in term {highest}"
         );
         let finding = Violation::new(StaleTermsAreRefused, message).servers([server, leader]);
         let stored =
@@ -204,18 +204,22 @@ impl Checkers {
             if self.opaque_explains_entry(server, prev) {
                 return Ok(());
             }
-            "although it was never sent that entry".to_owned()
+            format!("server {server} was never sent an entry with that index and term")
         } else if !call.may_be_truncated
             && prev.index <= held.index
             && self.entry_tree.logs_agree(held, prev) == Some(false)
         {
-            format!("although its log, which goes to {held}, has another entry there")
+            format!(
+                "the log of server {server}, which ends with {held}, contains a different entry at \
+                 that index"
+            )
         } else {
             return Ok(());
         };
         let message = format!(
-            "server {server} accepts what follows {prev} from server {leader}, leader of term \
-             {term}, {reason}"
+            "server {server} accepted an AppendEntries with prevLogIndex {} and prevLogTerm {} \
+             from server {leader}, the leader of term {term}. However, {reason}",
+            prev.index, prev.term
         );
         Err(Violation::new(LogMatching, message)
             .servers([server, leader])
@@ -268,10 +272,11 @@ impl Checkers {
             let state = &mut self.servers[server];
             state.held_log.refused_prev = Some(prev);
             let cut_note =
-                state.held_log.describe_truncation(prev.index).map(|cut| format!("; {cut}"));
+                state.held_log.describe_truncation(prev.index).map(|cut| format!(". {cut}"));
             let message = format!(
-                "server {server} refuses an AppendEntries of server {leader} in term {term}, as if \
-                 it lacked {prev}, which it had acknowledged{}{}",
+                "server {server} rejected an AppendEntries from server {leader} in term {term}, as \
+                 if the entry at {prev} were missing. However, server {server} had acknowledged \
+                 that entry{}{}",
                 state.restart_suffix(),
                 cut_note.unwrap_or_default()
             );
@@ -300,13 +305,14 @@ impl Checkers {
         let vote = match self.servers[server].votes.get(&term).map(|vote| vote.candidate) {
             _ if leader.sent_to[server].has_accepted => return None,
             Some(candidate) if candidate == leader.server => return None,
-            Some(candidate) if candidate == server => "stood for election itself".to_owned(),
+            Some(candidate) if candidate == server => "started its own election".to_owned(),
             Some(candidate) => format!("voted for server {candidate}"),
             None => "did not vote".to_owned(),
         };
         Some(format!(
-            "server {server} refuses the leader of its own term, server {} in term {term}; it \
-             {vote}, but must follow the winner",
+            "server {server} rejected an AppendEntries from server {}, the leader of its current \
+             term {term}. Server {server} {vote} in that term, but must still follow the winner of \
+             the election",
             leader.server
         ))
     }

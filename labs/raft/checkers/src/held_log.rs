@@ -52,13 +52,13 @@ impl HeldLog {
         let last = self.shortest_append.filter(|shortest| shortest.index < index)?.index;
         if let Some(snapshot) = self.snapshot_index.filter(|snapshot| *snapshot < index) {
             return Some(format!(
-                "since then it has got a snapshot up to index {snapshot} and an AppendEntries up \
-                 to index {last}, neither of which may cut its log"
+                "After the acknowledgement, the server received a snapshot up to index {snapshot} \
+                 and an AppendEntries up to index {last}. Neither request may truncate the log"
             ));
         }
         Some(format!(
-            "since then it has accepted an AppendEntries that goes only up to index {last}, which \
-             must not cut its log"
+            "After the acknowledgement, the server accepted an AppendEntries that ends at index \
+             {last}. That request must not truncate the log"
         ))
     }
 }
@@ -126,12 +126,14 @@ impl Checkers {
         let Some(held) = self.find_lost_entry(server, held, lacks) else { return Ok(()) };
         let state = &self.servers[server];
         let since = match state.held_log.describe_truncation(held.index) {
-            Some(cut) => format!("; {cut}"),
-            None => ", and no conflicting entry has come since".to_owned(),
+            Some(cut) => format!(". {cut}"),
+            None => {
+                ". The server received no conflicting entry after the acknowledgement".to_owned()
+            }
         };
         let message = format!(
-            "server {server} has lost {held}, which it had acknowledged{}: in term {term} it says \
-             that its log {}{since}",
+            "server {server} lost the entry at {held}, which it had acknowledged{}. In term \
+             {term}, the server reported that its log {}{since}",
             state.restart_suffix(),
             last.as_end()
         );

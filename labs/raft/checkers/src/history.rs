@@ -190,10 +190,10 @@ impl fmt::Display for Event {
         write!(f, "{:10.6} s  server {server} ", self.time.as_secs_f64())?;
         match self.kind {
             EventKind::Starts { incarnation: 1 } => write!(f, "starts"),
-            EventKind::Starts { incarnation } => write!(f, "starts again (life {incarnation})"),
+            EventKind::Starts { incarnation } => write!(f, "restarts (start number {incarnation})"),
             EventKind::Crashes => write!(f, "crashes"),
             EventKind::RequestsVotes { term, last } => {
-                write!(f, "asks for votes in term {term}, its log {}", last.as_end())
+                write!(f, "requests votes in term {term}, with a log that {}", last.as_end())
             }
             EventKind::Votes { term, candidate } if candidate == server => {
                 write!(f, "votes for itself in term {term}")
@@ -201,27 +201,44 @@ impl fmt::Display for Event {
             EventKind::Votes { term, candidate } => {
                 write!(f, "votes for server {candidate} in term {term}")
             }
-            EventKind::BecomesLeader { term } => write!(f, "leads term {term}"),
+            EventKind::BecomesLeader { term } => write!(f, "becomes the leader of term {term}"),
             EventKind::AcceptsCommand { term, index } => {
-                write!(f, "accepts a command at index {index} as leader of term {term}")
+                write!(f, "accepts a command at index {index} as the leader of term {term}")
             }
             EventKind::Acknowledges { term, leader, last } => {
-                write!(f, "acknowledges {last} to server {leader}, leader of term {term}")
+                write!(
+                    f,
+                    "acknowledges the entries up to {last} to server {leader}, the leader of term \
+                     {term}"
+                )
             }
             EventKind::LeaderHasEntry { term, last } => {
-                write!(f, "leads term {term} with {last} in its own log, and counts itself")
+                write!(
+                    f,
+                    "is the leader of term {term} and stores {last}, so it counts towards the \
+                     majority"
+                )
             }
             EventKind::RefusesAppend { term, leader, prev } => {
-                write!(f, "refuses what server {leader}, leader of term {term}, sends after {prev}")
+                write!(
+                    f,
+                    "rejects an AppendEntries (prevLogIndex {}, prevLogTerm {}) from server \
+                     {leader}, the leader of term {term}",
+                    prev.index, prev.term
+                )
             }
             EventKind::ReceivesSnapshot { term, leader, last } => {
                 write!(
                     f,
-                    "gets a snapshot up to {last} from server {leader}, leader of term {term}"
+                    "receives a snapshot up to {last} from server {leader}, the leader of term \
+                     {term}"
                 )
             }
             EventKind::AnnouncesCommit { term, commit } => {
-                write!(f, "says as leader of term {term} that index {commit} is committed")
+                write!(
+                    f,
+                    "announces that index {commit} is committed, as the leader of term {term}"
+                )
             }
             EventKind::Applies { index } => write!(f, "applies index {index}"),
         }

@@ -61,12 +61,15 @@ impl Checkers {
             return Ok(());
         }
         let detail = match voters.as_slice() {
-            [] => "none of their votes had reached it by then".to_owned(),
-            [voter] => format!("only the vote of server {voter} had reached it by then"),
-            voters => format!("only the votes of {} had reached it by then", name_servers(voters)),
+            [] => "the server had not yet received any of these votes".to_owned(),
+            [voter] => format!("the server had so far received only the vote of server {voter}"),
+            voters => {
+                format!("the server had so far received only the votes of {}", name_servers(voters))
+            }
         };
         let message = format!(
-            "server {server} leads term {term}, and a majority has voted for it; but {detail}"
+            "server {server} became the leader of term {term} too early. A majority had voted for \
+             it, but {detail}"
         );
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }
@@ -90,7 +93,10 @@ impl Checkers {
         }
         positions.into_iter().filter(|position| position.term < term).try_for_each(|position| {
             self.check_entry_origin(server, position, || {
-                format!("sends {position} as leader of term {term}")
+                format!(
+                    "sent an AppendEntries as the leader of term {term} that refers to the entry \
+                     at {position}"
+                )
             })
         })
     }
@@ -122,7 +128,10 @@ impl Checkers {
         {
             return Ok(());
         }
-        let message = format!("server {server} {}, which it was never sent", describe_action());
+        let message = format!(
+            "server {server} {}. However, no server ever sent that entry to server {server}",
+            describe_action()
+        );
         Err(Violation::new(NothingButMessages, message)
             .servers([server])
             .terms([position.term])
@@ -147,8 +156,8 @@ impl Checkers {
             return Ok(());
         }
         let message = format!(
-            "server {server} applies {command} at index {index}, but no message has brought it \
-             that command"
+            "server {server} applied command {command} at index {index}, but never received that \
+             command in any message"
         );
         Err(Violation::new(NothingButMessages, message).servers([server]).index(index))
     }
@@ -165,7 +174,7 @@ impl Checkers {
         }
         let has_led = self.leaders.values().any(|leader| leader.server == server);
         let property = if has_led { CommitRule } else { NothingButMessages };
-        let claim = format!("server {server} applies index {index}");
+        let claim = format!("server {server} applied the entry at index {index}");
         Err(self.unknown_commit_violation(claim, server, property).index(index))
     }
 
@@ -178,12 +187,11 @@ impl Checkers {
         property: Property,
     ) -> Violation {
         let knowledge = match self.servers[server].known_commit {
-            0 => "nothing is committed yet".to_owned(),
-            index => format!("entries up to index {index} are committed"),
+            0 => "do not show that any entry is committed".to_owned(),
+            index => format!("show only that the entries up to index {index} are committed"),
         };
-        let message = format!(
-            "{claim}; from the messages that have reached it, it can only know that {knowledge}"
-        );
+        let message =
+            format!("{claim}. However, the messages that server {server} has received {knowledge}");
         Violation::new(property, message).servers([server])
     }
 }

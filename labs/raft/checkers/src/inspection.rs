@@ -137,13 +137,13 @@ impl Checkers {
             return Ok(());
         };
         let inner_vote = match inner.voted_for {
-            Some(other) => format!("that its vote is for server {other}"),
-            None => "that it has not voted".to_owned(),
+            Some(other) => format!("a vote for server {other}"),
+            None => "no vote in that term".to_owned(),
         };
         let since = vote.map_or("", |vote| self.describe_since_vote(server, term, *vote));
         let message = format!(
-            "server {server} has voted for server {known_vote} in term {term}{since}; its internal \
-             state says {inner_vote}"
+            "server {server} voted for server {known_vote} in term {term}, but the internal state \
+             of server {server} now shows {inner_vote}{since}"
         );
         let is_unsafe = vote
             .is_some_and(|vote| self.is_unsafe_vote_change(server, term, *vote, inner.voted_for));
@@ -179,8 +179,10 @@ impl Checkers {
         };
         let Some(held) = self.find_lost_entry(server, held, lacks) else { return Ok(()) };
         let message = format!(
-            "server {server} has acknowledged {held}, but its log ends with {end} and does not \
-             have it, and no conflicting entry has come since"
+            "server {server} acknowledged the entry at {held}, but its log no longer contains that \
+             entry. The log now {}. The server received no conflicting entry after the \
+             acknowledgement",
+            end.as_end()
         );
         Err(Violation::new(AcknowledgedEntriesStay, message)
             .servers([server])
@@ -200,8 +202,9 @@ impl Checkers {
             before.leader_log_end.filter(|old_end| term == before.term && end.index < old_end.index)
         {
             let message = format!(
-                "the log of server {server}, leader of term {term}, ends with {end}; earlier in \
-                 that term it had {old_end}"
+                "server {server}, the leader of term {term}, removed entries from its log. The log \
+                 now {}, but earlier in the same term it contained {old_end}",
+                end.as_end()
             );
             return Err(Violation::new(LeaderAppendOnly, message)
                 .servers([server])
@@ -230,21 +233,27 @@ impl Checkers {
             let earlier = before.match_indices.get(id).filter(|_| term == before.term);
             let reason = if *match_index > acked {
                 match acked {
-                    0 => format!("server {id} has acknowledged nothing to it"),
+                    0 => format!("server {id} has not acknowledged any entry to this leader"),
                     acked => {
-                        format!("server {id} has acknowledged no more than index {acked} to it")
+                        format!(
+                            "server {id} has acknowledged only the entries up to index {acked} to \
+                             this leader"
+                        )
                     }
                 }
             } else if let Some(earlier) = earlier.filter(|earlier| *earlier > match_index) {
-                format!("it was {earlier} before, and a match index never goes back within a term")
+                format!(
+                    "that matchIndex was previously {earlier}. A matchIndex must never decrease \
+                     within a term"
+                )
             } else {
                 let max_match_index = leader.match_indices.entry(*id).or_default();
                 *max_match_index = (*max_match_index).max(*match_index);
                 continue;
             };
             let message = format!(
-                "server {server}, leader of term {term}: its matchIndex for server {id} is \
-                 {match_index}, but {reason}"
+                "server {server}, the leader of term {term}, has matchIndex {match_index} for \
+                 server {id}, but {reason}"
             );
             // A match index that is too high is unsafe only if it covers an uncommitted entry of
             // the leader's own term. A leader counts replicas only for such entries.
@@ -269,17 +278,17 @@ impl Checkers {
         }
         self.coverage.count_check(CommitRule);
         if commit > self.commits.last_committable() {
-            let claim = format!("server {server} takes index {commit} as committed");
+            let claim = format!("server {server} treats index {commit} as committed");
             return Err(self.uncommitted_violation(claim, commit).servers([server]));
         }
         let reason = if commit > end.index {
-            format!("its log ends with {end}")
+            format!("the server's log {}", end.as_end())
         } else if applied > commit {
-            format!("it has applied up to index {applied}")
+            format!("the server has already applied the entries up to index {applied}")
         } else {
             return Ok(());
         };
-        let message = format!("server {server} has commit index {commit}, but {reason}");
+        let message = format!("the commit index of server {server} is {commit}, but {reason}");
         // An inconsistent commit index causes only a warning, because the applied commands are
         // checked separately.
         self.fail_or_warn(

@@ -18,7 +18,8 @@ const STABLE_LEADER_TIME: Duration = Duration::from_secs(2);
 /// by chance.
 const MIN_OCCURRENCES: usize = 3;
 
-const LOOK_AT_HEARTBEATS: &str = ". Look at the loop that sends heartbeats, and what it waits for";
+const LOOK_AT_HEARTBEATS: &str =
+    ". Look at the loop that sends heartbeats, and whether anything blocks that loop";
 
 /// The election that deposed a leader.
 struct Challenge<'a> {
@@ -34,7 +35,12 @@ impl Leader {
         let keeps_sending = |since: &Duration| self.last_sent_at() > *since + MAX_HEARTBEAT_GAP;
         let (since, problem) = if let Some(since) = self.denies_leading_since.filter(keeps_sending)
         {
-            (since, "says that it does not lead. Look at the function that tells its state".into())
+            (
+                since,
+                "reports that it is not the leader. Look at the function that returns the server's \
+                 term and role"
+                .into(),
+            )
         } else {
             let (count, since) = self.declined_commands.filter(|(count, since)| {
                 *count as usize >= MIN_OCCURRENCES
@@ -42,14 +48,14 @@ impl Leader {
                     && self.log.observed_at <= *since
             })?;
             let problem = format!(
-                "has given no index to the last {count} commands. Look at the function that \
-                 starts a command"
+                "returned no log index for the last {count} commands. Look at the function that \
+                 starts agreement on a command"
             );
             (since, problem)
         };
         let server = self.server;
         let cause =
-            format!("server {server} sends heartbeats as leader of term {term}, but {problem}");
+            format!("server {server} sends heartbeats as the leader of term {term}, but {problem}");
         Some(Stall { since, cause })
     }
 }
@@ -120,47 +126,49 @@ impl Checkers {
         let waits: Vec<Duration> = waits.collect();
         let reason = if is_most(silences.len()) {
             format!(
-                "{} had sent the next candidate no AppendEntries for {:.2} s or more. Look at the \
-                 loop that sends heartbeats",
+                "In {} cases, the leader had sent no AppendEntries to the next candidate for at \
+                 least {:.2} s. Look at the loop that sends heartbeats",
                 silences.len(),
                 silences.iter().min()?.as_secs_f64()
             )
         } else if is_most(waits.len()) {
             format!(
-                "{} times a follower stood within {} ms of answering the leader. Look at the \
-                 election timer: AppendEntries must restart it, for several heartbeats' time",
+                "In {} cases, a follower started an election within {} ms after replying to the \
+                 leader. Look at the election timer: each AppendEntries must restart the timer, \
+                 and the timeout must last several heartbeat intervals",
                 waits.len(),
                 waits.iter().max()?.as_millis() + 1
             )
         } else if is_most(self_challenges) {
             format!(
-                "{self_challenges} began the next election themselves. Look at the election timer, \
-                 which must not fire on a leader"
+                "In {self_challenges} cases, the leader itself started the next election. Look at \
+                 the election timer, which must not fire while a server is the leader"
             )
         } else {
             return None;
         };
-        let cause = format!("{} leaders were deposed, and {reason}", challenges.len());
+        let cause = format!("{} leaders were deposed by new elections. {reason}", challenges.len());
         Some(Stall { since: challenges.first()?.candidacy.started_at, cause })
     }
 
     /// Describes the current leader if it has received a later term in a reply but keeps leading.
-    /// An example is "server 1 still leads term 1, although server 2 has answered it with term 3
-    /// (§5.1)".
+    /// An example is "server 1 still acts as the leader of term 1, although it received a reply
+    /// with the higher term 3 from server 2 (§5.1)".
     pub fn ignores_a_later_term(&self) -> Option<String> {
         let (server, term) = self.latest_winner()?;
         let (later, from, received_at) = self.servers[server].later_term_reply?;
         let grace_end = received_at + REACTION_GRACE_PERIOD;
         (later > term && self.leaders.get(&term)?.last_sent_at() > grace_end).then(|| {
             format!(
-                "server {server} still leads term {term}, although server {from} has answered it \
-                 with term {later} (§5.1)"
+                "server {server} still acts as the leader of term {term}, although it received a \
+                 reply with the higher term {later} from server {from} (§5.1)"
             )
         })
     }
 
     /// Explains why `server`, the current leader, started its election. An example is "server 1
-    /// stood for election when server 2, the last leader, had sent it no AppendEntries for 0.62 s".
+    /// started an election after the previous leader, server 2, had sent it no AppendEntries for
+    /// 0.62 s".
     pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
         let (winner, term) = self.latest_winner()?;
         if let Some(reason) = self.refused_leader(term.saturating_sub(1)) {
@@ -173,8 +181,8 @@ impl Checkers {
         let (leader, silence) = candidacy.leader_silence?;
         let hint = if candidacy.was_neglected { LOOK_AT_HEARTBEATS } else { "" };
         Some(format!(
-            "server {server} stood for election when server {leader}, the last leader, had sent \
-             it no AppendEntries for {:.2} s{hint}",
+            "server {server} started an election after the previous leader, server {leader}, had \
+             sent it no AppendEntries for {:.2} s{hint}",
             silence.as_secs_f64()
         ))
     }
@@ -198,13 +206,14 @@ impl Checkers {
         (leader.server != server).then_some((leader.server, silence))
     }
 
-    /// Describes how long the leader of `term` has sent no AppendEntries, such as "it has sent no
-    /// AppendEntries for 4.1 s". Returns `None` if that time is short.
+    /// Describes how long the leader of `term` has sent no AppendEntries, such as "the leader of
+    /// term 2 has sent no AppendEntries for 4.1 s". Returns `None` if that time is short.
     pub fn silence_of_leader(&self, term: Term) -> Option<String> {
         let silence = self.elapsed_since(self.leaders.get(&term)?.last_sent_at());
         (silence > MAX_HEARTBEAT_GAP).then(|| {
             format!(
-                "it has sent no AppendEntries for {:.1} s{LOOK_AT_HEARTBEATS}",
+                "the leader of term {term} has sent no AppendEntries for {:.1} \
+                 s{LOOK_AT_HEARTBEATS}",
                 silence.as_secs_f64()
             )
         })

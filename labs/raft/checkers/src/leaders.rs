@@ -23,8 +23,8 @@ impl Checkers {
             Some(leader) => {
                 let other = leader.server;
                 let message = format!(
-                    "expected at most one leader a term; servers {other} and {server} both claim \
-                     to lead term {term}"
+                    "servers {other} and {server} both claim to be the leader of term {term}, but \
+                     a term may have at most one leader"
                 );
                 Err(Violation::new(ElectionSafety, message).servers([other, server]).terms([term]))
             }
@@ -59,14 +59,17 @@ impl Checkers {
             return Ok(());
         }
         let detail = match &*voters {
-            [] => "no server voted for it".to_owned(),
+            [] => "no server voted for this leader".to_owned(),
             voters => format!(
-                "of {} servers, only {} voted for it",
+                "the cluster has {} servers, and only {} voted for this leader",
                 self.servers.len(),
                 name_servers(voters)
             ),
         };
-        let message = format!("server {server} leads term {term} without a majority: {detail}");
+        let message = format!(
+            "server {server} became the leader of term {term} without a majority of the votes: \
+             {detail}"
+        );
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }
 
@@ -79,8 +82,9 @@ impl Checkers {
         (0..self.servers.len()).filter(has_voted).collect()
     }
 
-    /// Describes the latest term in which `server` was a candidate, such as "server 2 leads term
-    /// 1". The text helps to explain a violation in which `server` wrongly claims to lead `term`.
+    /// Describes the latest term in which `server` was a candidate, such as "server 2 won the
+    /// election for term 1". The text helps to explain a violation in which `server` wrongly claims
+    /// to lead `term`.
     ///
     /// Returns `None` if `server` was a candidate in `term`, or has never been a candidate.
     fn describe_actual_term(&self, server: ServerId, term: Term) -> Option<String> {
@@ -90,8 +94,11 @@ impl Checkers {
             return None;
         }
         let is_elected = self.voters(server, actual_term).len() >= self.majority();
-        let action = if is_elected { "leads" } else { "asks for votes in" };
-        Some(format!("server {server} {action} term {actual_term}"))
+        Some(if is_elected {
+            format!("server {server} won the election for term {actual_term}")
+        } else {
+            format!("server {server} requested votes for term {actual_term}")
+        })
     }
 
     /// Checks a `server` that reports to the test that it leads `term`.
@@ -100,8 +107,9 @@ impl Checkers {
         result.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!(
-                    "{actual}, but says that it leads term {term}: it reads its role and its term \
-                     at two moments"
+                    "{actual}, but reported that it is the leader of term {term}. The server reads \
+                     its role and its term at different moments. Read both values in one critical \
+                     section"
                 );
                 Violation { message, ..violation }
             }
@@ -116,7 +124,9 @@ impl Checkers {
         // An empty request with term 0 causes only a warning. Term 0 has no leader, and no server
         // follows a request whose fields were never set.
         if term == 0 && append.entries.is_empty() && append.commit == 0 {
-            let message = format!("server {server} sends an AppendEntries that carries term 0");
+            let message = format!(
+                "server {server} sent an AppendEntries with term 0, but term 0 never has a leader"
+            );
             return self
                 .fail_or_warn(Violation::new(ElectionSafety, message).servers([server]), false);
         }
@@ -124,7 +134,7 @@ impl Checkers {
             self.check_request_term(server, term).and_then(|()| self.record_leader(server, term));
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
-                let message = format!("{actual}, but its AppendEntries carries term {term}");
+                let message = format!("{actual}, but sent an AppendEntries with term {term}");
                 Violation { message, ..violation }
             }
             None => violation,
@@ -157,8 +167,9 @@ impl Checkers {
         if self.entry_tree.logs_agree(leader.log.end, last) == Some(false) {
             let (server, log) = (leader.server, leader.log.end);
             let message = format!(
-                "server {server}, leader of term {term}, has {last} in its log; earlier in that \
-                 term it had {log}, which conflicts with it"
+                "server {server}, the leader of term {term}, changed existing entries in its log. \
+                 The log now contains {last}, which conflicts with {log}, an entry that the log \
+                 contained earlier in the same term"
             );
             return Err(Violation::new(LeaderAppendOnly, message)
                 .servers([server])
@@ -195,7 +206,10 @@ impl Checkers {
         let Position { index, term } = position;
         self.record_leader(server, term)?;
         if index == 0 {
-            let message = format!("server {server} accepts a command at index 0; the first is 1");
+            let message = format!(
+                "server {server} returned index 0 for a new command, but log indices must start at \
+                 1"
+            );
             let violation = Violation::new(LeaderAppendOnly, message).servers([server]);
             return Err(violation.of_rule(CourseRule::Numbering));
         }
@@ -212,8 +226,8 @@ impl Checkers {
                 let lost_entry = self.find_lost_entry(server, held, |_, held| index <= held.index);
                 let Some(held) = lost_entry else { return Ok(()) };
                 let message = format!(
-                    "server {server} has acknowledged {held}; as leader of term {term} it puts a \
-                     new command at index {index}"
+                    "server {server} lost the entry at {held}, which it had acknowledged. As the \
+                     leader of term {term}, the server put a new command at index {index}"
                 );
                 Err(Violation::new(AcknowledgedEntriesStay, message)
                     .servers([server])
@@ -238,7 +252,7 @@ impl Checkers {
     ) -> SafetyResult {
         let Position { index, term } = position;
         let overwrite_error = |action: String| {
-            let message = format!("server {server}, leader of term {term}, {action}");
+            let message = format!("server {server}, the leader of term {term}, {action}");
             Err(Violation::new(LeaderAppendOnly, message)
                 .servers([server])
                 .terms([term])
@@ -251,8 +265,8 @@ impl Checkers {
             && self.client_indices_match(log)
         {
             return overwrite_error(format!(
-                "puts a new command at index {index}, although its log ended with {log} when it \
-                 was elected"
+                "put a new command at index {index}, although its log already ended with {log} \
+                 when it was elected"
             ));
         }
         let has_sent_other = self
@@ -262,7 +276,7 @@ impl Checkers {
             && self.client_indices_match(position);
         let earlier_promise = self.promises.insert((index, term), (server, command));
         if has_sent_other || earlier_promise.is_some_and(|(_, promised)| promised != command) {
-            return overwrite_error(format!("gives index {index} to two commands"));
+            return overwrite_error(format!("assigned index {index} to two different commands"));
         }
         Ok(())
     }
@@ -291,8 +305,9 @@ impl Checkers {
         }
         let (server, log) = (leader.server, leader.log.end);
         let message = format!(
-            "server {server} leads term {term} without {committed}, which was committed in an \
-             earlier term; its log ends with {log}"
+            "server {server} is the leader of term {term}, but lacks the entry at {committed}, \
+             which was committed in an earlier term. The leader's log {}",
+            log.as_end()
         );
         Err(Violation::new(LeaderCompleteness, message)
             .servers([server])
@@ -312,8 +327,8 @@ pub(crate) fn check_promise(
     match promises.get(&(index, term)) {
         Some((server, promised)) if *promised != command => {
             let message = format!(
-                "server {server}, leader of term {term}, told a client that its command is at \
-                 index {index}, but has another one there"
+                "server {server}, the leader of term {term}, returned index {index} for a client's \
+                 command, but stored a different command at that index"
             );
             Err(Violation::new(LeaderAppendOnly, message)
                 .servers([*server])

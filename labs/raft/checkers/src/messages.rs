@@ -294,7 +294,7 @@ impl<'a> FieldReader<'a> {
             None => self.fields.find_by_role(part),
         };
         let index = index.ok_or_else(|| match self.source.reading {
-            Some(_) => format!("has no field that behaves like `{}`", part.names()[0]),
+            Some(_) => format!("has no field that could be identified as `{}`", part.names()[0]),
             None => format!("has no field `{}`", part.names()[0]),
         })?;
         self.is_used[index] = true;
@@ -385,7 +385,9 @@ impl<'a> FieldReader<'a> {
             Value::List(list) => entries(list),
             _ => None,
         }
-        .ok_or_else(|| "has entries without a `term` and a `command`".to_owned())
+        .ok_or_else(|| {
+            "contains log entries that lack a valid `term` or `command` field".to_owned()
+        })
     }
 
     /// Extracts the fields of an InstallSnapshot request, except for the snapshot data.

@@ -11,14 +11,15 @@ use crate::{CourseRule, LogIndex, ServerId, Term};
 /// cast to `u64`.
 const MAX_TERM_OR_INDEX: u64 = i64::MAX.cast_unsigned();
 
-const UNDERFLOW_HINT: &str = "which no run can reach: has a number gone below zero?";
+const UNDERFLOW_HINT: &str =
+    "which is impossibly large. Check whether a term or an index went below zero";
 
 /// Checks that a `term` from `server` is within the valid range.
 pub(crate) fn check_term(server: ServerId, term: Term) -> SafetyResult {
     if term <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names term {term}, {UNDERFLOW_HINT}");
+    let message = format!("server {server} used term {term}, {UNDERFLOW_HINT}");
     Err(Violation::new(TermsNeverGoBack, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
@@ -27,7 +28,7 @@ pub(crate) fn check_index(server: ServerId, index: LogIndex) -> SafetyResult {
     if index <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names index {index}, {UNDERFLOW_HINT}");
+    let message = format!("server {server} used log index {index}, {UNDERFLOW_HINT}");
     Err(Violation::new(LogMatching, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 

@@ -10,7 +10,7 @@ use raft_trace::Property::{
 
 use crate::{Checkers, ServerId, Term, Violation};
 
-const PERSISTENCE_HINT: &str = "where term, vote and log are saved and restored";
+const PERSISTENCE_HINT: &str = "the code that persists and restores the term, the vote and the log";
 
 impl Checkers {
     /// Records that `server` restarts with empty storage. Returns a debugging hint if the server
@@ -29,19 +29,22 @@ impl Checkers {
     pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
         let mut servers = violation.servers.iter().chain(&self.unsaved_servers);
         if let Some(server) = servers.find(|server| self.unsaved_servers.contains(server)) {
-            return Some(format!("; {}{LOOK_AT}{PERSISTENCE_HINT}", describe_never_saved(*server)));
+            return Some(format!(
+                ". Note that {}{LOOK_AT}{PERSISTENCE_HINT}",
+                describe_never_saved(*server)
+            ));
         }
         let server = self.find_restarted_server(violation)?;
         let next_hint = match violation.property {
-            AcknowledgedEntriesStay => "where it removes entries",
+            AcknowledgedEntriesStay => "the code that removes log entries",
             ElectionRestriction | LeaderCompleteness => "how the RequestVote handler compares logs",
-            OneVoteATerm => "where it grants and clears its vote",
-            TermsNeverGoBack => "where it sets its term",
+            OneVoteATerm => "the code that grants and clears the vote",
+            TermsNeverGoBack => "the code that sets the current term",
             property => property.kept_by(),
         };
         Some(format!(
-            "{LOOK_AT}what server {server} saved and restored, since it restarted in between; \
-             then {next_hint}"
+            "{LOOK_AT}how server {server} persists and restores its state, because the server \
+             restarted between the conflicting events. Then check {next_hint}"
         ))
     }
 
@@ -88,5 +91,5 @@ impl Checkers {
 }
 
 fn describe_never_saved(server: ServerId) -> String {
-    format!("server {server} had saved nothing at all when it restarted")
+    format!("server {server} had not persisted any state before it restarted")
 }

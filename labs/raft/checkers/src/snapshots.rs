@@ -87,11 +87,13 @@ impl Checkers {
             return Ok(());
         }
         self.allow_early_commit(server, last.index);
-        let claim = format!("the snapshot of server {server} ends with {last}");
+        let claim = format!("server {server} has a snapshot that ends with {last}");
         let violation = match self.commits.term_at(last.index) {
             Some(term) if term == last.term => return Ok(()),
             Some(term) => {
-                let message = format!("{claim}, but the entry there is of term {term} (§7)");
+                let message = format!(
+                    "{claim}, but a majority stores an entry of term {term} at that index (§7)"
+                );
                 Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
             }
             None => self.uncommitted_violation(claim, last.index),

@@ -94,7 +94,10 @@ impl Checkers {
         let reason = self.explain_failed_elections(Scope { since, ..scope })?;
         let cause = match self.leaders.last_key_value() {
             Some((term, leader)) => {
-                format!("server {} led term {term}; then {reason}", leader.server)
+                format!(
+                    "server {} was the leader of term {term}. After that, {reason}",
+                    leader.server
+                )
             }
             None => reason,
         };
@@ -113,8 +116,9 @@ impl Checkers {
             let (method, since) = self.servers[*server].unanswered_request?;
             (self.elapsed_since(since) > MAX_PROGRESS_DELAY).then(|| {
                 format!(
-                    "the {method} handler of server {server} has not returned for {:.1} s. Look \
-                     at what it waits for, such as a lock that is held during a call",
+                    "the {method} handler of server {server} has not returned for {:.1} s. Look at \
+                     where the handler blocks, for example on a lock that another thread holds \
+                     during an RPC",
                     self.elapsed_since(since).as_secs_f64()
                 )
             })

@@ -85,14 +85,14 @@ impl Checkers {
         }
         let terms_at_start = state.terms_at_start;
         let (old_term, restarted) = match terms_at_start {
-            Terms { binding, .. } if binding > term => (binding, ", before its last restart"),
+            Terms { binding, .. } if binding > term => (binding, " before its last restart"),
             Terms { highest, .. } if highest >= term_before => {
-                (term_before, ", before its last restart")
+                (term_before, " before its last restart")
             }
             _ => (term_before, ""),
         };
         let message = format!(
-            "server {server} says that it is in term {term}; it was already in term \
+            "server {server} reported term {term}, but it had already reached term \
              {old_term}{restarted}"
         );
         Ok(Some(
@@ -114,8 +114,8 @@ impl Checkers {
         }
         let old_term = if term < binding { binding } else { highest };
         let message = format!(
-            "server {server} acts in term {term} after a restart; before the restart it was \
-             already in term {old_term}"
+            "server {server} sent a request with term {term} after a restart, but it had already \
+             reached term {old_term} before the restart"
         );
         let finding = Violation::new(TermsNeverGoBack, message).servers([server]);
         self.fail_or_warn(finding.terms([term, old_term]), term < binding)

@@ -39,12 +39,12 @@ pub(crate) struct SnapshotTransfer {
     refused_prev_index: LogIndex,
 }
 
-/// Formats the transfer as "the InstallSnapshot of server 0 to server 2, up to index 20 of term 1".
+/// Formats the transfer as "server 0 sent server 2 an InstallSnapshot up to index 20 of term 1".
 impl fmt::Display for SnapshotTransfer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (to, Install { leader, last, chunk, .. }) = (self.to, self.install);
-        let chunks = if chunk.is_some() { "chunks of the " } else { "" };
-        write!(f, "the {chunks}InstallSnapshot of server {leader} to server {to}, up to {last}")
+        let chunks = if chunk.is_some() { " (in chunks)" } else { "" };
+        write!(f, "server {leader} sent server {to} an InstallSnapshot{chunks} up to {last}")
     }
 }
 
@@ -69,8 +69,8 @@ impl Checkers {
         let is_stuck = leader.sent_to[to].refusal_count >= STUCK_ATTEMPTS;
         (!is_answered && waited > RESEND_DEADLINE && is_stuck).then(|| {
             format!(
-                "the InstallSnapshot of server {} to server {to}, up to {last}, got no answer, and \
-                 has not been sent again for {:.1} s (§7)",
+                "server {} sent server {to} an InstallSnapshot up to {last}, but received no \
+                 reply. The leader has not resent the snapshot for {:.1} s (§7)",
                 leader.server,
                 waited.as_secs_f64()
             )
@@ -143,7 +143,10 @@ impl Checkers {
         let mut transfers = self.servers.iter().filter_map(|state| state.transfer.as_ref());
         let transfer = transfers.find(can_be_cause)?;
         let has_restarted = self.servers[transfer.to].incarnation > transfer.incarnation;
-        Some(format!("{transfer}{}", if has_restarted { ", and a restart" } else { "" }))
+        Some(format!(
+            "{transfer}{}",
+            if has_restarted { " and the receiver restarted" } else { "" }
+        ))
     }
 
     /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
@@ -172,19 +175,22 @@ impl Checkers {
         let problem = if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
             if prev_index <= leader.acked_logs[to].end.index {
                 format!(
-                    "makes server {to} lose index {prev_index}, which it had acknowledged; entries \
-                     after a snapshot stay if its last entry matches (Figure 13, rule 6)"
+                    "Server {to} then lost the entry at index {prev_index}, which it had \
+                     acknowledged. If a follower's log contains the snapshot's last entry, the \
+                     follower must keep the later entries (Figure 13, rule 6)"
                 )
             } else {
                 format!(
-                    "is taken for more: server {} goes on after index {prev_index}, and server \
-                     {to} has refused {refusals} messages (§7)",
+                    "Server {} then sent the entries after index {prev_index}, although the \
+                     snapshot ends before that index. Server {to} rejected {refusals} \
+                     AppendEntries requests (§7)",
                     install.leader
                 )
             }
         } else if install.chunk.is_some() {
             format!(
-                "never make a snapshot that it goes on from, in {attempts} attempts (Figure 13)"
+                "In {attempts} attempts, the chunks never formed a snapshot from which server {to} \
+                 continued (Figure 13)"
             )
         } else if refusals >= STUCK_ATTEMPTS && prev_index < self.servers[to].snapshot_index {
             // This is not a snapshot bug, because the server correctly ignores a snapshot that is
@@ -192,15 +198,19 @@ impl Checkers {
             return None;
         } else if refusals >= STUCK_ATTEMPTS && prev_index == install.last.index {
             format!(
-                "is answered but not installed: server {to} refuses what follows that entry. \
-                 Look at how the InstallSnapshot handler resets its log, which must match that \
-                 entry or be discarded (Figure 13, rule 7)"
+                "Server {to} replied, but did not install the snapshot: it still rejects the \
+                 entries after the snapshot. Look at how the InstallSnapshot handler resets the \
+                 log, which must be discarded unless it contains the snapshot's last entry (Figure \
+                 13, rule 7)"
             )
         } else if attempts >= STUCK_ATTEMPTS {
-            format!("is sent {attempts} times, and the leader never goes on after it (§7)")
+            format!(
+                "The leader sent a snapshot {attempts} times, but never continued with the entries \
+                 after the snapshot (§7)"
+            )
         } else {
             return None;
         };
-        Some(format!("{transfer}, {problem}"))
+        Some(format!("{transfer}. {problem}"))
     }
 }

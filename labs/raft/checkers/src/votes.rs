@@ -65,7 +65,9 @@ impl Checkers {
             self.record_vote(from, term, server)?;
             self.check_keeps_acked_entries(server, term, last)?;
             self.check_entry_origin(server, last, || {
-                format!("asks for votes in term {term} with a log up to {last}")
+                format!(
+                    "requested votes in term {term} with a log that ends with the entry at {last}"
+                )
             })?;
         }
         Ok(())
@@ -79,7 +81,7 @@ impl Checkers {
         self.has_wrong_candidate_id = true;
         self.coverage.record_wrong_candidate_id();
         let message = format!(
-            "server {server} asks for votes in term {term}, but its RequestVote names server \
+            "server {server} requested votes in term {term}, but its RequestVote specifies server \
              {stated_id} as the candidate"
         );
         self.record_departure(Violation::new(ElectionSafety, message).servers([server]));
@@ -99,8 +101,8 @@ impl Checkers {
         self.coverage.count_check(StaleTermsAreRefused);
         if reply.vote_granted && term < terms_before.highest {
             let message = format!(
-                "server {voter} votes for server {candidate} in term {term}, although it was \
-                 already in term {}",
+                "server {voter} voted for server {candidate} in the old term {term}, although \
+                 server {voter} was already in term {}",
                 terms_before.highest
             );
             let finding = Violation::new(StaleTermsAreRefused, message).servers([voter, candidate]);
@@ -148,15 +150,17 @@ impl Checkers {
             other => format!("server {other}"),
         };
         let (new_vote, old_vote) = (name(candidate), name(earlier.candidate));
-        // Write "stood for election" unless the server has won, because a vote request does not
-        // prove that its sender has voted for itself.
+        // Write "started its own election" unless the server has won, because a vote request does
+        // not prove that its sender has voted for itself.
         let has_led = self.leaders.get(&term).is_some_and(|leader| leader.server == server);
         let action = match earlier.candidate {
-            id if id == server && !has_led => "stood for election".to_owned(),
+            id if id == server && !has_led => "started its own election".to_owned(),
             _ => format!("voted for {old_vote}"),
         };
-        let message =
-            format!("server {server} votes for {new_vote} in term {term}, but had {action}{since}");
+        let message = format!(
+            "server {server} voted for {new_vote} in term {term}, although server {server} had \
+             already {action} in the same term{since}"
+        );
         self.history.add(server, EventKind::Votes { term, candidate });
         // A server may request votes after it has voted for another server in the same term. Such a
         // request proves that the server forgot its vote only if the server restarted in between.
@@ -195,9 +199,9 @@ impl Checkers {
             && new_vote.is_none_or(|new_vote| is_effective(new_vote) && leader != Some(new_vote))
     }
 
-    /// Returns a phrase about the events that may have made `server` forget its `vote` in `term`,
-    /// such as ", before its restart". A restart is named as the only cause if no other cause is
-    /// known.
+    /// Returns a sentence about the events that may have made `server` forget its `vote` in `term`,
+    /// such as ". The voter restarted in between". A restart is named as the only cause if no other
+    /// cause is known.
     pub(crate) fn describe_since_vote(
         &self,
         server: ServerId,
@@ -207,12 +211,14 @@ impl Checkers {
         match self.leaders.get(&term) {
             // Do not blame a restart if the server has led this term. The server may have stepped
             // down without the checkers noticing, and then cleared and persisted its vote.
-            Some(leader) if leader.server == server => ", before it led that term",
+            Some(leader) if leader.server == server => {
+                ". In between, the voter was the leader of that term"
+            }
             _ if vote.incarnation == self.servers[server].incarnation => "",
             Some(leader) if leader.sent_to[server].has_accepted => {
-                ", before it followed that term's leader and before its restart"
+                ". In between, the voter followed the leader of that term and restarted"
             }
-            _ => ", before its restart",
+            _ => ". The voter restarted in between",
         }
     }
 
@@ -240,9 +246,9 @@ impl Checkers {
         let is_explained = state.held_log.shortest_append.is_some_and(|cut| !is_newer(cut));
         if let Some(cut) = state.held_log.describe_truncation(held.index).filter(|_| is_explained) {
             let message = format!(
-                "server {voter} had acknowledged {held}, but votes in term {term} for server \
-                 {candidate}, whose log {}: it has lost that entry, or does not compare logs; \
-                 {cut}",
+                "server {voter} had acknowledged {held}, but voted in term {term} for server \
+                 {candidate}, whose log {}. The voter either lost that entry or does not compare \
+                 logs. {cut}",
                 last.as_end()
             );
             return Err(Violation::new(AcknowledgedEntriesStay, message)
@@ -250,13 +256,10 @@ impl Checkers {
                 .terms([held.term, term])
                 .index(held.index));
         }
-        let voter_log = match self.servers[voter].restart_suffix() {
-            "" => format!("had {held}"),
-            restarted => format!("had {held}{restarted}"),
-        };
+        let restarted = self.servers[voter].restart_suffix();
         let message = format!(
-            "server {voter} votes in term {term} for server {candidate}, whose log {}: its own \
-             {voter_log}, which is more up to date",
+            "server {voter} voted in term {term} for server {candidate}, whose log {}. However, \
+             the voter's log was more up to date: the voter had stored {held}{restarted}",
             last.as_end()
         );
         Err(Violation::new(ElectionRestriction, message)

@@ -52,8 +52,8 @@ impl Cluster {
             Committed { servers, command: Some(command) } => {
                 let (names, verb) = (name_servers(&servers), has_or_have(servers.len()));
                 let message = format!(
-                    "expected nothing committed at index {index} yet; {names} {verb} applied \
-                     {command} there"
+                    "expected index {index} to be uncommitted, but {names} {verb} already applied \
+                     command {command} at that index"
                 );
                 Err(self.wrong_index_failure(index, message))
             }
@@ -90,7 +90,7 @@ impl Cluster {
             return Ok(committed.command);
         }
         Err(self.ctx().overdue(format!(
-            "expected {} to apply index {index}; after {:.1} s {}{}",
+            "expected {} to apply the entry at index {index}. After {:.1} s, {}{}",
             format_server_count(min_servers),
             start_time.elapsed().as_secs_f64(),
             committed.describe(&self.connected()),
@@ -168,7 +168,7 @@ impl Cluster {
                     min_servers as u32,
                     hashes::entry_hash(started.index, command),
                     format_args!(
-                        "{command} at index {} is on {}",
+                        "command {command} at index {} is applied on {}",
                         started.index,
                         format_server_count(min_servers)
                     ),
@@ -186,9 +186,11 @@ impl Cluster {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
         Err(self.ctx().overdue(
             match safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&connected)) {
-                Some(cause) => format!("{cause}; so {servers} do not agree within {waited:.1} s"),
+                Some(cause) => format!(
+                    "expected {servers} to apply a new command within {waited:.1} s. Cause: {cause}"
+                ),
                 None => format!(
-                    "expected {servers} to agree on command {command}; after {waited:.1} s {}",
+                    "expected {servers} to apply command {command} within {waited:.1} s. {}",
                     attempts.describe(self, since),
                 ),
             },
@@ -246,8 +248,8 @@ impl Cluster {
         let command = command.into();
         self.submit(leader, &command).ok_or_else(|| {
             self.ctx().failure(format!(
-                "expected server {leader}, which claimed leadership, to accept command {command}; \
-                 it refused"
+                "server {leader} claimed to be the leader, but then refused to accept command \
+                 {command}"
             ))
         })
     }
@@ -268,8 +270,9 @@ impl Cluster {
             _ => format!("{first} to {last}"),
         };
         let command = command.into();
-        let message =
-            format!("expected command {command} at index {range}; it is at index {index}");
+        let message = format!(
+            "expected command {command} at log index {range}, but the command is at index {index}"
+        );
         Err(if index > *last {
             self.wrong_index_failure(index, message)
         } else {
@@ -289,17 +292,17 @@ impl Committed {
     /// of the `connected` servers have not.
     pub(super) fn describe(&self, connected: &[ServerId]) -> String {
         let Some(command) = &self.command else {
-            return "no server has applied that index".to_owned();
+            return "no server has applied an entry at that index".to_owned();
         };
         let count = self.servers.len();
         let has_not_applied = |server: &&ServerId| !self.servers.contains(server);
         let others: Vec<ServerId> = connected.iter().filter(has_not_applied).copied().collect();
         let others = match others.len() {
             0 => String::new(),
-            count => format!("; {} {} not", name_servers(&others), has_or_have(count)),
+            count => format!(", but {} {} not", name_servers(&others), has_or_have(count)),
         };
         format!(
-            "{} {} applied {command} there{others}",
+            "{} {} applied command {command} at that index{others}",
             format_server_count(count),
             has_or_have(count)
         )
@@ -321,19 +324,25 @@ impl Attempts {
                 (reason, Some((server, term)))
                     if reason.is_empty() && connected.contains(&server) =>
                 {
-                    format!(", not even server {server}, elected in term {term}")
+                    format!(
+                        ". Even server {server}, which was elected leader in term {term}, did not \
+                         accept the command"
+                    )
                 }
                 (reason, _) => reason,
             };
-            return format!("none of {} has accepted it{reason}", name_servers(&connected));
+            return format!(
+                "The test submitted the command to {}, but no server accepted it{reason}",
+                name_servers(&connected)
+            );
         };
         let accepted = match self.accepted_count {
-            1 => format!("server {server} has accepted it"),
-            n => format!("it was accepted {n} times, last by server {server}"),
+            1 => format!("Server {server} accepted the command"),
+            n => format!("The command was accepted {n} times, most recently by server {server}"),
         };
         let reason = cluster.unapplied_reason(*index, seen, since);
         let description = seen.describe(&connected);
-        format!("{accepted} at index {index} in term {term}, and {description}{reason}")
+        format!("{accepted} at index {index} in term {term}. So far, {description}{reason}")
     }
 }
 
@@ -366,13 +375,17 @@ mod tests {
         };
         let all = [0, 1, 2, 3, 4];
         for (committed, connected, expected) in [
-            (applied_by(&[]), &all[..], "no server has applied that index"),
-            (applied_by(&all), &all, "5 servers have applied 100 there"),
-            (applied_by(&[0, 1, 2, 4]), &all, "4 servers have applied 100 there; server 3 has not"),
+            (applied_by(&[]), &all[..], "no server has applied an entry at that index"),
+            (applied_by(&all), &all, "5 servers have applied command 100 at that index"),
+            (
+                applied_by(&[0, 1, 2, 4]),
+                &all,
+                "4 servers have applied command 100 at that index, but server 3 has not",
+            ),
             (
                 applied_by(&[2]),
                 &all[..3],
-                "1 server has applied 100 there; servers 0 and 1 have not",
+                "1 server has applied command 100 at that index, but servers 0 and 1 have not",
             ),
         ] {
             assert_eq!(committed.describe(connected), expected);

@@ -18,10 +18,11 @@ const MAX_REQUESTS_PER_VOTER: u64 = 250;
 
 /// Descriptions of the steps of the [`lost_ballots`] workload.
 pub const LOST_BALLOTS_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers",
-    "2. Crash the leader, and lose every reply for 10 s",
-    "3. Warn if candidates ask only once a term, or more often than every 40 ms",
-    "4. Stop losing replies, and agree on two servers",
+    "1. Commit a command on three servers",
+    "2. Crash the leader, and drop every RPC reply for 10 s",
+    "3. Warn if candidates never resend their vote requests, or resend them more often than every \
+     40 ms",
+    "4. Stop dropping replies, and commit a command on the two running servers",
 ];
 
 /// Crashes the leader of three servers and drops all replies, so that no election can succeed.
@@ -65,15 +66,15 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
 fn resend_warning(elections: u64, sent: u64, voters: u64) -> Option<String> {
     if elections > 0 && 2 * sent < 3 * elections * voters {
         return Some(format!(
-            "candidates do not repeat unanswered vote requests: {sent} calls were made in \
-             {elections} elections, each with {voters} others; where messages get lost, electing a \
-             leader takes long that way (§5.1)"
+            "candidates do not resend unanswered vote requests, so elections are slow when \
+             messages are lost. The candidates sent only {sent} requests in {elections} elections, \
+             with {voters} peers each. Resend a vote request if it gets no reply (§5.1)"
         ));
     }
     (sent > voters * MAX_REQUESTS_PER_VOTER).then(|| {
         format!(
-            "servers repeat unanswered calls without a pause: {sent} calls were made in {} s, to \
-             {voters} others each",
+            "servers resend unanswered requests without a pause. They sent {sent} requests in {} \
+             s, with {voters} peers each. Wait a short time before you resend a request",
             REPLY_LOSS_DURATION.as_secs()
         )
     })
@@ -87,12 +88,15 @@ mod tests {
     fn once_a_term_is_too_seldom_and_each_millisecond_too_often() {
         let seldom = resend_warning(20, 43, 2).unwrap();
         assert!(seldom.starts_with(
-            "candidates do not repeat unanswered vote requests: 43 calls were made in 20 "
+            "candidates do not resend unanswered vote requests, so elections are slow when \
+             messages are lost. The candidates sent only 43 requests in 20 "
         ));
         assert_eq!(resend_warning(20, 60, 2), None);
         assert_eq!(resend_warning(0, 60, 2), None, "nobody stood");
         assert_eq!(resend_warning(20, 500, 2), None);
         let often = resend_warning(0, 501, 2).unwrap();
-        assert!(often.starts_with("servers repeat unanswered calls without a pause: 501 calls "));
+        assert!(often.starts_with(
+            "servers resend unanswered requests without a pause. They sent 501 requests "
+        ));
     }
 }

@@ -26,12 +26,14 @@ enum NewTermCause {
 
 /// Descriptions of the steps of the [`votes`] workload.
 pub const VOTES_STEPS: &[&str] = &[
-    "1. Agree on five servers",
-    "2. Hold back a follower's vote request, crash it and another, and let the other three elect a \
-     leader",
-    "3. Let one of them enter a later term, and crash it after its first, second or third save",
-    "4. Restart it, and let that follower ask in the term in which it has voted",
-    "5. Bring all servers back, and agree on five",
+    "1. Commit a command on five servers",
+    "2. Delay a follower's vote request, crash that follower and a second follower, and let the \
+     other three servers elect a leader",
+    "3. Make a server that voted enter a later term, and crash that server after it saves its \
+     state once, twice or three times",
+    "4. Restart the crashed voter, and let the delayed candidate request a vote for the term in \
+     which the voter has already voted",
+    "5. Restart the crashed servers, reconnect all servers, and commit a command on all five",
 ];
 
 /// Checks on five servers that a voter saves its term and its vote together.
@@ -138,11 +140,12 @@ enum LogChange {
 
 /// Descriptions of the steps of the [`entries`] workload.
 pub const ENTRIES_STEPS: &[&str] = &[
-    "1. Disconnect a follower, and agree on the other two",
-    "2. Let one of the two add or replace entries, and crash it after its first, second or third \
-     save",
-    "3. Restart it with the follower alone, which lacks that command, and agree on these two",
-    "4. Agree on three servers",
+    "1. Disconnect a follower, and commit a command on the other two servers",
+    "2. Make a connected server append or replace log entries, and crash that server after it \
+     saves its state once, twice or three times",
+    "3. Restart the crashed server, connect it only to the follower that missed the command of \
+     step 1, and commit a new command on both",
+    "4. Reconnect the third server, and commit a command on all three servers",
 ];
 
 /// Checks on three servers that every save contains all committed entries.

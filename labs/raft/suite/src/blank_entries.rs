@@ -15,8 +15,8 @@ use super::Cluster;
 /// failure as a violation of a course rule.
 pub(crate) fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
     failure.message = format!(
-        "{}; a leader has added a blank entry at index {index} (§8), which is correct Raft, but \
-         this test counts indices: {remedy}",
+        "{}. A leader added a blank (no-op) entry at index {index}. Raft allows this (§8), but \
+         this test expects exact log indices. To pass, {remedy}",
         failure.message
     );
     CourseRule::NoBlankEntries.broken(failure)
@@ -26,8 +26,8 @@ pub(crate) fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy:
 /// apply the entry at `index`. That entry may be a blank (no-op) entry.
 pub(super) fn explain_skipped_blank(mut gap: Violation, index: LogIndex) -> Violation {
     gap.message = format!(
-        "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count \
-         it",
+        "{}. If the entry at index {index} is a blank (no-op) entry (§8), either apply it like any \
+         other entry, or do not count it in log indices",
         gap.message
     );
     gap.of_rule(CourseRule::EveryIndexIsApplied)
@@ -47,9 +47,12 @@ impl Cluster {
         let (safety, failure) = (&self.lab().observers.safety, self.ctx().failure(message));
         let applied = self.applied_blank_indices().into_iter().find(|blank| *blank <= index);
         match applied.or_else(|| (1..=index).find(|blank| safety.is_blank_at(*blank))) {
-            Some(blank) => {
-                explain_added_blank(failure, blank, "add none, or neither apply nor count it")
-            }
+            Some(blank) => explain_added_blank(
+                failure,
+                blank,
+                "do not add blank entries, or skip them when you apply entries and when you count \
+                 indices",
+            ),
             None => failure,
         }
     }
@@ -69,8 +72,10 @@ impl Cluster {
             return Ok(());
         }
         let command = command.into();
-        let message =
-            format!("expected command {command} at index {expected}; it is at index {index}");
+        let message = format!(
+            "expected command {command} at log index {expected}, but the command is at index \
+             {index}"
+        );
         Err(self.ctx().failure(message))
     }
 }

@@ -43,8 +43,10 @@ impl Cluster {
             format_args!("{}", Accepted { index, term, command }),
         );
         if index == 0 {
-            let message =
-                format!("server {server} accepted {command} at index 0; the first index is 1");
+            let message = format!(
+                "server {server} accepted command {command} at index 0, but log indices must start \
+                 at 1"
+            );
             self.ctx().fail(CourseRule::Numbering.broken(self.ctx().failure(message)));
         }
         self.lab().observers.on_accepted(incarnation, term_before, command, started);
@@ -80,7 +82,8 @@ impl Cluster {
         let is_reported = self.lab().observers.on_call_return();
         if !is_reported && world::elapsed().saturating_sub(start_time) > MAX_CALL_TIME.time() {
             let message = format!(
-                "server {server}: {method_name} took longer than {} s; it must return at once",
+                "server {server}: the call to `{method_name}` took longer than {} s. This method \
+                 must return immediately, so move slow work to a background thread",
                 MAX_CALL_TIME.value()
             );
             match self.lab().slow_call_severity {

@@ -16,12 +16,12 @@ use super::{Cluster, election_time};
 
 /// Descriptions of the steps of the [`churn`] workload.
 pub const CHURN_STEPS: &[&str] = &[
-    "1. Let three clients start commands until step 4",
+    "1. Start three clients that keep submitting commands",
     "2. Disconnect, restart and crash servers at random",
-    "3. Bring all servers back on a reliable network",
+    "3. Make the network reliable, restart the crashed servers, and reconnect all servers",
     "4. Stop the clients",
-    "5. Agree once more, on all servers",
-    "6. Expect every command that a client saw committed in the log",
+    "5. Commit one more command on all servers",
+    "6. Check that the log contains every command that a client saw as committed",
 ];
 
 /// Number of clients that submit commands concurrently.
@@ -77,8 +77,8 @@ pub fn churn(cluster: &Cluster) -> Result {
     match committed.iter().find(|command| !log.contains(command)) {
         None => Ok(()),
         Some(missing) => Err(cluster.ctx().failure(format!(
-            "expected the log up to index {last} to hold command {missing}, which a client saw \
-             committed; it does not"
+            "a client saw that command {missing} was committed, but the final log (up to index \
+             {last}) does not contain that command"
         ))),
     }
 }

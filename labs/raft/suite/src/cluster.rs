@@ -209,8 +209,8 @@ impl Cluster {
         self.lab().observers.on_restore(incarnation, &storage);
 
         let config = Config { peers, me: incarnation.server, persister: storage, apply };
-        let instance =
-            make(config).ok_or_else(|| self.ctx().failure("the submission has no Raft"))?;
+        let instance = make(config)
+            .ok_or_else(|| self.ctx().failure("the submission does not implement Raft"))?;
         let inspector = instance.internals.clone().map(|internals| -> Inspector {
             let (last_included_index, last_included_term) = (0, 0);
             Box::new(move || {
@@ -241,9 +241,10 @@ impl Cluster {
                 env,
             )
         };
-        let (instance, inspector) = self
-            .call_as_server(incarnation.server, "make", make)
-            .ok_or_else(|| self.ctx().failure("the submission's Raft takes no snapshots"))?;
+        let (instance, inspector) =
+            self.call_as_server(incarnation.server, "make", make).ok_or_else(|| {
+                self.ctx().failure("the submission's Raft does not implement snapshots")
+            })?;
         Ok(self.attach_rpc_server(incarnation, instance, Some(inspector)))
     }
 

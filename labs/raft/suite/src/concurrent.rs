@@ -18,8 +18,8 @@ const COMMANDS: std::ops::Range<i64> = 100..105;
 /// Descriptions of the steps of the [`concurrent_starts`] workload.
 pub const CONCURRENT_STARTS_STEPS: &[&str] = &[
     "1. Wait for a leader",
-    "2. Start five commands on the leader at once, from five threads",
-    "3. Expect all of them committed by all servers in that term",
+    "2. Submit five commands to the leader at the same time, from five threads",
+    "3. Check that all servers commit all five commands in the leader's term",
 ];
 
 /// Specifies whether the test submits an extra command before the concurrent commands.
@@ -51,8 +51,9 @@ pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
         }
     }
     Err(cluster.ctx().failure(format!(
-        "expected the term to stay the same while five commands are committed; it changed in each \
-         of {tries} tries, {} s apart, although nothing failed{}",
+        "the term must stay the same while five commands are committed, because no server or \
+         network link fails. But the term changed in each of {tries} attempts, which were {} s \
+         apart{}",
         RETRY_DELAY.as_secs(),
         cluster.no_leader_reason(since)
     )))
@@ -84,9 +85,12 @@ fn try_commit_in_term(cluster: &Cluster, leader: ServerId, term: Term) -> Result
     for (command, started) in COMMANDS.zip(responses) {
         let Some(Started { index, .. }) = started.filter(|started| started.term == term) else {
             return Err(cluster.ctx().failure(format!(
-                "expected server {leader}, which leads term {term} throughout, to accept command \
-                 {command} in it; it {}",
-                started.map_or("refused".to_string(), |entry| format!("says term {}", entry.term)),
+                "expected server {leader} to accept command {command} in term {term}, because it \
+                 was the leader of that term the whole time. Instead, {}",
+                started.map_or("the server refused the command".to_string(), |entry| format!(
+                    "the server's `start` method returned term {}",
+                    entry.term
+                )),
             )));
         };
         match cluster.wait(index, cluster.size(), Some(term))? {
@@ -97,8 +101,8 @@ fn try_commit_in_term(cluster: &Cluster, leader: ServerId, term: Term) -> Result
     match COMMANDS.map(Command::Int).find(|command| !committed.contains(command)) {
         None => Ok(true),
         Some(missing) => Err(cluster.ctx().failure(format!(
-            "expected commands 100 to 104 at the indices that the leader gave them; {missing} is \
-             missing among {}",
+            "the leader accepted commands 100 to 104, but command {missing} was not applied at any \
+             of the indices that the leader returned. The commands at those indices are {}",
             format_commands(&committed)
         ))),
     }

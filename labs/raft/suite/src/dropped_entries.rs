@@ -23,17 +23,23 @@ const UNACKNOWLEDGED_COMMANDS: usize = 4;
 
 /// Descriptions of the steps of the [`dropped_entries`] workload.
 pub const DROPPED_STEPS: &[&str] = &[
-    "1. Agree on three servers, in round 3 after 70 commands; call the leader A",
-    "2. Disconnect A amid four commands, and start a few more there, which nobody commits",
-    "3. Restart A, still disconnected, with these commands in its log",
-    "4. Agree on the two others, in round 3 also after a restart; call their leader B",
-    "5. Crash C, and reconnect A, which drops them for an entry that C lacks",
-    "6. Crash B, and restart C and A, which must not bring them back",
-    "7. Agree on A and C",
-    "8. Restart B",
-    "9. Agree without one server, and restart all",
-    "10. Hold back each new leader's entries, so that it is deposed before it commits any",
-    "11. Agree on three servers",
+    "1. Commit a command on three servers (in round 3, submit 70 commands first). Call the leader \
+     A",
+    "2. Disconnect leader A while it replicates four commands, and submit a few more commands to \
+     A, which A cannot commit",
+    "3. Restart server A, which stays disconnected and has uncommitted commands in its log",
+    "4. Commit a command on the two connected servers (in round 3, again after restarting their \
+     leader). Call their leader B and the follower C",
+    "5. Crash server C, and reconnect server A, which must replace its conflicting entries with an \
+     entry that C does not have",
+    "6. Crash server B, and restart servers A and C. Server A must not restore the entries that it \
+     discarded",
+    "7. Commit a command on servers A and C",
+    "8. Restart server B",
+    "9. Crash a follower, commit a command on the other two servers, and restart all servers",
+    "10. Delay the AppendEntries requests of each new leader, so that the leader is replaced \
+     before it commits an entry",
+    "11. Commit a command on three servers",
 ];
 
 /// Checks on three servers that a former leader permanently discards its conflicting entries, and

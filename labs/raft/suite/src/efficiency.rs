@@ -19,18 +19,19 @@ const COMMAND_COUNT: usize = 12;
 
 /// Descriptions of the steps of the [`rpc_efficiency`] workload.
 pub const RPC_EFFICIENCY_STEPS: &[&str] = &[
-    "1. Wait for the first leader: it takes 1 to 30 RPCs",
-    "2. Count the RPCs received so far",
-    "3. Start twelve commands on the leader and wait for the first eleven",
-    "4. Expect at most 42 RPCs for them, if the term did not change",
-    "5. Expect at most 60 RPCs in a second of idleness",
+    "1. Wait for the first leader, and check that the election took 1 to 30 RPCs",
+    "2. Count the RPCs that the servers have received so far",
+    "3. Submit twelve commands to the leader, and wait until all servers have applied the first \
+     eleven",
+    "4. If the term has not changed, check that the twelve commands took at most 42 RPCs",
+    "5. Leave the servers idle for 1 s, and check that they send at most 60 RPCs",
 ];
 
 /// Descriptions of the steps of the [`rpc_bytes`] workload.
 pub const RPC_BYTES_STEPS: &[&str] = &[
-    "1. Agree on a small command",
-    "2. Agree on ten commands of 5000 bytes and expect them at consecutive indices",
-    "3. Expect each command to have travelled to each server once",
+    "1. Commit a small command",
+    "2. Commit ten commands of 5000 bytes each, and check that they get consecutive log indices",
+    "3. Count the bytes sent, to check that each command was sent to each server only once",
 ];
 
 /// Number of large commands that `rpc_bytes` submits.
@@ -57,8 +58,10 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     let received = rpc_count(cluster);
     let max_rpcs = FIRST_LEADER_RPCS.count();
     if !(1..=max_rpcs).contains(&received) {
-        let message =
-            format!("expected 1 to {max_rpcs} RPCs until the first leader, got {received}");
+        let message = format!(
+            "expected the servers to need 1 to {max_rpcs} RPCs to elect the first leader, but they \
+             used {received} RPCs"
+        );
         return Err(too_many_rpcs(cluster, &FIRST_LEADER_RPCS, message));
     }
 
@@ -73,7 +76,8 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
             cluster,
             &IDLE_RPCS,
             format!(
-                "expected at most {max_rpcs} RPCs in {} s of idleness, got {idle}",
+                "expected idle servers to send at most {max_rpcs} RPCs in {} s, but they sent \
+                 {idle}. Send fewer RPCs, for example by sending heartbeats less often",
                 election_time().as_secs_f64()
             ),
         ));
@@ -89,9 +93,11 @@ fn too_many_rpcs(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
 /// requests that the servers sent, and explain how to raise the limit.
 fn limit_exceeded(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
     let sent = cluster.lab().observers.safety.with_checkers(|checkers| checkers.requests_by_kind());
-    let sent = (!sent.is_empty()).then(|| format!("since their start, the servers sent {sent}"));
+    let sent = (!sent.is_empty())
+        .then(|| format!("requests that the servers have sent since they started: {sent}"));
     let hint = format!(
-        "a course can raise this limit: `limits.{}` under [suites.ID] in grader.toml",
+        "the instructor can raise this limit by setting `limits.{}` under `[suites.ID]` in \
+         `grader.toml`",
         limit.name
     );
     Failure { details: sent.into_iter().chain([hint]).collect(), ..cluster.ctx().failure(message) }
@@ -119,8 +125,9 @@ fn commit_in_one_term(cluster: &Cluster) -> Result<u64> {
         }
     }
     Err(cluster.ctx().failure(format!(
-        "expected the term to stay the same while twelve commands are committed; it changed in \
-         each of {tries} tries, {} s apart, although nothing failed",
+        "the term must stay the same while twelve commands are committed, because no server or \
+         network link fails. But the term changed in each of {tries} attempts, which were {} s \
+         apart",
         RETRY_DELAY.as_secs()
     )))
 }
@@ -144,8 +151,8 @@ fn try_once(cluster: &Cluster) -> Result<AttemptResult> {
             Some(applied) if applied == *command => {}
             Some(applied) => {
                 return Err(cluster.ctx().failure(format!(
-                    "expected command {command} at index {index}, where the leader of term {term} \
-                     had put it; {applied} was applied there"
+                    "the leader of term {term} accepted command {command} at index {index}, but \
+                     the servers applied command {applied} at that index"
                 )));
             }
         }
@@ -162,7 +169,8 @@ fn try_once(cluster: &Cluster) -> Result<AttemptResult> {
             cluster,
             &AGREEMENT_RPCS,
             format!(
-                "expected at most {max_rpcs} RPCs for {COMMAND_COUNT} commands, got {}",
+                "expected the servers to need at most {max_rpcs} RPCs to commit {COMMAND_COUNT} \
+                 commands, but they used {} RPCs",
                 received - before
             ),
         ));
@@ -204,8 +212,8 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
         let index = cluster.agree_at_once(random_text(COMMAND_SIZE), cluster.size())?;
         if index != expected {
             let message = format!(
-                "expected a command of {COMMAND_SIZE} bytes at index {expected}; it is at index \
-                 {index}"
+                "expected the next {COMMAND_SIZE}-byte command at log index {expected}, but the \
+                 command is at index {index}"
             );
             return Err(cluster.wrong_index_failure(index, message));
         }
@@ -220,8 +228,9 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
             cluster,
             &OTHER_BYTES,
             format!(
-                "expected at most {max_bytes} bytes in RPCs for {LARGE_COMMANDS} commands of \
-             {COMMAND_SIZE} bytes each, got {sent}"
+                "the servers sent {sent} bytes in RPCs to commit {LARGE_COMMANDS} commands of \
+                 {COMMAND_SIZE} bytes each, but the limit is {max_bytes} bytes. Send each command \
+                 to each follower only once"
             ),
         )));
     }

@@ -54,7 +54,8 @@ pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result 
     let term = cluster.same_term()?;
     if term == 0 {
         return Err(cluster.ctx().failure(format!(
-            "expected a term of at least 1, since server {leader} was elected; it is 0"
+            "server {leader} was elected leader, but the servers report term 0. After an election, \
+             the term must be at least 1"
         )));
     }
 
@@ -63,8 +64,8 @@ pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result 
     let new_term = cluster.same_term()?;
     if new_term != term {
         let message = format!(
-            "expected term {term} to last, since nothing failed; after {} s it is term \
-             {new_term}{}",
+            "the term changed from {term} to {new_term} within {} s, although no server or network \
+             link failed{}",
             (2 * election_time()).as_secs_f64(),
             cluster.leader_change_reason()
         );
@@ -126,8 +127,8 @@ const LEADER_CHANGES: u32 = 8;
 pub const IN_TURN_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Disconnect the leader",
-    "3. Wait for a new leader, and agree on a command",
-    "4. Reconnect the old one, and agree on another",
+    "3. Wait for a new leader, and commit a command on the two connected servers",
+    "4. Reconnect the old leader, and commit a command on all three servers",
 ];
 
 /// Repeatedly disconnects the leader of three servers, so that former leaders must be elected
@@ -161,8 +162,8 @@ const ROUNDS: u32 = 9;
 pub const MANY_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Disconnect up to three random servers",
-    "3. Wait for a leader",
-    "4. Reconnect them",
+    "3. Wait for a leader among the connected servers",
+    "4. Reconnect the disconnected servers",
     "5. Wait for a leader",
 ];
 

@@ -186,8 +186,8 @@ impl SendTap for CrossGroupTap {
         let Self { ctx, from, to } = self;
         if [REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT].contains(&method) {
             ctx.fail(ctx.failure(format!(
-                "server {from} sends {method} to server {to}, which is in another group; give a \
-                 Raft only the peers of its own group"
+                "server {from} sent the Raft RPC `{method}` to server {to}, which belongs to a \
+                 different Raft group. Give each Raft instance only the peers of its own group"
             )));
         }
     }

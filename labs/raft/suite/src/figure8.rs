@@ -16,11 +16,14 @@ use super::agree::random_command;
 
 /// Descriptions of the steps of the [`Figure8`] workload.
 pub const FIGURE8_STEPS: &[&str] = &[
-    "1. Start a command on every server; the one that accepts leads",
-    "2. Sleep briefly in 90 % of the rounds, longer in the others",
-    "3. Let the leader fail",
-    "4. Bring one server back if fewer than a majority are up",
-    "5. Bring all servers back and agree once more, on five",
+    "1. Submit a command to every running server. A connected server that accepts its command is \
+     the leader",
+    "2. Wait for a random time: short in 90 % of the rounds, and up to 0.5 s in the other rounds",
+    "3. Crash or disconnect the leader (on an unreliable network, only in about half of the \
+     rounds)",
+    "4. If fewer than a majority of the servers are available, restart or reconnect a random \
+     server",
+    "5. Restart or reconnect all failed servers, and commit a final command on all five servers",
 ];
 
 /// The way in which the workload makes a leader fail.

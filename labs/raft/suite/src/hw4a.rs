@@ -17,14 +17,14 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "initial-election",
             course_name: "TestInitialElection4A",
-            description: "Three servers elect a leader; a term that changes while nothing fails is \
-                          a warning",
+            description: "Three servers elect a leader. The test warns if the term changes \
+                          although nothing fails",
             steps: &[
                 "1. Start three servers",
                 "2. Wait for a leader",
-                "3. Expect all servers in one term",
-                "4. Look for a changed term after two election times",
-                "5. Expect one leader",
+                "3. Check that all servers are in the same term",
+                "4. Wait 2 s (by default), and warn if the term has changed",
+                "5. Check that there is still a leader",
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
@@ -36,20 +36,20 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "re-election",
             course_name: "TestReElection4A",
-            description: "A majority replaces a lost leader and a minority elects none, whichever \
-                          server comes back",
+            description: "A majority of the servers replaces a disconnected leader, but a minority \
+                          cannot elect a leader",
             steps: &[
                 "1. Wait for a leader",
                 "2. Disconnect the leader",
                 "3. Wait for a new leader",
                 "4. Reconnect the old leader",
-                "5. Expect one leader, whichever it is",
-                "6. Disconnect the new leader and one more",
-                "7. Expect no leader",
-                "8. Reconnect one of them",
+                "5. Check that there is a leader (any server may be the leader)",
+                "6. Disconnect the current leader and one follower",
+                "7. Check that the only connected server does not become the leader",
+                "8. Reconnect the disconnected follower",
                 "9. Wait for a leader",
-                "10. Reconnect the other",
-                "11. Expect one leader, whichever it is",
+                "10. Reconnect the leader that was disconnected in step 6",
+                "11. Check that there is a leader (any server may be the leader)",
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
@@ -61,7 +61,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "many-elections",
             course_name: "TestManyElections4A",
-            description: "Seven servers have a leader whichever three of them are cut off",
+            description: "A cluster of seven servers still has a leader when up to three random \
+                          servers are disconnected",
             steps: elections::MANY_STEPS,
             run: |ctx| on_cluster(ctx, Setup::cs350(7), elections::many),
             ..Test::DEFAULT

@@ -24,7 +24,7 @@ pub const SUITE: Suite = Suite {
         test(
             "basic-agree",
             "TestBasicAgree4B",
-            "Three servers agree on three commands at the expected indices",
+            "Three servers commit three commands at the expected log indices",
             replication::WITHOUT_FAILURE_STEPS.split_at(2).0,
             |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
@@ -35,21 +35,23 @@ pub const SUITE: Suite = Suite {
         test(
             "rpc-bytes",
             "TestRPCBytes4B",
-            "Large commands travel to each server once",
+            "The leader sends each large command to each follower only once",
             RPC_BYTES_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(3), rpc_bytes),
         ),
         test(
             "fail-agree",
             "TestFailAgree4B",
-            "Two of three servers go on agreeing, and the third catches up",
+            "Two of three servers keep committing commands while a follower is disconnected. The \
+             follower catches up later",
             replication::WITH_QUORUM_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(3), replication::with_quorum),
         ),
         test(
             "fail-no-agree",
             "TestFailNoAgree4B",
-            "Two of five servers commit nothing; with the others back, agreement goes on",
+            "Nothing is committed while three of five servers are disconnected. Commits resume \
+             after they reconnect",
             replication::WITHOUT_QUORUM_STEPS,
             |ctx| {
                 on_cluster(ctx, Setup::cs350(5), |cluster| {
@@ -60,8 +62,8 @@ pub const SUITE: Suite = Suite {
         test(
             "concurrent-starts",
             "TestConcurrentStarts4B",
-            "A leader that has just accepted a command commits those that are started right after \
-             it, all in one term",
+            "The leader accepts one command and then five concurrent commands, and commits all of \
+             them in the same term",
             CONCURRENT_STARTS_STEPS,
             |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
@@ -72,29 +74,31 @@ pub const SUITE: Suite = Suite {
         test(
             "rejoin",
             "TestRejoin4B",
-            "A leader that was cut off gives up the entries that it could not commit",
+            "When a disconnected leader reconnects, it discards the entries that it could not \
+             commit",
             replication::PARTITION_RECONNECT_STEPS.split_at(8).0,
             |ctx| on_cluster(ctx, Setup::cs350(3), replication::partition_reconnect),
         ),
         test(
             "backup",
             "TestBackup4B",
-            "Servers with long tails of entries that were never committed catch up",
+            "Servers with many conflicting, uncommitted log entries catch up with the leader's log",
             replication::RECONCILE_LONG_LOGS_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(5), replication::reconcile_long_logs),
         ),
         test(
             "count",
             "TestCount4B",
-            "Elections, agreements and idleness need few RPCs, and each command is applied at the \
-             index that the leader gave it",
+            "Servers send few RPCs in elections, for commits and while idle. Each command is \
+             applied at the index that `start` returned",
             RPC_EFFICIENCY_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(3), rpc_efficiency),
         ),
         test(
             "persist1",
             "TestPersist14B",
-            "Crashed servers come back with what they had persisted, whichever servers crash",
+            "Leaders and followers recover their persisted state after a crash, and keep \
+             committing commands",
             persistence::BASIC_PERSISTENCE_STEPS,
             |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
@@ -105,29 +109,31 @@ pub const SUITE: Suite = Suite {
         test(
             "persist2",
             "TestPersist24B",
-            "Restarted followers that lag catch up with the one that is ahead",
+            "Restarted followers with outdated logs catch up with a server that has all committed \
+             entries",
             persistence::LAGGING_FOLLOWERS_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(5), persistence::recovery_with_lagging_followers),
         ),
         test(
             "persist3",
             "TestPersist34B",
-            "A restarted leader brings a committed entry to the server that was cut off",
+            "After a restart, the leader replicates a committed entry to a follower that was \
+             disconnected",
             persistence::PARTITIONED_LEADER_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(3), persistence::partitioned_leader_restarts),
         ),
         test(
             "figure8",
             "TestFigure84B",
-            "A leader commits no entry of an earlier term by counting its replicas (Figure 8 of \
-             the paper)",
+            "A leader never commits an entry from an earlier term by counting its replicas (Figure \
+             8 of the Raft paper)",
             FIGURE8_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(5), |cluster| Figure8::CS350.run(cluster)),
         ),
         test(
             "unreliable-agree",
             "TestUnreliableAgree4B",
-            "Consensus proceeds while messages are lost and delayed",
+            "The servers keep committing commands while the network drops and delays messages",
             CONCURRENT_AGREEMENTS_STEPS,
             |ctx| {
                 on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {
@@ -138,8 +144,8 @@ pub const SUITE: Suite = Suite {
         test(
             "figure8-unreliable",
             "TestFigure8Unreliable4B",
-            "Figure 8 of the paper while leaders are cut off and messages are lost, delayed and \
-             reordered. The last agreement must succeed on that network, too",
+            "Leaders disconnect as in Figure 8 of the Raft paper. Commits must succeed although \
+             messages are lost, delayed and reordered",
             FIGURE8_STEPS,
             |ctx| {
                 on_cluster(ctx, UNRELIABLE_SETUP, |cluster| Figure8::CS350_UNRELIABLE.run(cluster))
@@ -148,15 +154,16 @@ pub const SUITE: Suite = Suite {
         test(
             "reliable-churn",
             "TestReliableChurn4B",
-            "What clients saw committed stays in the log while servers come and go",
+            "Committed commands stay in the log while servers crash, restart and disconnect at \
+             random",
             CHURN_STEPS,
             |ctx| on_cluster(ctx, Setup::cs350(5), churn),
         ),
         test(
             "unreliable-churn",
             "TestUnreliableChurn4B",
-            "What clients saw committed stays in the log while servers come and go and messages \
-             are lost and delayed",
+            "Committed commands stay in the log while servers crash, restart and disconnect, and \
+             messages are lost and delayed",
             CHURN_STEPS,
             |ctx| on_cluster(ctx, UNRELIABLE_SETUP, churn),
         ),

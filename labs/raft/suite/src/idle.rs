@@ -20,10 +20,10 @@ const MAX_BUSY_PERCENT: u32 = 5;
 
 /// Descriptions of the steps of the [`idle_servers_wait`] workload.
 pub const IDLE_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers",
-    "2. Leave them alone for 10 s",
-    "3. Expect their threads to have waited for 95 % of that time",
-    "4. Agree on another",
+    "1. Commit a command on three servers",
+    "2. Leave the servers idle for 10 s",
+    "3. Check that the servers' threads slept or were blocked for at least 95 % of the idle time",
+    "4. Commit a second command",
 ];
 
 /// Checks that the threads of three idle servers sleep instead of busy-waiting.
@@ -50,15 +50,18 @@ pub fn idle_servers_wait(cluster: &Cluster) -> Result {
 /// Checks that `busy_time`, the total time that threads were running, is at most `MAX_BUSY_PERCENT`
 /// percent of the idle period.
 fn expect_mostly_idle(cluster: &Cluster, busy_time: Duration) -> Result {
-    let not_observed = (world::clock() == Clock::Real)
-        .then(|| "on the real clock it is not known whether threads wait".to_owned());
+    let not_observed = (world::clock() == Clock::Real).then(|| {
+        "the test can measure how long threads are busy only in a simulation, and this run used \
+         the real clock"
+            .to_owned()
+    });
     let is_measurable = not_observed.is_none();
     cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
     if is_measurable && busy_time > IDLE_DURATION * MAX_BUSY_PERCENT / 100 {
         let message = format!(
-            "expected the servers' threads to wait while there is nothing to do; they were busy \
-             for {:.1} % of the time, as when one of them checks again and again instead of \
-             sleeping",
+            "the servers had nothing to do, but their threads were busy for {:.1} % of the time \
+             (the limit is {MAX_BUSY_PERCENT} %). A thread probably polls in a loop without a \
+             pause. Make idle threads sleep or block",
             100.0 * busy_time.as_secs_f64() / IDLE_DURATION.as_secs_f64()
         );
         return Err(Failure { property: Some(PROPERTY.into()), ..cluster.ctx().failure(message) });

@@ -17,13 +17,13 @@ const THREAD_EXIT_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Descriptions of the steps of the [`killed_servers_end`] workload.
 pub const KILLED_STEPS: &[&str] = &[
-    "1. Start three servers anew, each watched",
-    "2. Agree on a command",
-    "3. Disconnect a follower, and start commands on the leader",
-    "4. Crash all servers in the middle of that",
-    "5. Expect all their threads to have ended after 10 s",
-    "6. Start them again, and crash them before there is a leader",
-    "7. Expect all their threads to have ended after 10 s",
+    "1. Restart all three servers, and track the threads that each server spawns",
+    "2. Commit a command on three servers",
+    "3. Disconnect a follower, and submit commands to the leader",
+    "4. Kill all servers while the leader is replicating the commands",
+    "5. Wait 10 s, and check that all threads of the killed servers have exited",
+    "6. Restart all servers, and kill them again before they elect a leader",
+    "7. Wait 10 s, and check that all threads of the killed servers have exited",
 ];
 
 /// Kills three servers and checks that all their threads exit. The servers are killed once during
@@ -70,8 +70,10 @@ pub fn all_ended(cluster: &Cluster, threads: &[Threads]) -> Result {
     thread::sleep(THREAD_EXIT_DEADLINE);
     for (server, threads) in cluster.servers().zip(threads) {
         let live_threads = threads.living();
-        let not_observed =
-            live_threads.is_none().then(|| "the servers do not report their threads".to_owned());
+        let not_observed = live_threads.is_none().then(|| {
+            "the servers' processes do not report which of their threads are still running"
+                .to_owned()
+        });
         cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
         let live_threads = live_threads.unwrap_or_default();
         if !live_threads.is_empty() {
@@ -87,8 +89,8 @@ fn leaked_threads_failure(
     live_threads: Vec<Thread>,
 ) -> Failure {
     let message = format!(
-        "expected all threads of server {server} to have ended {} s after it was killed; still \
-         alive: {}",
+        "expected all threads of server {server} to exit within {} s after the server was killed. \
+         Threads still running: {}. Make every thread exit after `kill` is called",
         THREAD_EXIT_DEADLINE.as_secs(),
         live_threads.len()
     );

@@ -42,11 +42,12 @@ impl Cluster {
             }
         }
         let expected = match self.connected().as_slice() {
-            [server] => format!("server {server} to lead"),
-            servers => format!("one leader among {}", name_servers(servers)),
+            [server] => format!("server {server} to become the leader"),
+            servers => format!("a leader among {}", name_servers(servers)),
         };
         Err(self.ctx().overdue(format!(
-            "expected {expected}; after {tries} tries ({:.1} s) none claimed leadership ({}){}",
+            "expected {expected}, but no connected server claimed to be the leader in {tries} \
+             checks over {:.1} s ({}){}",
             start_time.elapsed().as_secs_f64(),
             format_terms(&statuses),
             self.no_leader_reason(since),
@@ -85,8 +86,8 @@ impl Cluster {
     }
 
     /// Returns a suffix for a failure message that explains why the current leader started its
-    /// election, such as "; server 1 stood for election when …". The suffix is empty if the reason
-    /// is unknown.
+    /// election, such as ". Hint: server 1 started an election …". The suffix is empty if the
+    /// reason is unknown.
     pub(super) fn leader_change_reason(&self) -> String {
         let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
         reason_suffix(
@@ -102,7 +103,8 @@ impl Cluster {
         }
         let reason = self.lab().observers.safety.explain_candidacy(current);
         Err(self.ctx().overdue(format!(
-            "expected server {leader} to remain leader, but server {current} leads ({}){}",
+            "expected server {leader} to remain the leader, but server {current} is now the leader \
+             ({}){}",
             format_terms(&self.connected_statuses()),
             reason_suffix(reason),
         )))
@@ -114,7 +116,7 @@ impl Cluster {
         match statuses.first().map(|status| status.term) {
             Some(term) if statuses.iter().all(|status| status.term == term) => Ok(term),
             _ => Err(self.ctx().failure(format!(
-                "expected all connected servers in one term, but {}",
+                "expected all connected servers to be in the same term, but {}",
                 format_terms(&statuses)
             ))),
         }
@@ -126,8 +128,8 @@ impl Cluster {
         match statuses.iter().find(|status| status.is_leader) {
             None => Ok(()),
             Some(ServerStatus { server, term, .. }) => Err(self.ctx().overdue(format!(
-                "expected no leader, since {} can reach no majority; server {server} claims to \
-                 lead term {term}{}",
+                "expected no leader, because {} cannot reach a majority. But server {server} \
+                 claims to be the leader of term {term}{}",
                 name_servers(&self.connected()),
                 reason_suffix(self.lab().observers.safety.describe_leader_silence(*term)),
             ))),
@@ -174,18 +176,18 @@ impl Cluster {
     }
 }
 
-/// Formats `reason` as a suffix for a failure message, such as "; 3 elections had no winner".
-/// Returns an empty string for `None`.
+/// Formats `reason` as a suffix for a failure message, such as ". Hint: 3 elections were held, but
+/// no candidate won". Returns an empty string for `None`.
 pub(super) fn reason_suffix(reason: Option<String>) -> String {
-    reason.map_or_else(String::new, |reason| format!("; {reason}"))
+    reason.map_or_else(String::new, |reason| format!(". Hint: {reason}"))
 }
 
-/// Formats the term of each server, such as "server 0 is in term 7, server 2 in term 8".
+/// Formats the term of each server, such as "server 0 is in term 7, server 2 is in term 8".
 fn format_terms(statuses: &[ServerStatus]) -> String {
     let mut text = String::new();
     for ServerStatus { server, term, .. } in statuses {
-        let (separator, verb) = if text.is_empty() { ("", " is") } else { (", ", "") };
-        let _ = write!(text, "{separator}server {server}{verb} in term {term}");
+        let separator = if text.is_empty() { "" } else { ", " };
+        let _ = write!(text, "{separator}server {server} is in term {term}");
     }
     text
 }

@@ -13,20 +13,31 @@ macro_rules! limits {
 }
 
 limits! {
-    ELECTION_TIME = "election-s", 1.0, "seconds in which an election is over; many waits are \
-                                        multiples";
-    AGREE_TIMEOUT = "agreement-s", 10.0, "seconds for an agreement";
-    APPLY_TIMEOUT = "apply-s", 2.0, "seconds until an accepted command is applied, or started anew";
-    MAX_COMMIT_POLLS = "commit-looks", 30.0, "looks at a started command, the later ones a second \
-                                              apart";
-    MAX_LEADER_POLLS = "leader-looks", 10.0, "looks for a leader, half a second apart";
-    TRIES = "tries", 5.0, "tries of a test that an election spoils";
-    MAX_CALL_TIME = "call-s", 1.0, "seconds in which `make`, `start` and `kill` return";
-    FIRST_LEADER_RPCS = "election-rpcs", 30.0, "RPCs until the first leader, where RPCs count";
-    AGREEMENT_RPCS = "agreement-rpcs", 42.0, "RPCs for twelve commands there";
-    IDLE_RPCS = "idle-rpcs", 60.0, "RPCs in an idle second there";
-    OTHER_BYTES = "other-bytes", 50_000.0, "bytes besides the commands, where bytes are counted";
-    HEARTBEATS = "heartbeats-per-s", 10.0, "requests a second to an idle peer, in CS350's suites";
-    NEW_LEADER = "new-leader-s", 5.0, "seconds until there is a new leader, in CS350's suites";
-    STORED_BYTES = "stored-bytes", 30_000.0, "bytes that a server with snapshots may have saved";
+    ELECTION_TIME = "election-s", 1.0, "seconds that an election may take (many waits in the tests \
+        are multiples of this time)";
+    AGREE_TIMEOUT = "agreement-s", 10.0, "seconds that the servers may take to commit and apply a \
+        command, including retries";
+    APPLY_TIMEOUT = "apply-s", 2.0, "seconds that a test waits for an accepted command to be \
+        applied, before the test retries or fails";
+    MAX_COMMIT_POLLS = "commit-looks", 30.0, "maximum number of times that a test checks whether a \
+        command is applied (the later checks are about 1 s apart)";
+    MAX_LEADER_POLLS = "leader-looks", 10.0, "maximum number of times that a test checks for a \
+        leader (the checks are about 0.5 s apart)";
+    TRIES = "tries", 5.0, "maximum number of attempts in a test that starts over when the term \
+                           changes";
+    MAX_CALL_TIME = "call-s", 1.0, "seconds that a call to `make`, `start` or `kill` may take";
+    FIRST_LEADER_RPCS = "election-rpcs", 30.0, "maximum number of RPCs to elect the first leader, \
+        in tests that count RPCs";
+    AGREEMENT_RPCS = "agreement-rpcs", 42.0, "maximum number of RPCs to commit twelve commands, in \
+        tests that count RPCs";
+    IDLE_RPCS = "idle-rpcs", 60.0, "maximum number of RPCs in one idle second, in tests that count \
+        RPCs";
+    OTHER_BYTES = "other-bytes", 50_000.0, "maximum number of RPC bytes in addition to the \
+        commands themselves, in tests that count bytes";
+    HEARTBEATS = "heartbeats-per-s", 10.0, "maximum number of requests per second to an idle peer, \
+        in the CS350 suites";
+    NEW_LEADER = "new-leader-s", 5.0, "seconds that the servers may take to elect a new leader, in \
+        the CS350 suites";
+    STORED_BYTES = "stored-bytes", 30_000.0, "maximum size in bytes of the persisted state of a \
+        server that takes snapshots";
 }

@@ -37,9 +37,10 @@ const REJOIN_TIME: Duration = Duration::from_millis(400);
 /// Descriptions of the steps of the [`lost_leaders`] workload.
 pub const LOST_LEADERS_STEPS: &[&str] = &[
     "1. Wait for a leader",
-    "2. Crash it, and wait for another, for 5 s at the most",
-    "3. Restart it",
-    "4. Expect a new leader in that time after every loss; one exception is allowed",
+    "2. Crash the leader, and wait up to 5 s for a new leader",
+    "3. Restart the crashed server",
+    "4. Check that a new leader was elected within 5 s of each crash (one late election is \
+     allowed)",
 ];
 
 /// Repeatedly crashes the leader on a network whose messages take 10 to 40 ms, and checks that a
@@ -87,26 +88,31 @@ fn explain_missing_leader(
     was_leader: bool,
 ) -> String {
     if was_leader {
-        return format!("nobody was seen to lead in time{}", cluster.no_leader_reason(crash_time));
+        return format!(
+            "no server became the leader in time{}",
+            cluster.no_leader_reason(crash_time)
+        );
     }
     // The server had already stopped being the leader before the test crashed it. The message
     // therefore reports the unexpected change of leader.
     format!(
-        "server {leader} was elected, but no longer led {} s later, although no server and no \
-         message had been lost since{}",
+        "server {leader} was elected, but was no longer the leader {} s later, although no server \
+         crashed and no message was lost in that time{}",
         REJOIN_TIME.as_secs_f64(),
         cluster.leader_change_reason()
     )
 }
 
 fn late_elections_failure(cluster: &Cluster, lost: u32, late: u32, cause: &str) -> Failure {
-    let reason = cluster.lab().observers.safety.describe_refused_leader().unwrap_or_else(|| {
+    let reason = if let Some(refusal) = cluster.lab().observers.safety.describe_refused_leader() {
+        format!("Hint: {refusal}")
+    } else {
         let (min, max) = (LATENCY_LEAST.as_millis(), LATENCY.as_millis());
-        format!("Messages take {min} to {max} ms here. The last time, {cause}")
-    });
+        format!("Messages take {min} to {max} ms in this test. In the last round, {cause}")
+    };
     let message = format!(
-        "expected a new leader within {} s after one was lost, and that it stays; in {late} of \
-         {lost} rounds that was not so. {reason}",
+        "expected a stable new leader within {} s of each leader crash, but there was no such \
+         leader in {late} of {lost} rounds. {reason}",
         NEW_LEADER_DEADLINE.as_secs(),
     );
     Failure { kind: FailureKind::Liveness, ..cluster.ctx().overdue(message) }

@@ -17,13 +17,14 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "election-no-failure",
             course_name: "TestElectionNoFailurePart1",
-            description: "Three servers elect a leader, and nothing changes while nothing fails",
+            description: "Three servers elect a leader. The leader and the term stay the same \
+                          while nothing fails",
             steps: &[
                 "1. Start three servers",
                 "2. Wait for a leader",
-                "3. Expect all servers in one term",
-                "4. Expect the term unchanged after two election times",
-                "5. Expect the same leader",
+                "3. Check that all servers are in the same term",
+                "4. Wait 2 s (by default), and check that the term has not changed",
+                "5. Check that the leader has not changed",
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
@@ -35,20 +36,20 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "election-with-failure",
             course_name: "TestElectionWithFailurePart1",
-            description: "A majority replaces a lost leader; a minority elects none; a leader that \
-                          comes back, and has not stepped down, does not disturb the new one",
+            description: "Only a majority can replace a disconnected leader. If the old leader \
+                          reconnects without having stepped down, the new leader stays",
             steps: &[
                 "1. Wait for a leader",
                 "2. Disconnect the leader",
                 "3. Wait for a new leader",
                 "4. Reconnect the old leader",
-                "5. Expect the new leader to remain leader",
-                "6. Disconnect the new leader and one more",
-                "7. Expect no leader",
-                "8. Reconnect one of them",
+                "5. Check that the new leader is still the leader",
+                "6. Disconnect the current leader and one follower",
+                "7. Check that the only connected server does not become the leader",
+                "8. Reconnect the disconnected follower",
                 "9. Wait for a leader",
-                "10. Reconnect the other",
-                "11. Expect the leader to remain leader",
+                "10. Reconnect the leader that was disconnected in step 6",
+                "11. Check that the leader elected in step 9 is still the leader",
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {

@@ -19,7 +19,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "consensus-no-failure",
             course_name: "TestConsensusNoFailurePart2",
-            description: "Five servers agree on three commands at the expected indices",
+            description: "Five servers commit three commands at the expected log indices",
             steps: replication::WITHOUT_FAILURE_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(5), |cluster| {
@@ -31,7 +31,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "consensus-with-quorum",
             course_name: "TestConsensusWithQuorumPart2",
-            description: "Two of three servers go on agreeing, and the third catches up",
+            description: "Two of three servers keep committing commands while a follower is \
+                          disconnected. The follower catches up later",
             steps: replication::WITH_QUORUM_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), replication::with_quorum),
             ..Test::DEFAULT
@@ -39,8 +40,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "consensus-without-quorum",
             course_name: "TestConsensusWithoutQuorumPart2",
-            description: "Two of five servers commit nothing; with the others back, agreement \
-                          goes on",
+            description: "Nothing is committed while three of five servers are disconnected. \
+                          Commits resume after they reconnect",
             steps: replication::WITHOUT_QUORUM_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(5), |cluster| {
@@ -52,7 +53,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "concurrent-consensus",
             course_name: "TestConcurrentConsensusPart2",
-            description: "A leader commits commands that are started at once, all in one term",
+            description: "The leader commits five concurrently submitted commands, all in the same \
+                          term",
             steps: CONCURRENT_STARTS_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
@@ -64,7 +66,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "partition-reconnect",
             course_name: "TestPartitionReconnectPart2",
-            description: "A leader that was cut off gives up the entries that it could not commit",
+            description: "When a disconnected leader reconnects, it discards the entries that it \
+                          could not commit",
             steps: replication::PARTITION_RECONNECT_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
@@ -77,7 +80,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "reconcile-long-logs",
             course_name: "TestReconcileLongLogsPart2",
-            description: "Servers with long tails of entries that were never committed catch up",
+            description: "Servers with many conflicting, uncommitted log entries catch up with the \
+                          leader's log",
             steps: replication::RECONCILE_LONG_LOGS_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), replication::reconcile_long_logs),
             ..Test::DEFAULT
@@ -85,7 +89,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "rpc-efficiency",
             course_name: "TestRpcEfficiencyPart2",
-            description: "Elections, agreements and idleness need few RPCs",
+            description: "The servers send few RPCs when they elect a leader, when they commit \
+                          commands, and while they are idle",
             steps: RPC_EFFICIENCY_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), rpc_efficiency),
             ..Test::DEFAULT

@@ -21,8 +21,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "basic-persistence",
             course_name: "TestBasicPersistencePart3",
-            description: "Crashed servers come back with what they had persisted, whichever \
-                          servers crash",
+            description: "Leaders and followers recover their persisted state after a crash, and \
+                          keep committing commands",
             steps: BASIC_PERSISTENCE_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
@@ -34,7 +34,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "recovery-with-lagging-followers",
             course_name: "TestRecoveryWithLaggingFollowersPart3",
-            description: "Restarted followers that lag catch up with the one that is ahead",
+            description: "Restarted followers with outdated logs catch up with a server that has \
+                          all committed entries",
             steps: LAGGING_FOLLOWERS_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), recovery_with_lagging_followers),
             ..Test::DEFAULT
@@ -42,8 +43,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "figure8",
             course_name: "TestFigure8Part3",
-            description: "A leader commits no entry of an earlier term by counting its replicas \
-                          (Figure 8 of the paper)",
+            description: "A leader never commits an entry from an earlier term by counting its \
+                          replicas (Figure 8 of the Raft paper)",
             steps: FIGURE8_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), |cluster| Figure8::COMP385.run(cluster)),
             ..Test::DEFAULT

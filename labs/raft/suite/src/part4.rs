@@ -21,7 +21,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "unreliable",
             course_name: "TestUnreliablePart4",
-            description: "Consensus proceeds while messages are lost and delayed",
+            description: "The servers keep committing commands while the network drops and delays \
+                          messages",
             steps: CONCURRENT_AGREEMENTS_STEPS,
             run: |ctx| {
                 on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {
@@ -33,8 +34,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "unreliable-figure8",
             course_name: "TestUnreliableFigure8Part4",
-            description: "Figure 8 of the paper while messages are lost, delayed and reordered. \
-                          The last agreement must succeed on that network, too",
+            description: "Leaders crash as in Figure 8 of the Raft paper. The last commit must \
+                          succeed although messages are lost, delayed and reordered",
             steps: FIGURE8_STEPS,
             run: |ctx| {
                 on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {

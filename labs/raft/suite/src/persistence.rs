@@ -34,18 +34,18 @@ impl RestartAll {
 
 /// Descriptions of the steps of the [`basic_persistence`] workload.
 pub const BASIC_PERSISTENCE_STEPS: &[&str] = &[
-    "1. Agree on three servers",
+    "1. Commit a command on three servers",
     "2. Restart all servers",
-    "3. Agree on three servers",
+    "3. Commit a command on three servers",
     "4. Restart the leader",
-    "5. Agree on three servers",
+    "5. Commit a command on three servers",
     "6. Disconnect the leader",
-    "7. Agree on two servers",
-    "8. Restart the old leader and wait until it has caught up",
+    "7. Commit a command on the two connected servers",
+    "8. Restart the old leader, and wait until it has applied the command that it missed",
     "9. Disconnect a follower",
-    "10. Agree on two servers",
-    "11. Restart the follower",
-    "12. Agree on three servers",
+    "10. Commit a command on the two connected servers",
+    "11. Restart and reconnect the disconnected follower",
+    "12. Commit a command on three servers",
 ];
 
 /// Checks that three servers still reach agreement after restarts. The test restarts all servers,
@@ -94,16 +94,16 @@ pub fn basic_persistence(cluster: &Cluster, restart: RestartAll) -> Result {
 
 /// Descriptions of the steps of the [`recovery_with_lagging_followers`] workload.
 pub const LAGGING_FOLLOWERS_STEPS: &[&str] = &[
-    "1. Agree on five servers; call the leader A, and the others B to E",
-    "2. Disconnect B and C",
-    "3. Agree on A, D and E",
-    "4. Disconnect A, D and E",
-    "5. Restart B and C",
-    "6. Leave B and C time to elect one of them",
-    "7. Restart D, which is ahead of them",
-    "8. Agree on B, C and D",
-    "9. Reconnect A and E, which catch up in the next round",
-    "10. Agree on five servers",
+    "1. Commit a command on five servers. Call the leader A, and the followers B, C, D and E",
+    "2. Disconnect followers B and C",
+    "3. Commit a command on servers A, D and E",
+    "4. Disconnect servers A, D and E",
+    "5. Restart and reconnect servers B and C, which missed the last command",
+    "6. Wait 1 s (by default) while servers B and C try to elect a leader without a majority",
+    "7. Restart and reconnect server D, which has the command that servers B and C missed",
+    "8. Commit a command on servers B, C and D",
+    "9. Reconnect servers A and E, which catch up in the next round of the test",
+    "10. Commit a command on five servers",
 ];
 
 /// Checks that five servers recover when the two followers that lag behind are the first servers to
@@ -156,14 +156,14 @@ pub fn recovery_with_lagging_followers(cluster: &Cluster) -> Result {
 
 /// Descriptions of the steps of the [`partitioned_leader_restarts`] workload.
 pub const PARTITIONED_LEADER_STEPS: &[&str] = &[
-    "1. Agree on three servers; call the leader A, and the others B and C",
-    "2. Disconnect C",
-    "3. Agree on A and B",
-    "4. Crash A and B, and reconnect C, which lacks an entry",
-    "5. Restart A",
-    "6. Agree on A and C",
-    "7. Restart B",
-    "8. Agree on three servers",
+    "1. Commit a command on three servers. Call the leader A, and the followers B and C",
+    "2. Disconnect follower C",
+    "3. Commit a command on servers A and B",
+    "4. Crash servers A and B, and reconnect server C, which missed the last command",
+    "5. Restart server A",
+    "6. Commit a command on servers A and C",
+    "7. Restart server B",
+    "8. Commit a command on three servers",
 ];
 
 /// Checks on three servers that a committed entry survives a crash. The restarted leader must form

@@ -94,7 +94,10 @@ macro_rules! call {
 
 impl<C: Contract<Call = Call, Answer = Answer>> Raft for Proxy<C> {
     fn make(_config: Config) -> Arc<Self> {
-        unreachable!("a node makes it")
+        unreachable!(
+            "`make` must not be called on a proxy, because the server's own process creates the \
+             Raft instance"
+        )
     }
 
     fn start(&self, command: Command) -> Option<Started> {
@@ -135,7 +138,10 @@ impl<C: Contract<Call = Call, Answer = Answer>> Process for Proxy<C> {
 
 impl<C: Contract<Call = Call, Answer = Answer>> RaftInternals for Proxy<C> {
     fn build(_state: State) -> Self {
-        unreachable!("a node builds it")
+        unreachable!(
+            "`build` must not be called on a proxy, because the server's own process builds the \
+             Raft instance"
+        )
     }
 
     fn state(&self) -> State {
@@ -147,7 +153,8 @@ impl<C: Contract<Call = Call, Answer = Answer>> RaftInternals for Proxy<C> {
         let Some(unchanged) = log.get(..kept) else {
             let sent = log.len();
             self.server.contract_violated(&format!(
-                "it refers to {kept} log entries, but has sent only {sent}"
+                "the server reported that its first {kept} log entries are unchanged, but it had \
+                 reported only {sent} entries before"
             ));
         };
         let log = [unchanged, &state.log].concat();

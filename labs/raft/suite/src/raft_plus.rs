@@ -44,8 +44,7 @@ const fn setup(servers: usize) -> Setup {
 /// The `raft-plus` test suite, which covers behaviour that the course suites do not test.
 pub const SUITE: Suite = Suite {
     id: "raft-plus",
-    title: "Beyond the published suites: isolation, restarts during elections, threads that wait \
-            and end, waste",
+    title: "Extra Raft tests: partitions, restarts during elections, thread usage and efficiency",
     course: "the toolkit",
     budget_s: 1000.0,
     knobs: REPLY_LOSS_NETWORK,
@@ -53,7 +52,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "missed-entries",
             course_name: "TestMissedEntriesPlus",
-            description: "Servers that are cut off apply nothing, and get what they missed later",
+            description: "Disconnected servers apply no new commands, and receive the missed \
+                          commands after they reconnect",
             steps: isolation::MISSED_ENTRIES_STEPS,
             run: |ctx| on_cluster(ctx, setup(5), isolation::missed_entries),
             ..Test::DEFAULT
@@ -61,8 +61,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "untold-commits",
             course_name: "TestUntoldCommitsPlus",
-            description: "A server that holds entries does not apply them before it is told that \
-                          they are committed",
+            description: "A server does not apply the entries in its log until it learns that they \
+                          are committed",
             steps: isolation::UNTOLD_COMMITS_STEPS,
             run: |ctx| on_cluster(ctx, setup(5), isolation::untold_commits),
             ..Test::DEFAULT
@@ -70,8 +70,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "lonely-terms",
             course_name: "TestLonelyTermsPlus",
-            description: "Servers that no message reaches enter new terms only to stand for \
-                          election, one at a time",
+            description: "A server that receives no messages increases its term only when it \
+                          starts an election, and only by 1",
             steps: isolation::LONELY_TERMS_STEPS,
             run: |ctx| on_cluster(ctx, setup(7), isolation::lonely_terms),
             ..Test::DEFAULT
@@ -79,8 +79,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "minority",
             course_name: "TestMinorityPlus",
-            description: "A leader without a majority commits nothing, and learns nothing of what \
-                          the majority does",
+            description: "A leader in a minority partition commits nothing, and does not apply the \
+                          commands that the majority commits",
             steps: isolation::MINORITY_STEPS,
             run: |ctx| on_cluster(ctx, setup(5), isolation::minority),
             ..Test::DEFAULT
@@ -88,8 +88,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "no-majority",
             course_name: "TestNoMajorityPlus",
-            description: "Three parts of a cluster, none of them a majority, elect nobody and \
-                          commit nothing",
+            description: "When the cluster is split into three partitions without a majority, no \
+                          leader is elected and nothing is committed",
             steps: isolation::NO_MAJORITY_STEPS,
             run: |ctx| on_cluster(ctx, setup(5), isolation::no_majority),
             ..Test::DEFAULT
@@ -97,7 +97,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "halves",
             course_name: "TestHalvesPlus",
-            description: "Half of an even number of servers is no majority",
+            description: "Two of four servers are not a majority, so they cannot elect a leader or \
+                          commit a command",
             steps: isolation::NO_MAJORITY_STEPS,
             run: |ctx| on_cluster(ctx, setup(4), isolation::no_majority),
             ..Test::DEFAULT
@@ -105,7 +106,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "one-server",
             course_name: "TestOneServerPlus",
-            description: "A single server leads, commits, and keeps its log when it restarts",
+            description: "A cluster with only one server elects that server, commits commands, and \
+                          keeps its log after a restart",
             steps: small::ONE_SERVER_STEPS,
             run: |ctx| on_cluster(ctx, setup(1), small::one_server),
             ..Test::DEFAULT
@@ -113,7 +115,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "two-servers",
             course_name: "TestTwoServersPlus",
-            description: "Neither of two servers leads or commits without the other",
+            description: "In a cluster of two servers, one server alone cannot win an election or \
+                          commit a command",
             steps: small::TWO_SERVERS_STEPS,
             run: |ctx| on_cluster(ctx, setup(2), small::two_servers),
             ..Test::DEFAULT
@@ -121,8 +124,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "lost-answers",
             course_name: "TestLostAnswersPlus",
-            description: "While every reply is lost, nothing is committed and nobody is elected, \
-                          although all requests arrive",
+            description: "While the network delivers all requests but drops all replies, no leader \
+                          is elected and nothing is committed",
             steps: isolation::LOST_ANSWERS_STEPS,
             run: |ctx| on_cluster(ctx, setup(5), isolation::lost_answers),
             ..Test::DEFAULT
@@ -130,7 +133,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "two-clusters",
             course_name: "TestTwoClustersPlus",
-            description: "A second cluster in the same process knows nothing of the first",
+            description: "Two clusters in the same process do not share any state",
             steps: isolation::TWO_CLUSTERS_STEPS,
             run: |ctx| isolation::two_clusters(ctx, setup(3)),
             ..Test::DEFAULT
@@ -138,8 +141,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "leaders-in-turn",
             course_name: "TestLeadersInTurnPlus",
-            description: "Leaders are cut off again and again, so that former leaders must lead \
-                          again",
+            description: "A former leader can become the leader again. The test disconnects each \
+                          new leader, eight times in a row",
             steps: elections::IN_TURN_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), elections::in_turn),
             ..Test::DEFAULT
@@ -147,8 +150,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "lost-leaders",
             course_name: "TestLostLeadersPlus",
-            description: "Three servers soon elect a new leader, although slow messages make votes \
-                          split",
+            description: "Three servers quickly replace a crashed leader, even though network \
+                          latency causes split votes",
             steps: lost_leaders::LOST_LEADERS_STEPS,
             knobs: Some(WIDE_AREA_NETWORK),
             run: |ctx| on_cluster(ctx, setup(3), lost_leaders::lost_leaders),
@@ -157,8 +160,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "lost-leaders-of-seven",
             course_name: "TestLostLeadersOfSevenPlus",
-            description: "Seven servers soon elect a new leader, although slow messages make votes \
-                          split",
+            description: "Seven servers quickly replace a crashed leader, even though network \
+                          latency causes split votes",
             steps: lost_leaders::LOST_LEADERS_STEPS,
             knobs: Some(WIDE_AREA_NETWORK),
             run: |ctx| on_cluster(ctx, setup(7), lost_leaders::lost_leaders),
@@ -167,7 +170,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "restarts-in-elections",
             course_name: "TestRestartsInElectionsPlus",
-            description: "A server that has voted restarts, and meets a candidate of the same term",
+            description: "A server that votes and then restarts does not vote for a second \
+                          candidate in the same term",
             steps: persistence::ELECTIONS_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), persistence::restarts_in_elections),
@@ -176,8 +180,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "restarts-in-new-terms",
             course_name: "TestRestartsInNewTermsPlus",
-            description: "A server that has just heard of a later term restarts, and is still in \
-                          that term",
+            description: "A server that restarts right after it learns of a later term is still in \
+                          that term after the restart",
             steps: remembered::NEW_TERMS_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), remembered::new_terms),
             ..Test::DEFAULT
@@ -185,8 +189,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "restarts-among-candidates",
             course_name: "TestRestartsAmongCandidatesPlus",
-            description: "A voter restarts between the ballots of four candidates, and keeps its \
-                          term and its vote",
+            description: "A server keeps its term and its vote when it restarts between the vote \
+                          requests of four candidates",
             steps: remembered::MANY_CANDIDATES_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(5), remembered::many_candidates),
@@ -195,8 +199,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "restarts-right-after",
             course_name: "TestRestartsRightAfterPlus",
-            description: "A server restarts right after it did something, and knows what it had to \
-                          save before",
+            description: "A server keeps its persistent state when it restarts right after an \
+                          action, such as voting or accepting entries",
             steps: remembered::RIGHT_AFTER_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup { situations: true, ..setup(5) }, remembered::right_after)
@@ -206,7 +210,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "dropped-entries",
             course_name: "TestDroppedEntriesPlus",
-            description: "A former leader drops conflicting entries for good, and keeps the others",
+            description: "A former leader permanently discards its conflicting log entries, and \
+                          keeps all its other entries",
             steps: persistence::DROPPED_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), persistence::dropped_entries),
@@ -215,7 +220,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "votes-between-saves",
             course_name: "TestVotesBetweenSavesPlus",
-            description: "A server that crashes between two saves has its vote, or a later term",
+            description: "A server that crashes between two saves of its state restarts either \
+                          with its vote or in a later term",
             steps: between_saves::VOTES_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(5), between_saves::votes),
@@ -224,7 +230,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "entries-between-saves",
             course_name: "TestEntriesBetweenSavesPlus",
-            description: "A server that crashes between two saves has every committed entry",
+            description: "A server that crashes between two saves of its state still has all its \
+                          committed entries after the restart",
             steps: between_saves::ENTRIES_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), between_saves::entries),
@@ -233,8 +240,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "figure8-steered",
             course_name: "TestFigure8SteeredPlus",
-            description: "An entry of an earlier term that a majority holds is not applied, since \
-                          the next leader may replace it",
+            description: "An entry from an earlier term is not applied just because a majority \
+                          stores it. The next leader may replace that entry",
             steps: steered::FIGURE8_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), steered::figure8),
@@ -243,7 +250,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "deposed-leader",
             course_name: "TestDeposedLeaderPlus",
-            description: "A deposed leader commits nothing with a follower of its successor",
+            description: "An old leader cannot commit entries by replicating them to a follower of \
+                          the new leader",
             steps: steered::DEPOSED_LEADER_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), steered::deposed_leader),
@@ -252,7 +260,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "second-candidate",
             course_name: "TestSecondCandidatePlus",
-            description: "A candidate that comes late to an election does not win it a second time",
+            description: "A candidate whose vote requests arrive late does not become a second \
+                          leader in the same term",
             steps: steered::SECOND_CANDIDATE_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(3), steered::second_candidate),
@@ -261,7 +270,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "late-entries",
             course_name: "TestLateEntriesPlus",
-            description: "An AppendEntries that arrives after later ones cuts nothing from the log",
+            description: "A delayed AppendEntries request does not remove newer entries from the \
+                          follower's log",
             steps: stale_state::LATE_ENTRIES_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), stale_state::late_entries),
             ..Test::DEFAULT
@@ -269,7 +279,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "returning-leader",
             course_name: "TestReturningLeaderPlus",
-            description: "A leader that is elected again forgets what its followers held before",
+            description: "A leader that is elected a second time resets the `matchIndex` of each \
+                          follower",
             steps: stale_state::RETURNING_LEADER_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, setup(5), stale_state::returning_leader),
@@ -278,7 +289,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "slow-state-machine",
             course_name: "TestSlowStateMachinePlus",
-            description: "Slow state machines hold up nothing else",
+            description: "A state machine that applies commands slowly does not block the rest of \
+                          Raft, so the leader stays the same",
             steps: slow::SLOW_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), slow::slow_state_machine),
             ..Test::DEFAULT
@@ -286,7 +298,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "killed-servers-end",
             course_name: "TestKilledServersEndPlus",
-            description: "All threads of a killed server end",
+            description: "All threads of a server exit after the server is killed",
             steps: killed::KILLED_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), killed::killed_servers_end),
             ..Test::DEFAULT
@@ -294,7 +306,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "idle-servers-wait",
             course_name: "TestIdleServersWaitPlus",
-            description: "Threads that have nothing to do sleep",
+            description: "The threads of idle servers sleep or block instead of busy-waiting",
             steps: idle::IDLE_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), idle::idle_servers_wait),
             ..Test::DEFAULT
@@ -302,7 +314,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "lost-ballots",
             course_name: "TestLostBallotsPlus",
-            description: "Warns if candidates do not repeat unanswered vote requests, or repeat \
+            description: "Warns if candidates do not resend unanswered vote requests, or resend \
                           them without a pause",
             steps: ballots::LOST_BALLOTS_STEPS,
             run: |ctx| on_cluster(ctx, setup(3), ballots::lost_ballots),
@@ -311,7 +323,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "prompt-entries",
             course_name: "TestPromptEntriesPlus",
-            description: "Warns if entries wait for the next heartbeat",
+            description: "Warns if the leader waits for the next heartbeat before it sends new \
+                          entries",
             steps: waste::PROMPT_STEPS,
             knobs: Some(LOW_LATENCY_NETWORK),
             run: |ctx| on_cluster(ctx, setup(3), waste::prompt_entries),
@@ -320,7 +333,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "entries-travel-once",
             course_name: "TestEntriesTravelOncePlus",
-            description: "Warns if entries that are still on their way are sent again",
+            description: "Warns if the leader resends entries while an earlier request with those \
+                          entries is still in flight",
             steps: waste::ONCE_STEPS,
             knobs: Some(LOW_LATENCY_NETWORK),
             run: |ctx| on_cluster(ctx, setup(3), waste::entries_travel_once),
@@ -329,8 +343,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "absent-follower",
             course_name: "TestAbsentFollowerPlus",
-            description: "Warns if a server that does not answer is sent all that it misses again \
-                          and again",
+            description: "Warns if the leader resends all missing entries to a disconnected \
+                          follower too often",
             steps: waste::ABSENT_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::absent_follower),
             ..Test::DEFAULT
@@ -338,7 +352,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "waiting-calls",
             course_name: "TestWaitingCallsPlus",
-            description: "Warns if calls to a server that does not answer pile up without limit",
+            description: "Warns if a server keeps spawning threads for RPCs to a peer that does \
+                          not reply",
             steps: waste::WAITING_STEPS,
             knobs: Some(HANGING_NETWORK),
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),

@@ -59,16 +59,18 @@ const ROUNDS: u32 = 6;
 
 /// Descriptions of the steps of the [`new_terms`] workload.
 pub const NEW_TERMS_STEPS: &[&str] = &[
-    "1. Agree on three servers",
-    "2. Crash a follower; every other time, agree without it",
-    "3. Restart the leader, so that the other two have a later term",
-    "4. Lose every reply, and start the follower, which hears of that term",
-    "5. Restart it at once: it is still in that term",
-    "6. Stop losing replies, and agree on three servers",
-    "7. Disconnect the leader until there is another",
-    "8. Let it call the others, who answer that there is a later term",
-    "9. Let the others call it; it answers in that term",
-    "10. Restart it: it is still in that term",
+    "1. Commit a command on three servers",
+    "2. Crash a follower. In every second round, commit a command without that follower",
+    "3. Restart the leader, so that the two running servers move to a later term",
+    "4. Drop all RPC replies, and restart the crashed follower, which learns the new term from a \
+     request",
+    "5. Restart the follower again immediately, and check that it is still in the new term",
+    "6. Stop dropping replies, and commit a command on three servers",
+    "7. Disconnect the leader, and wait for a new leader",
+    "8. Let the old leader send requests to the other servers, so that it learns the new term from \
+     their replies",
+    "9. Let the other servers send requests to the old leader, so that it replies in the new term",
+    "10. Restart the old leader, and check that it is still in the new term",
 ];
 
 /// Checks on three servers that a new term survives a restart. A server learns of the term from a
@@ -142,12 +144,14 @@ const RESTART_DELAY_MS: std::ops::RangeInclusive<u64> = 10..=130;
 
 /// Descriptions of the steps of the [`many_candidates`] workload.
 pub const MANY_CANDIDATES_STEPS: &[&str] = &[
-    "1. Agree on five servers",
-    "2. Crash one, and agree on the other four",
-    "3. Let four of them, including that one, ask only the fifth for its vote",
-    "4. Restart the fifth again and again, and sometimes one of the others",
-    "5. Heal the network, and agree on five servers",
-    "6. Restart a voter, and let a candidate ask it whose log is shorter, or longer but older",
+    "1. Commit a command on five servers",
+    "2. Crash a follower, and commit a command on the other four servers",
+    "3. Restart the crashed follower. Let that follower and three other servers request votes only \
+     from the fifth server (the voter)",
+    "4. Restart the voter many times, and sometimes restart one of the four candidates",
+    "5. Restore all network links, and commit a command on five servers",
+    "6. Restart a voter, and let a candidate with an outdated log (shorter, or longer with an \
+     older last term) request its vote",
 ];
 
 /// Checks on five servers that a voter keeps its term and its vote across restarts. Four servers
@@ -205,10 +209,11 @@ const RIGHT_AFTER_ROUNDS: u32 = 40;
 
 /// Descriptions of the steps of the [`right_after`] workload.
 pub const RIGHT_AFTER_STEPS: &[&str] = &[
-    "1. Agree on five servers",
-    "2. Restart the leader, or start a command",
-    "3. Restart the next server that stands, votes, refuses, takes entries or wins, at that moment",
-    "4. Agree on five servers",
+    "1. Commit a command on five servers",
+    "2. Restart the leader, or submit a command to the leader",
+    "3. Restart a server right after it starts an election, votes, rejects a request, accepts \
+     entries or becomes the leader",
+    "4. Commit a command on five servers",
 ];
 
 /// Checks on five servers that a server persists its state before other servers can observe that

@@ -11,10 +11,12 @@ use crate::{Cluster, election_time, filters};
 
 /// Descriptions of the steps of the [`restarts_in_elections`] workload.
 pub const ELECTIONS_STEPS: &[&str] = &[
-    "1. Agree on three servers",
-    "2. Restart two of them, which reach only the third, and hold back its replies",
-    "3. Let one of them get the third's vote, restart the third, and let the other ask",
-    "4. Mend the links, and agree on three servers",
+    "1. Commit a command on three servers",
+    "2. Restart both followers so that they can reach only the third server (the voter), and delay \
+     the voter's replies",
+    "3. Let one candidate get the voter's vote, restart the voter, and let the second candidate \
+     request a vote too",
+    "4. Restore all network links, and commit a command on three servers",
 ];
 
 /// Checks on three servers that a vote survives a restart. Two servers are candidates in the same
@@ -100,13 +102,16 @@ fn request_votes_in_turn(
 
 /// Descriptions of the steps of the [`second_candidate`] workload.
 pub const SECOND_CANDIDATE_STEPS: &[&str] = &[
-    "1. Agree on three servers",
-    "2. Let both followers stand in the same term, and hold back their vote requests",
-    "3. Deliver one to the third server, which may have heard of that term before",
-    "4. Deliver the other: at once, after a restart, or after a vote in a later term",
-    "5. Bring all servers back, and agree on three",
-    "6. Hold back the vote request of one follower, and let the other two elect a leader",
-    "7. Let that follower ask the leader and its voter, before and after a restart",
+    "1. Commit a command on three servers",
+    "2. Let both followers start an election in the same term, and delay their vote requests",
+    "3. Deliver the first candidate's vote request to the third server (the voter), which may \
+     already be in the candidate's term",
+    "4. Deliver the second candidate's vote request immediately, or after the voter restarts, or \
+     after the voter votes in a later term",
+    "5. Restart the crashed servers, reconnect all servers, and commit a command on all three",
+    "6. Delay the vote request of one follower, and let the other two servers elect a leader",
+    "7. Deliver the delayed vote request to the new leader and to the server that voted for that \
+     leader, before and after they restart",
 ];
 
 /// Describes what has happened to the voter before it receives the second vote request.

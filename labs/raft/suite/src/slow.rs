@@ -14,11 +14,11 @@ const COMMAND_COUNT: i64 = 4;
 
 /// Descriptions of the steps of the [`slow_state_machine`] workload.
 pub const SLOW_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers",
-    "2. Let every state machine take 1.5 s for a command",
-    "3. Start four commands on the leader",
-    "4. Expect the same leader in the same term, while they are applied",
-    "5. Expect all of them applied",
+    "1. Commit a command on three servers",
+    "2. Slow down every state machine, so that applying a command takes 1.5 s",
+    "3. Submit four commands to the leader",
+    "4. Check that the leader and the term do not change while the four commands are applied",
+    "5. Check that all servers apply all four commands",
 ];
 
 /// Checks that a slow state machine does not block the rest of Raft. The test uses three servers,
@@ -37,7 +37,7 @@ pub fn slow_state_machine(cluster: &Cluster) -> Result {
     for command in commands.clone() {
         if cluster.submit(leader, &Command::from(command)).is_none() {
             return Err(cluster.ctx().failure(format!(
-                "expected server {leader}, which leads, to accept command {command}"
+                "server {leader} was the leader, but it refused to accept command {command}"
             )));
         }
     }
@@ -49,8 +49,9 @@ pub fn slow_state_machine(cluster: &Cluster) -> Result {
         let new_term = cluster.same_term()?;
         if new_term != term {
             return Err(cluster.ctx().failure(format!(
-                "expected term {term} to last while commands are applied slowly, since nothing \
-                 else happens; it is term {new_term}"
+                "the term changed from {term} to {new_term} while the state machines applied \
+                 commands slowly, although no server or network link failed. A slow state machine \
+                 must not block the rest of Raft"
             )));
         }
     }

@@ -15,10 +15,10 @@ const RESTARTS: u32 = 3;
 
 /// Descriptions of the steps of the [`one_server`] workload.
 pub const ONE_SERVER_STEPS: &[&str] = &[
-    "1. Wait for the only server to lead, by its own vote",
-    "2. Agree on a command, which nobody else has to store",
+    "1. Wait until the only server elects itself as the leader",
+    "2. Commit a command on the only server, which is a majority by itself",
     "3. Restart the server",
-    "4. Agree on another command, behind those before",
+    "4. Commit a new command, and check that it comes after the earlier commands in the log",
 ];
 
 /// Checks that a single server elects itself, commits commands, and keeps its log across restarts.
@@ -51,13 +51,13 @@ fn commit_nth_command(cluster: &Cluster, nth: LogIndex) -> Result {
 
 /// Descriptions of the steps of the [`two_servers`] workload.
 pub const TWO_SERVERS_STEPS: &[&str] = &[
-    "1. Agree on a command on two servers",
-    "2. Disconnect the follower, and start a command on the leader",
-    "3. Expect nobody to commit it",
-    "4. Connect the follower again, and agree on two servers",
+    "1. Commit a command on both servers",
+    "2. Disconnect the follower, and submit a command to the leader",
+    "3. Check that no server commits the command, because the leader has no majority",
+    "4. Reconnect the follower, and commit a command on both servers",
     "5. Crash the leader",
-    "6. Expect no leader",
-    "7. Restart it, and agree on two servers",
+    "6. Check that the remaining server does not become the leader",
+    "7. Restart the crashed server, and commit a command on both servers",
 ];
 
 /// Checks that a server in a cluster of two can neither commit a command nor win an election

@@ -22,10 +22,12 @@ const LOST_ENTRIES: usize = 12;
 
 /// Descriptions of the steps of the [`late_entries`] workload.
 pub(crate) const LATE_ENTRIES_STEPS: &[&str] = &[
-    "1. Agree on three servers, and disconnect one follower",
-    "2. Hold back one AppendEntries to the other, and let it get a later entry",
-    "3. Deliver the late request, disconnect the leader, and agree on the two followers",
-    "4. Agree on three servers",
+    "1. Commit a command on three servers, and disconnect one follower",
+    "2. Delay one AppendEntries request to the connected follower, and let that follower receive a \
+     newer entry first",
+    "3. Disconnect the leader, deliver the delayed AppendEntries request, and commit a command on \
+     the two followers",
+    "4. Commit a command on three servers",
 ];
 
 /// Checks on three servers that a delayed AppendEntries does not truncate a follower's log. A
@@ -84,12 +86,15 @@ fn deliver_late_append(cluster: &Cluster, has_entry: bool) -> Result<bool> {
 
 /// Descriptions of the steps of the [`returning_leader`] workload.
 pub(crate) const RETURNING_LEADER_STEPS: &[&str] = &[
-    "1. Agree on five servers; call the leader A",
-    "2. Cut A and B off from the others, start commands on A, and hold back the last reply of B",
-    "3. Agree on the other three, and then with A, which replaces those commands",
-    "4. Let A win an election, and disconnect C and D",
-    "5. Start a command on A, which only E gets, and deliver the reply: nothing may be committed",
-    "6. Reconnect the others, and agree on five servers",
+    "1. Commit a command on five servers. Call the leader A, and the followers B, C, D and E",
+    "2. Partition servers A and B from the other servers, submit commands to leader A, and delay \
+     B's last reply",
+    "3. Commit a command on servers C, D and E. Then reconnect server A, which must replace its \
+     uncommitted entries, and commit again",
+    "4. Let server A win an election, and disconnect servers C and D",
+    "5. Submit a command to leader A, which can reach only server E. Deliver server B's delayed \
+     reply, and check that the command is not committed",
+    "6. Reconnect servers B, C and D, and commit a command on five servers",
 ];
 
 /// Checks on five servers that a leader resets its match indices when it is elected a second time.

@@ -22,12 +22,14 @@ const ROUNDS: u32 = 3;
 
 /// Descriptions of the steps of the [`figure8`] workload.
 pub const FIGURE8_STEPS: &[&str] = &[
-    "1. Agree on three servers; call the leader A",
-    "2. Disconnect A, and start a command there",
-    "3. Wait for a new leader B, disconnect it, and start another command there",
-    "4. Reconnect A, which is elected and copies its old entry to C, but must not commit it",
-    "5. Disconnect A and reconnect B, which is elected and replaces that entry; agree on B and C",
-    "6. Reconnect A, and agree on three servers",
+    "1. Commit a command on three servers. Call the leader A",
+    "2. Disconnect leader A, and submit a command to A",
+    "3. Wait for a new leader (server B), disconnect B, and submit a different command to B",
+    "4. Reconnect server A, which is elected again and replicates its old entry to server C. \
+     Server A must not commit that entry",
+    "5. Disconnect server A, and reconnect server B, which is elected and overwrites A's old \
+     entry. Commit a command on servers B and C",
+    "6. Reconnect server A, and commit a command on three servers",
 ];
 
 /// Drives three servers through Figure 8 of the Raft paper. A faulty leader commits an entry of an
@@ -39,7 +41,9 @@ pub fn figure8(cluster: &Cluster) -> Result {
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
         if round > ROUNDS {
-            cluster.ctx().at("Restart A with a long log that no other server has");
+            cluster.ctx().at(
+                "Restart leader A while its log contains many entries that no other server has",
+            );
             return figure8_with_long_log(cluster, a);
         }
 
@@ -93,12 +97,16 @@ fn figure8_with_long_log(cluster: &Cluster, leader: ServerId) -> Result<bool> {
 
 /// Descriptions of the steps of the [`deposed_leader`] workload.
 pub const DEPOSED_LEADER_STEPS: &[&str] = &[
-    "1. Let a deposed leader with a longer log accept a heartbeat, and hold back its reply",
-    "2. Start a command that reaches nobody, and deliver the reply: nothing may be committed",
-    "3. Agree on three servers; call the leader A",
-    "4. Hold back an entry of A, disconnect A, wait for a new leader B, and agree on B and C",
-    "5. Disconnect B, reconnect A, and let its entries reach C, which must refuse them",
-    "6. Reconnect B, and agree on three servers",
+    "1. Let a former leader with a longer log accept a heartbeat from the new leader, and delay \
+     the reply",
+    "2. Disconnect the new leader, submit a command to it, and deliver the delayed reply. The \
+     command must not be committed",
+    "3. Commit a command on three servers. Call the leader A",
+    "4. Delay an entry from leader A, disconnect A, wait for a new leader (server B), and commit a \
+     command on servers B and C",
+    "5. Disconnect leader B, and reconnect the old leader A. Server C must reject the entries that \
+     A sends",
+    "6. Reconnect server B, and commit a command on three servers",
 ];
 
 /// Checks that a deposed leader cannot commit entries by replicating them to a follower of the new

@@ -76,7 +76,8 @@ impl Cluster {
         let since = labrt::world::elapsed();
         self.wait_for_new_leader(term, SLOW_ELECTION_DEADLINE, SHORT_WAIT).ok_or_else(|| {
             self.ctx().overdue(format!(
-                "expected {} to elect a leader after term {term} within {} s{}",
+                "expected {} to elect a leader in a term later than {term}, but no such leader was \
+                 elected within {} s{}",
                 name_servers(&self.connected()),
                 SLOW_ELECTION_DEADLINE.as_secs(),
                 self.no_leader_reason(since),

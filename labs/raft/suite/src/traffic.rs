@@ -108,7 +108,10 @@ impl HandleTap for IncomingTap {
         let ticket = self.observers.on_handler_start(self.receiver, &request);
         let answer = handle();
         if matches!(answer, Err(RpcError::NoMethod { .. })) && RAFT_METHODS.contains(&method) {
-            self.observers.safety.warn(format!("servers call {method}, but do not serve it"));
+            self.observers.safety.warn(format!(
+                "a server sent the RPC `{method}`, but the receiving server has no handler for \
+                 this RPC. Register a handler for `{method}`"
+            ));
         }
         let (reply, unread_reply) =
             Reply::read(&(&request).into(), answer.as_deref().ok().map(as_encoded));

@@ -13,9 +13,9 @@ const CLIENTS_PER_ROUND: u32 = 4;
 
 /// Descriptions of the steps of the [`concurrent_agreements`] workload.
 pub const CONCURRENT_AGREEMENTS_STEPS: &[&str] = &[
-    "1. Agree on 245 commands, with many clients at once",
-    "2. Wait for all clients",
-    "3. Agree once more, on all servers and a reliable network",
+    "1. Commit 245 commands, which many clients submit concurrently",
+    "2. Wait until all clients have finished",
+    "3. With the network reliable again, commit one more command on all servers",
 ];
 
 /// Specifies when the test makes the network reliable again.

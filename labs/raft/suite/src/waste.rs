@@ -21,9 +21,10 @@ pub const HANGS: Duration = Duration::from_mins(10);
 
 /// Descriptions of the steps of the [`prompt_entries`] workload.
 pub const PROMPT_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers, whose messages take up to 10 ms",
-    "2. Start three commands at once, 41 times, and wait until the leader applies them",
-    "3. Warn if half of the times they take longer than 40 ms",
+    "1. Commit a command on three servers. Each message takes up to 10 ms to arrive",
+    "2. Submit 41 batches of three commands, and measure how long the leader takes to apply each \
+     batch",
+    "3. Warn if the median time to apply a batch of commands is more than 40 ms",
 ];
 
 /// Number of latency measurements. The number is odd, so that the median is one of the
@@ -67,9 +68,9 @@ pub fn prompt_entries(cluster: &Cluster) -> Result {
     let median = times[times.len() / 2];
     if median > MAX_MEDIAN_APPLY_TIME {
         cluster.ctx().warn(format!(
-            "entries are sent late: half of the commands are applied {} ms after their start or \
-             later, although a message takes at most {} ms; a leader that does not wait for its \
-             next heartbeat needs at most {} ms",
+            "the leader sends new entries late. Half of the commands took {} ms or more to be \
+             applied, although a message takes at most {} ms. Send new entries without waiting for \
+             the next heartbeat. A command then needs at most {} ms",
             median.as_millis(),
             LATENCY.as_millis(),
             MAX_MEDIAN_APPLY_TIME.as_millis(),
@@ -89,7 +90,8 @@ fn time_to_apply(cluster: &Cluster, leader: ServerId, first: i64) -> Result<Dura
     while cluster.applied().progress()[leader] < index {
         if start_time.elapsed() > APPLY_DEADLINE {
             return Err(cluster.ctx().failure(format!(
-                "expected server {leader} to apply index {index} within {} s, since nothing fails",
+                "the leader (server {leader}) did not apply the entry at index {index} within {} \
+                 s, although no server or network link failed",
                 APPLY_DEADLINE.as_secs()
             )));
         }
@@ -107,16 +109,18 @@ fn submit_to_stable_leader(
 ) -> Result<Started> {
     cluster.submit(leader, command).ok_or_else(|| {
         cluster.ctx().failure(format!(
-            "expected server {leader} to go on leading, since nothing fails; it refused {command}"
+            "server {leader} refused command {command}, but it should still be the leader, because \
+             no server or network link failed"
         ))
     })
 }
 
 /// Descriptions of the steps of the [`entries_travel_once`] workload.
 pub const ONCE_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers, whose messages take up to 10 ms",
-    "2. Start 50 commands of 1000 bytes, one each 2 ms",
-    "3. Wait until all servers apply them, and warn if they took more than twice the bytes",
+    "1. Commit a command on three servers. Each message takes up to 10 ms to arrive",
+    "2. Submit 50 commands of 1000 bytes each, one command every 2 ms",
+    "3. Wait until all servers have applied the commands, and warn if the servers sent more than \
+     twice the necessary bytes",
 ];
 
 /// Number of commands that `entries_travel_once` submits.
@@ -147,9 +151,9 @@ pub fn entries_travel_once(cluster: &Cluster) -> Result {
     let needed = (cluster.size() as u64 - 1) * STREAM_LEN * ENTRY_SIZE as u64;
     if sent > 2 * needed {
         cluster.ctx().warn(format!(
-            "entries are sent again and again: {sent} bytes were sent for {STREAM_LEN} commands of \
-             {ENTRY_SIZE} bytes, which fit into {needed}; the network loses nothing, so what is on \
-             its way need not be sent again"
+            "the leader sends the same entries many times. The servers sent {sent} bytes for \
+             {STREAM_LEN} commands of {ENTRY_SIZE} bytes each, but {needed} bytes would be enough. \
+             This network loses no messages, so do not resend entries that are still in flight"
         ));
     }
     Ok(())
@@ -157,10 +161,11 @@ pub fn entries_travel_once(cluster: &Cluster) -> Result {
 
 /// Descriptions of the steps of the [`absent_follower`] workload.
 pub const ABSENT_STEPS: &[&str] = &[
-    "1. Agree on a command on three servers",
-    "2. Disconnect a follower, and agree on 20 commands of 5000 bytes",
-    "3. Wait for 20 s, and warn if more than 4 MB were sent",
-    "4. Connect it again, and agree on three servers",
+    "1. Commit a command on three servers",
+    "2. Disconnect a follower, and commit 20 commands of 5000 bytes each",
+    "3. Wait 20 s, and warn if the servers have sent more than 4 MB since the follower was \
+     disconnected",
+    "4. Reconnect the follower, and commit a command on three servers",
 ];
 
 /// Number of commands that are committed while the follower is disconnected.
@@ -194,9 +199,9 @@ pub fn absent_follower(cluster: &Cluster) -> Result {
     let sent = cluster.ctx().network().total_bytes() - before;
     if sent > MAX_SENT_BYTES {
         cluster.ctx().warn(format!(
-            "{sent} bytes were sent while server {follower} was away for {} s and missed \
-             {MISSED_COUNT} commands of {COMMAND_SIZE} bytes: while a server does not answer, do \
-             not send it all that it misses with every heartbeat",
+            "the servers sent {sent} bytes while server {follower} was disconnected for {} s and \
+             missed {MISSED_COUNT} commands of {COMMAND_SIZE} bytes each. If a follower does not \
+             reply, do not resend all its missing entries with every heartbeat",
             DISCONNECT_DURATION.as_secs()
         ));
     }
@@ -209,10 +214,10 @@ pub fn absent_follower(cluster: &Cluster) -> Result {
 
 /// Descriptions of the steps of the [`waiting_calls`] workload.
 pub const WAITING_STEPS: &[&str] = &[
-    "1. Start three servers anew, each watched, and agree on a command",
-    "2. Disconnect a follower; calls to it now hang for minutes",
-    "3. After 60 s, warn if a server has more than 400 threads for each that it cannot reach",
-    "4. Agree on two servers",
+    "1. Restart all three servers, track the threads that each server spawns, and commit a command",
+    "2. Disconnect a follower, so that RPCs to that follower block for minutes",
+    "3. After 60 s, warn if a server has more than 400 threads per unreachable peer",
+    "4. Commit a command on the two connected servers",
 ];
 
 /// How long the test lets unanswered calls accumulate. Ten heartbeats per second produce 600 calls
@@ -242,11 +247,15 @@ pub fn waiting_calls(cluster: &Cluster) -> Result {
         };
         if threads > MAX_THREADS_PER_PEER * unreachable {
             cluster.ctx().warn(format!(
-                "server {server} has {threads} threads after {} s in which no answer came from {}: \
-                 limit how many calls may wait, or a server that is away takes down those that \
-                 call it",
+                "server {server} has {threads} threads after {} s without a reply from {}. An \
+                 unreachable peer could make this server run out of threads. Limit the number of \
+                 RPCs that wait for a reply at the same time",
                 OUTAGE_DURATION.as_secs(),
-                if server == absent { "anybody".into() } else { format!("server {absent}") },
+                if server == absent {
+                    "any other server".into()
+                } else {
+                    format!("server {absent}")
+                },
             ));
         }
     }

@@ -212,7 +212,8 @@ impl Applied {
                 if let Some(blank) = skipped.filter(|first| (*first..message.index).all(is_blank)) {
                     violation = blank_entries::explain_skipped_blank(violation, blank);
                 } else if skipped.is_some() && self.observers.safety.compacts() {
-                    violation.message += "; to skip entries, it must first send its snapshot (§7)";
+                    violation.message += ". A server may skip entries only if it first sends a \
+                                          snapshot to its state machine (§7)";
                 }
                 self.observers.fail_on_invalid_apply(server, message.index, &violation)
             }
@@ -229,11 +230,13 @@ impl AppliedState {
         let last = self.log.progress()[server];
         let violation = |property, detail: String| {
             let message =
-                format!("server {server} restores a snapshot of index {index}{detail} (§7)");
+                format!("server {server} restored a snapshot of index {index}{detail} (§7)");
             Err(Violation::new(property, message))
         };
         if index < last {
-            let detail = format!(" after it has applied index {last}: the snapshot is stale");
+            let detail = format!(
+                ", but the server has already applied index {last}, so the snapshot is stale"
+            );
             // Report a stale snapshot as a violation of a course rule. It is not unsafe, because
             // the server would apply the same commands again and reach the same states.
             let stale = violation(Property::NoGaps, detail);
@@ -245,7 +248,7 @@ impl AppliedState {
         if data.is_some() && index > 0 && self.log.at(index).is_none() {
             return violation(
                 Property::CommitRule,
-                ", which no state machine has reached".to_owned(),
+                ", but no server has applied the snapshot's index yet".to_owned(),
             );
         }
         let commands = || self.log.commands().take(index as usize);
@@ -253,9 +256,13 @@ impl AppliedState {
             && *commands().fold(Digest::default(), Digest::after).snapshot().data != *data
         {
             let detail = match Digest::read(data).map(Digest::index) {
-                Some(other) if other != index => format!(" with the data of index {other}"),
-                _ if data.is_empty() => " without its data".to_owned(),
-                _ => " with data that no state machine has had there".to_owned(),
+                Some(other) if other != index => {
+                    format!(", but the snapshot contains the data for index {other}")
+                }
+                _ if data.is_empty() => ", but the snapshot's data is empty".to_owned(),
+                _ => ", but the snapshot's data does not match the commands that were applied up \
+                      to the snapshot's index"
+                    .to_owned(),
             };
             return violation(Property::StateMachineSafety, detail);
         }

@@ -105,30 +105,34 @@ impl Property {
     pub const fn kept_by(self) -> &'static str {
         match self {
             Self::ElectionSafety => {
-                "how votes are granted and counted, and when a leader reads its term"
+                "how votes are granted and counted, and when a leader reads its current term"
             }
-            Self::OneVoteATerm => "where the vote is granted (RequestVote), cleared and saved",
+            Self::OneVoteATerm => {
+                "the code that grants (in RequestVote), clears and persists the vote"
+            }
             Self::ElectionRestriction | Self::LeaderCompleteness => {
-                "how the RequestVote handler compares logs; where a log is cut or saved"
+                "how the RequestVote handler compares logs, and how the log is truncated and \
+                 persisted"
             }
-            Self::LeaderAppendOnly => "where a leader adds a command to its log",
+            Self::LeaderAppendOnly => "the code in which a leader appends a command to its log",
             Self::LogMatching => "how the AppendEntries handler checks and stores entries",
             Self::AcknowledgedEntriesStay => {
-                "when AppendEntries removes entries; how the log is saved and restored"
+                "when the AppendEntries handler removes entries, and how the log is persisted and \
+                 restored"
             }
             Self::StateMachineSafety => {
-                "how entries are stored, cut and committed, and read for applying"
+                "the code that stores, truncates, commits and applies log entries"
             }
             Self::CommitRule => {
-                "where that server raises its commit index, and a leader its match indices"
+                "how a server advances its commit index, and how a leader updates matchIndex"
             }
-            Self::MatchIndex => "how a leader handles the reply to an AppendEntries",
+            Self::MatchIndex => "how a leader handles a reply to AppendEntries",
             Self::NoGaps => "the code that applies committed entries",
-            Self::TermsNeverGoBack => "where the term is set, saved and restored",
+            Self::TermsNeverGoBack => "the code that sets, persists and restores the current term",
             Self::StaleTermsAreRefused | Self::LeadersAreFollowed => {
-                "how the handler of that request compares terms"
+                "how the RPC handler compares the request's term with the current term"
             }
-            Self::NothingButMessages => "global variables and files that servers share",
+            Self::NothingButMessages => "any global variables or files that the servers share",
         }
     }
 

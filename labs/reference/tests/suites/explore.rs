@@ -82,20 +82,20 @@ fn events_do_what_they_say() {
     let history = history.join("\n");
     for expected in [
         "submit: server ",
-        " accepts 1 at index 1 in term 1",
+        " accepts command 1 at index 1 in term 1",
         "disconnect leader: server ",
         "connect: server ",
         "partition leader 1: server ",
         "crash 2\n",
-        "crash 2: it is not running",
+        "crash 2: skipped, because this server is not running",
         "start: server 2",
-        "start: no server was away",
+        "start: skipped, because no matching server was down",
         "cut leader to 3: server ",
         "restart all: servers 0, 1, 2, 3 and 4",
         "restart voter: server ",
         "crash winner: ",
-        "the network heals; committed so far: ",
-        "all servers are to agree on command ",
+        "the network heals. Commands committed so far: ",
+        "all servers must now commit command ",
     ] {
         assert!(history.contains(expected), "{expected:?} is not in\n{history}");
     }
@@ -119,8 +119,16 @@ fn a_crashed_server_is_never_the_one_that_an_event_waits_for() {
 #[test]
 fn no_progress_is_a_failure_of_its_own_kind() {
     for (away, message, step) in [
-        ("", "no progress after everything has healed: ", "After everything has healed"),
-        ("; 0.5 crash 0", "no progress while a minority is away: ", "While a minority is away"),
+        (
+            "",
+            "no progress after all servers are running and connected again: ",
+            "Commit a command after all servers are running and connected again",
+        ),
+        (
+            "; 0.5 crash 0",
+            "no progress while a minority of the servers is down or disconnected: ",
+            "Commit a command while a minority of the servers is down or disconnected",
+        ),
     ] {
         let scenario: Scenario = format!("servers 3; until 1s{away}").parse().expect("a scenario");
         let failure =

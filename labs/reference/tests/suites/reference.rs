@@ -26,7 +26,10 @@ fn the_reference_passes_every_test_on_the_simulated_clock() {
                 // Skip the test that runs random scenarios, because its steps depend on the
                 // scenario.
                 if suite.needs == Some("raft") && test.id != scenario::DRAWN_TEST {
-                    assert_eq!(tally.steps.pop().as_deref(), Some("End: stop all servers"));
+                    assert_eq!(
+                        tally.steps.pop().as_deref(),
+                        Some("Stop all servers at the end of the test")
+                    );
                     assert_eq!(tally.steps, test.steps, "{}", test.course_name);
                 }
             }

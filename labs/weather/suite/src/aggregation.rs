@@ -19,8 +19,11 @@ use super::stations::{StationBehaviour, Stations};
 
 /// Time limit for the aggregator's threads to exit once nothing blocks them. One extra period is
 /// allowed, because a thread may be sleeping until the end of a batch.
-pub(super) const THREAD_EXIT_LIMIT: Limit =
-    Limit::new("end-s", 2.0, "seconds in which threads end");
+pub(super) const THREAD_EXIT_LIMIT: Limit = Limit::new(
+    "end-s",
+    2.0,
+    "seconds, in addition to one period, that the aggregator's threads may take to exit",
+);
 /// Interval between two checks of whether the aggregator's threads have exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -144,8 +147,9 @@ impl<'a> Aggregation<'a> {
     pub(super) fn receive_delayed_report(&mut self) -> Result<(), Failure> {
         let Some(report) = self.host.report(TOLERANCE.time()) else {
             return Err(self.ctx.overdue(format!(
-                "expected the report of batch {} to wait for its reader, {} after the start; there \
-                 was none",
+                "the test read the report of batch {} late, {} after the start, but no report was \
+                 waiting on the channel `out`. The aggregator must keep offering each report until \
+                 the reader receives it",
                 self.report_count,
                 format_duration(self.elapsed())
             )));
@@ -168,14 +172,15 @@ impl<'a> Aggregation<'a> {
         while self.report_count < total {
             let Some(report) = self.host.report(2 * self.period) else {
                 return Err(self.ctx.overdue(format!(
-                    "expected the report of batch {}; none came within {}",
+                    "the aggregator did not send the report of batch {} within {}",
                     self.report_count,
                     format_duration(2 * self.period)
                 )));
             };
             if report.batch != self.report_count {
                 return Err(self.ctx.failure(format!(
-                    "expected the report of batch {}, saw that of {}",
+                    "expected the report of batch {}, but the aggregator sent the report of batch \
+                     {}",
                     self.report_count, report.batch
                 )));
             }
@@ -193,15 +198,19 @@ impl<'a> Aggregation<'a> {
         let since_last = received_at.elapsed.saturating_sub(self.last_report_at.elapsed);
         let (due, deviation) = if received_at.idle_since(self.last_report_at) > self.period + slack
         {
-            ("a period after the one before", "late")
+            (
+                "A report must arrive at most one period after the previous report (for batch 0, \
+                 after the start)",
+                "late",
+            )
         } else if since_start + slack < batch_end {
-            ("when its batch is over", "early")
+            ("A report must not arrive before the end of its batch", "early")
         } else {
             return Ok(());
         };
         Err(self.ctx.failure(format!(
-            "the report of batch {batch} came {deviation}: expected it {due}, with periods of {}; \
-             it came {} after the one before and {} after the start",
+            "the report of batch {batch} arrived too {deviation}. {due}. The period is {}. The \
+             test waited {} for this report, which arrived {} after the start",
             format_duration(self.period),
             format_duration(since_last),
             format_duration(since_start)
@@ -218,21 +227,23 @@ impl<'a> Aggregation<'a> {
         let batch = self.report_count;
         if report.batch != batch {
             let actual = report.batch;
-            return Err(self
-                .ctx
-                .failure(format!("expected the report of batch {batch}, saw that of {actual}")));
+            return Err(self.ctx.failure(format!(
+                "expected the report of batch {batch}, but the aggregator sent the report of batch \
+                 {actual}"
+            )));
         }
         if let Some(id) = self.stations.uncalled_stations(batch).first() {
             return Err(self.ctx.failure(format!(
-                "expected each station to be asked once for batch {batch}; station {id} was not \
-                 asked"
+                "the aggregator did not query station {id} for batch {batch}. Call \
+                 `get_weather_data` exactly once for each station in each batch"
             )));
         }
         if !expected.accepts(report.value) {
             let value = report.value;
-            return Err(self
-                .ctx
-                .failure(format!("batch {batch} is reported as {value:.3}; expected {expected}")));
+            return Err(self.ctx.failure(format!(
+                "the aggregator reported the wrong average {value:.3} for batch {batch}. The \
+                 expected value is {expected}"
+            )));
         }
         self.report_count += 1;
         Ok(())
@@ -254,16 +265,17 @@ impl<'a> Aggregation<'a> {
         let timeout = (2 * self.period).max(Duration::from_secs(1));
         let Ok(returned_at) = self.return_receiver.recv_timeout(timeout) else {
             return Err(self.ctx.overdue(format!(
-                "expected the aggregator to return at once when it is told to quit; it had not \
-                 returned {} later",
+                "the aggregator had not returned {} after the quit signal. The aggregator must \
+                 return immediately when a message arrives on `quit`, even while it is waiting or \
+                 sending a report",
                 format_duration(timeout)
             )));
         };
         if returned_at.idle_since(quit_at) > self.latency_probe.slack() {
             let delay = format_duration(returned_at.elapsed.saturating_sub(quit_at.elapsed));
             return Err(self.ctx.failure(format!(
-                "expected the aggregator to return at once when it is told to quit; it returned \
-                 {delay} later"
+                "the aggregator returned {delay} after the quit signal. The aggregator must return \
+                 immediately when a message arrives on `quit`, even in the middle of a batch"
             )));
         }
         Ok(())
@@ -273,7 +285,8 @@ impl<'a> Aggregation<'a> {
     pub(super) fn expect_no_report(&self) -> Result<(), Failure> {
         match self.host.report(2 * self.period) {
             Some(report) => Err(self.ctx.failure(format!(
-                "expected no report after quit; the report of batch {} came",
+                "the aggregator sent the report of batch {} after the quit signal. No report may \
+                 be sent after a message arrives on `quit`",
                 report.batch
             ))),
             None => Ok(()),
@@ -287,8 +300,9 @@ impl<'a> Aggregation<'a> {
         let deadline = Instant::now() + self.period + THREAD_EXIT_LIMIT.time();
         let live_threads = loop {
             let live_threads = self.host.threads();
-            let not_observed =
-                live_threads.is_none().then(|| "its threads are not known".to_owned());
+            let not_observed = live_threads
+                .is_none()
+                .then(|| "the test cannot list the aggregator's threads in this run".to_owned());
             if live_threads.as_ref().is_none_or(Vec::is_empty) {
                 self.ctx.record_check(PropertyCheck::new(NO_LEAK_PROPERTY, 1, not_observed));
                 return Ok(());
@@ -301,8 +315,9 @@ impl<'a> Aggregation<'a> {
         let live_count = live_threads.len();
         let noun = if live_count == 1 { "thread" } else { "threads" };
         let failure = self.ctx.failure(format!(
-            "{live_count} {noun} of the aggregator can never end: quit was sent, every station has \
-             answered, and nobody reads its channels any more"
+            "{live_count} {noun} of the aggregator did not exit, although the quit signal was sent \
+             and every station has answered. Check for a thread that loops forever, or that blocks \
+             on a channel that is no longer read"
         ));
         Err(Failure { details: told(&[live_threads], world::elapsed()), ..failure })
     }

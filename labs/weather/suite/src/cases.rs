@@ -37,15 +37,16 @@ pub(super) const BLOCKED_STEPS: &[&str] = &[WAIT_STEP, QUIT_STEP];
 /// Step descriptions of the tests in which the scheduler delays threads.
 pub(super) const HELD_UP_STEPS: &[&str] = &[HELD_UP_STEP];
 
-const HELD_UP_STEP: &str = "Take 40 reports, while stations answer around the end of each batch, \
-                       and threads are held up for milliseconds: expect one for each batch";
-const OBSERVE_STEP: &str = "Take each report: expect the next batch, in time, with one question to \
-                       each station and the average of the answers that came in time";
-const COUNT_STEP: &str = "Expect as many reports as there were periods";
-const QUIT_STEP: &str =
-    "Quit: expect it to return at once, no further report, and no thread left over";
-const SLOW_READ_STEP: &str = "Take each report when it has waited for most of a period";
-const WAIT_STEP: &str = "Take no report until one waits";
+const HELD_UP_STEP: &str = "Expect one report for each of 40 batches, while threads are randomly \
+    delayed and stations answer near the end of each batch";
+const OBSERVE_STEP: &str = "Receive each report. Check its batch number, arrival time and average, \
+    and check that each station was queried once";
+const COUNT_STEP: &str = "Check that the aggregator sent one report per period";
+const QUIT_STEP: &str = "Send the quit signal. Expect the aggregator to return immediately, send \
+                         no more reports, and leave no thread running";
+const SLOW_READ_STEP: &str =
+    "Receive each report late, after the report has been ready for most of a period";
+const WAIT_STEP: &str = "Wait until the first report is ready, but do not receive the report";
 
 fn course_setup(station_count: usize, period: Duration) -> Setup {
     Setup { station_count, period, behaviour: course_behaviour(period) }
@@ -182,7 +183,8 @@ fn observe_count_and_quit(ctx: &Context, solution: Solution, setup: &Setup) -> R
     let message = || {
         let (observed, period) = (format_duration(OBSERVATION_TIME), format_duration(setup.period));
         format!(
-            "expected {expected} reports within {observed}, one a period of {period}; saw {reports}"
+            "expected {expected} reports within {observed} (one report every {period}), but the \
+             aggregator sent {reports}"
         )
     };
     match reports.cmp(&expected) {

@@ -56,12 +56,28 @@ impl fmt::Display for ExpectedAverage {
         let plural = |count| if count == 1 { "answer" } else { "answers" };
         let average = self.required.iter().sum::<f64>() / count as f64;
         match count {
-            0 => write!(f, "NaN, since no answer came in time")?,
-            _ => write!(f, "{average:.3}, the average of {count} {}", plural(count))?,
+            0 if !self.optional.is_empty() => {
+                let optional = self.optional.len();
+                return write!(
+                    f,
+                    "the average of any subset of the answers that may count for this batch \
+                     ({optional} in total), or NaN if no answer is counted"
+                );
+            }
+            0 => write!(f, "NaN, because no station answered in time")?,
+            _ => write!(
+                f,
+                "{average:.3}, the average of the {count} {} that arrived in time",
+                plural(count)
+            )?,
         }
         match self.optional.len() {
             0 => Ok(()),
-            extra => write!(f, " ({extra} more came at the very end, which may count or not)"),
+            extra => write!(
+                f,
+                ". Answers at the very end of a batch may be included or left out, and this batch \
+                 had {extra} of them"
+            ),
         }
     }
 }
@@ -80,7 +96,10 @@ mod tests {
         assert!(three_required.accepts(61.0 / 3.0));
         assert!(!three_required.accepts(61.0 / 4.0));
         assert!(!three_required.accepts(f64::NAN));
-        assert_eq!(three_required.to_string(), "20.333, the average of 3 answers");
+        assert_eq!(
+            three_required.to_string(),
+            "20.333, the average of the 3 answers that arrived in time"
+        );
     }
 
     #[test]
@@ -88,7 +107,7 @@ mod tests {
         let no_answers = expected(&[], &[]);
         assert!(no_answers.accepts(f64::NAN));
         assert!(!no_answers.accepts(0.0));
-        assert_eq!(no_answers.to_string(), "NaN, since no answer came in time");
+        assert_eq!(no_answers.to_string(), "NaN, because no station answered in time");
     }
 
     #[test]

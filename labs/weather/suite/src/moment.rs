@@ -6,8 +6,11 @@ use labrt::time::Duration;
 use labrt::world;
 
 /// Time by which a report may be late on the real clock. The default value comes from the course.
-pub(super) const TOLERANCE: Limit =
-    Limit::new("tolerance-s", 0.08, "seconds that a report may be late on the real clock");
+pub(super) const TOLERANCE: Limit = Limit::new(
+    "tolerance-s",
+    0.08,
+    "maximum seconds by which a report may be late on the real clock",
+);
 
 /// A timestamp on the real or the simulated clock.
 ///

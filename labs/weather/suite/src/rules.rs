@@ -15,9 +15,10 @@ use super::aggregation::{Aggregation, Setup};
 use super::source::{self, SourceScan};
 use super::stations::course_behaviour;
 
-const READ_STEP: &str = "Read the solution: expect no lock that bypasses the runtime";
+const READ_STEP: &str =
+    "Search the aggregator's code, and expect no lock that is not from `labrt::sync`";
 const WATCH_STEP: &str =
-    "Watch it for three batches: expect correct reports, and only locks that it may take";
+    "Run the aggregator for three batches. Check its reports, and check whether it takes a lock";
 const PERIOD: Duration = Duration::from_millis(800);
 const OBSERVATION_TIME: Duration = Duration::from_millis(2_500);
 /// Name of the property that the lock rule tests check.
@@ -29,7 +30,7 @@ const MAX_LISTED_LOCKS: usize = 10;
 pub(super) const CHANNELS: Test = test(
     "channels-no-lock",
     "TestNoLockChannels",
-    "Takes no lock",
+    "The channel-based aggregator takes no lock",
     &[READ_STEP, WATCH_STEP],
     |ctx| check_lock_rule(ctx, Solution::Channels),
 );
@@ -38,7 +39,7 @@ pub(super) const CHANNELS: Test = test(
 pub(super) const MUTEX: Test = test(
     "mutex-a-lock",
     "TestALockMutex",
-    "Takes a lock, and only locks of labrt::sync",
+    "The lock-based aggregator takes a lock, and uses only locks from `labrt::sync`",
     &[READ_STEP, WATCH_STEP],
     |ctx| check_lock_rule(ctx, Solution::Mutex),
 );
@@ -54,7 +55,8 @@ fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
     match scan_result {
         SourceScan::Clean => {}
         SourceScan::Unknown(reason) => ctx.warn(format!(
-            "it is not known whether it takes a lock that bypasses the runtime: {reason}"
+            "cannot check whether the aggregator uses a lock that is not from `labrt::sync`: \
+             {reason}"
         )),
         SourceScan::Found(locations) => return Err(foreign_lock_failure(ctx, &locations)),
     }
@@ -64,15 +66,18 @@ fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
     aggregation.observe_until(OBSERVATION_TIME)?;
     aggregation.quit()?;
     let locked_at = host.locked_at();
-    let not_observed = locked_at.is_none().then(|| "its locks are not known".to_owned());
+    let not_observed = locked_at
+        .is_none()
+        .then(|| "the test cannot see which locks the aggregator takes in this run".to_owned());
     ctx.record_check(PropertyCheck::new(LOCK_PROPERTY, 1, not_observed));
     match (solution, locked_at) {
         (Solution::Channels, Some(Some(location))) => Err(ctx.failure(format!(
-            "expected the solution with channels to take no lock; it takes one at {location}"
+            "the channel-based aggregator takes a lock at {location}. This aggregator must not use \
+             locks. Pass the data through channels instead"
         ))),
         (Solution::Mutex, Some(None)) => Err(ctx.failure(
-            "expected the solution with locks to take a lock of labrt::sync; it took none in three \
-             batches",
+            "the lock-based aggregator took no lock from `labrt::sync` during three batches. \
+             Protect the shared data with `labrt::sync::Mutex`",
         )),
         _ => Ok(()),
     }
@@ -81,8 +86,9 @@ fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
 fn foreign_lock_failure(ctx: &Context, locations: &[String]) -> Failure {
     let first = locations.first().map_or("", String::as_str);
     let mut failure = ctx.failure(format!(
-        "it uses a lock that bypasses the runtime, {first}: the solution with locks must use those \
-         of labrt::sync, the one with channels none"
+        "the aggregator uses a lock that is not from `labrt::sync` ({first}). In the lock-based \
+         aggregator, use only locks from `labrt::sync`. In the channel-based aggregator, use no \
+         lock at all"
     ));
     failure.details = locations.iter().take(MAX_LISTED_LOCKS).cloned().collect();
     failure

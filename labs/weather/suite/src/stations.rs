@@ -103,7 +103,8 @@ impl Stations {
     fn record_call(&self, ctx: &Context, id: usize, batch: usize) -> usize {
         if id >= self.station_count {
             ctx.fail(ctx.failure(format!(
-                "station {id} was asked for batch {batch}, but there are only stations 0 to {}",
+                "the aggregator queried station {id} for batch {batch}, but that station does not \
+                 exist. The station IDs are 0 to {}",
                 self.station_count - 1
             )));
         }
@@ -115,7 +116,8 @@ impl Stations {
         drop(calls);
         if let Some(earlier_call) = earlier_call {
             ctx.fail(ctx.failure(format!(
-                "station {id} was asked twice for batch {batch}: at {} and at {}",
+                "the aggregator queried station {id} twice for batch {batch}, at {} and at {}. \
+                 Call `get_weather_data` exactly once for each station in each batch",
                 format_duration(earlier_call.called_at.elapsed),
                 format_duration(called_at.elapsed)
             )));

@@ -41,8 +41,8 @@ const DONE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Error message for a worker that must run the `credit` application, if the submission does not
 /// provide that application.
-const MISSING_CREDIT_APP: &str =
-    "the submission has no application of its own: add it with `Submission::credit`";
+const MISSING_CREDIT_APP: &str = "the submission does not provide the `credit` application. \
+    Register your application with `Submission::credit`";
 
 /// The unique name of the MapReduce contract.
 pub const KIND: &str = "map-reduce";

@@ -68,7 +68,11 @@ impl RemoteApplication {
                 Ok(Part::Emitted(pairs)) => pairs.iter().for_each(|(key, value)| emit(key, value)),
                 Ok(Part::Returned(value)) => break Ok(value),
                 Ok(Part::Refused(reason)) => break Err(reason.into()),
-                Err(_) => break Err("the test no longer answers".into()),
+                Err(_) => {
+                    break Err("lost the connection to the test program, which runs the map and \
+                               reduce functions"
+                        .into());
+                }
             }
         };
         self.pending_calls.lock().remove(&number);
@@ -89,7 +93,9 @@ impl RemoteApplication {
         let number = sender.call_count;
         self.pending_calls.lock().insert(number, answer_sender);
         let result = sender.judge.send(&Call { number, function });
-        result.map_err(|error| format!("cannot ask the test: {error}"))?;
+        result.map_err(|error| {
+            format!("cannot send a map or reduce call to the test program: {error}")
+        })?;
         Ok((number, answers))
     }
 }

@@ -31,7 +31,9 @@ pub(crate) fn bench(args: BenchArgs) -> Result {
     if sorted_output_lines(&folder.path().join("a"))?
         != sorted_output_lines(&folder.path().join("b"))?
     {
-        return Err(CommandError::failed("the two do not have the same output"));
+        return Err(CommandError::failed(
+            "`mapreduce sequential` and `mapreduce run` produced different output",
+        ));
     }
     let ratios =
         sequential_times.iter().zip(&run_times).map(|(a, b)| a.as_secs_f64() / b.as_secs_f64());
@@ -71,7 +73,9 @@ fn time_subcommand(args: &[&str], output: &Path, files: &[PathBuf]) -> Result<Du
     if status.success() {
         Ok(elapsed)
     } else {
-        Err(CommandError::failed(format!("{args:?}: {status}")))
+        Err(CommandError::failed(format!(
+            "`mapreduce` failed with the arguments {args:?} ({status})"
+        )))
     }
 }
 

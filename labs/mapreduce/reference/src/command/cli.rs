@@ -11,8 +11,8 @@ use mapreduce::{Credit, Options, WorkerOptions};
 
 use super::exit;
 
-/// Runs MapReduce jobs on this machine: a coordinator and its workers, or one process that does one
-/// task after the other.
+/// Runs MapReduce jobs on this machine, either with a coordinator and workers or sequentially in
+/// one process.
 #[derive(Debug, Parser)]
 #[command(name = "mapreduce", version, about, max_term_width = 100, after_help = exit::HELP_TEXT)]
 pub(crate) struct Cli {
@@ -24,15 +24,15 @@ pub(crate) struct Cli {
 /// The subcommands of `mapreduce`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a job: a coordinator and worker processes; leaves mr-out-0, mr-out-1, …
+    /// Run a job with a coordinator and worker processes, and write mr-out-0, mr-out-1, …
     Run(RunArgs),
-    /// Run a job one task after the other, without workers; leaves mr-out-0
+    /// Run a job sequentially in one process, and write mr-out-0
     Sequential(SequentialArgs),
-    /// Hand out the tasks of a job to workers that are started elsewhere
+    /// Run only the coordinator, which assigns tasks to workers that you start separately
     Coordinator(CoordinatorArgs),
-    /// Run tasks of a coordinator that is started elsewhere, until there are none
+    /// Run one worker for a coordinator that you start separately, until the job is done
     Worker(WorkerArgs),
-    /// Measure `run` against `sequential`; prints JSON
+    /// Compare the speed of `run` and `sequential`, and print the result as JSON
     #[command(hide = true)]
     Bench(BenchArgs),
 }
@@ -43,7 +43,7 @@ pub(crate) struct RunArgs {
     /// Which application.
     #[command(flatten)]
     pub(crate) app: AppArgs,
-    /// How many worker processes [default: one for each core]
+    /// Number of worker processes [default: one for each CPU core]
     #[arg(long, short = 'w', value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) workers: Option<u16>,
@@ -61,7 +61,7 @@ pub(crate) struct SequentialArgs {
     /// Which application.
     #[command(flatten)]
     pub(crate) app: AppArgs,
-    /// Folder for the output, which must exist; output of earlier jobs in it is removed
+    /// Existing folder for the output. The output of earlier jobs in this folder is deleted
     #[arg(long, short, value_name = "DIR", default_value = ".")]
     pub(crate) output: PathBuf,
     /// The input files
@@ -94,19 +94,19 @@ pub(crate) struct WorkerArgs {
 /// `mapreduce bench`.
 #[derive(Debug, Args)]
 pub(crate) struct BenchArgs {
-    /// Millions of bytes of text
+    /// Total size of the generated input text, in megabytes
     #[arg(long, value_name = "N", default_value_t = 100)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) megabytes: u32,
-    /// Files that hold them
+    /// Number of generated input files
     #[arg(long, value_name = "N", default_value_t = 16)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) files: u16,
-    /// How many worker processes
+    /// Number of worker processes
     #[arg(long, value_name = "N", default_value_t = 2)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) workers: u16,
-    /// How often each of the two runs, in turn
+    /// Number of times to measure each of the two commands
     #[arg(long, value_name = "N", default_value_t = 5)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) rounds: u16,
@@ -115,10 +115,11 @@ pub(crate) struct BenchArgs {
 /// The application that a process runs, and the memory for it.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct AppArgs {
-    /// The job: an application and its input
+    /// The application that provides the map and reduce functions
     #[arg(long, short, value_name = "APP")]
     pub(crate) app: App,
-    /// Memory that a process uses beside one input file, before it goes to files
+    /// Memory that each process may use before it writes data to temporary files, not counting the
+    /// current input file
     #[arg(long, value_name = "SIZE", default_value = "64MiB", value_parser = parse_memory_size)]
     pub(crate) memory: usize,
 }
@@ -133,11 +134,11 @@ impl AppArgs {
 /// The built-in applications that `--app` can select.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum App {
-    /// How often each word occurs
+    /// Count how often each word occurs
     Wc,
-    /// In which files each word occurs
+    /// List the files in which each word occurs
     Indexer,
-    /// Rows of each agency with a credit score above 400 in 2023, of tables in CSV
+    /// Count each agency's credit scores above 400 in 2023, from CSV files
     Credit,
 }
 
@@ -161,21 +162,20 @@ impl App {
 /// A job.
 #[derive(Debug, Args)]
 pub(crate) struct JobArgs {
-    /// How many reduce tasks, and so how many files of output
+    /// Number of reduce tasks, which is also the number of output files
     #[arg(long, short, value_name = "N", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) reduces: u32,
-    /// How long after it was handed out a task that is not finished goes to another worker
+    /// Time after which an unfinished task is reassigned to another worker
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_positive_duration)]
     pub(crate) reissue_after: Duration,
-    /// Give workers that would have to wait a copy of the task that another one has been running
-    /// for longest
+    /// Give each idle worker a copy of the task that has been running the longest
     #[arg(long)]
     pub(crate) backup_tasks: bool,
     /// Keep the intermediate files mr-X-Y when the job is done
     #[arg(long)]
     pub(crate) keep: bool,
-    /// The input files, each the input of one map task
+    /// The input files. Each file becomes one map task
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<PathBuf>,
 }
@@ -194,10 +194,11 @@ impl JobArgs {
 /// Where a job runs.
 #[derive(Debug, Args)]
 pub(crate) struct PlaceArgs {
-    /// Folder that all processes share, which must exist; output of earlier jobs in it is removed
+    /// Existing folder that all processes share. The output of earlier jobs in this folder is
+    /// deleted
     #[arg(long, short, value_name = "DIR", default_value = ".")]
     pub(crate) output: PathBuf,
-    /// Socket at which the coordinator listens [default: mr.sock in the output folder]
+    /// Path of the coordinator's socket [default: mr.sock in the output folder]
     #[arg(long, value_name = "PATH")]
     pub(crate) socket: Option<PathBuf>,
 }
@@ -216,16 +217,17 @@ impl PlaceArgs {
 fn parse_memory_size(text: &str) -> Result<usize, &'static str> {
     let size: ByteSize = text.parse().map_err(|_| "expected a size such as 64MiB or 2GB")?;
     if size < ByteSize::mib(1) {
-        return Err("expected at least 1MiB");
+        return Err("the memory size must be at least 1MiB");
     }
-    usize::try_from(size.as_u64()).map_err(|_| "more than this machine can address")
+    usize::try_from(size.as_u64())
+        .map_err(|_| "the memory size is larger than this machine's address space")
 }
 
 /// Parses a duration, which must be greater than zero.
 fn parse_positive_duration(text: &str) -> Result<Duration, &'static str> {
     match humantime::parse_duration(text) {
         Ok(time) if !time.is_zero() => Ok(time),
-        _ => Err("expected a time above 0, such as 10s or 500ms"),
+        _ => Err("expected a duration greater than 0, such as 10s or 500ms"),
     }
 }
 

@@ -10,10 +10,10 @@ pub(crate) const FAILURE: u8 = 1;
 
 /// The description of the exit codes that `--help` prints. Exit code 2, for an invalid command
 /// line, comes from clap.
-pub(crate) const HELP_TEXT: &str = "\
-Exit codes: 0 the job is done; 1 it has failed, or the worker has; 2 the command line is wrong;
-129, 130, 143 ended by SIGHUP, by Ctrl-C (SIGINT), by SIGTERM.
-File formats, memory and figures: docs/mapreduce.md in the toolkit.";
+pub(crate) const HELP_TEXT: &str = "Exit codes:\n  0              the job succeeded\n  \
+    1              the job or the worker failed\n  2              the command line is invalid\n  \
+    129, 130, 143  stopped by SIGHUP, SIGINT (Ctrl-C) or SIGTERM\n\nSee docs/mapreduce.md for file \
+    formats, memory use and measurements.";
 
 /// Returns the exit code for a command that was stopped by the signal `number`. The code follows
 /// the shell convention of 128 plus the signal number.

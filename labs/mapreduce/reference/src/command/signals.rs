@@ -21,7 +21,8 @@ impl Interrupt {
     /// Installs the signal handlers.
     pub(crate) fn listen() -> Result<Self> {
         let interrupt = Self { signal: Arc::default() };
-        let to_error = |error| CommandError::failed(format!("cannot listen for signals: {error}"));
+        let to_error =
+            |error| CommandError::failed(format!("cannot install the signal handlers: {error}"));
         interrupt.register().map_err(to_error)?;
         Ok(interrupt)
     }

@@ -12,7 +12,10 @@ pub(crate) fn worker(args: WorkerArgs) -> Result {
         Ended::JobOver | Ended::CoordinatorGone => Ok(()),
         Ended::NeverReached => {
             let socket = workplace.socket.display();
-            Err(CommandError::failed(format!("no coordinator listens at the socket `{socket}`")))
+            Err(CommandError::failed(format!(
+                "no coordinator is listening on the socket `{socket}`. Start `mapreduce \
+                 coordinator` first, or pass the coordinator's socket with `--socket`"
+            )))
         }
     }
 }

@@ -44,8 +44,9 @@ impl<'a> WorkerPool<'a> {
     }
 
     fn new_worker(&self) -> Result<Worker> {
-        self.spawn()
-            .map_err(|error| CommandError::failed(format!("cannot start a worker: {error}")))
+        self.spawn().map_err(|error| {
+            CommandError::failed(format!("cannot start a worker process: {error}"))
+        })
     }
 
     fn spawn(&self) -> io::Result<Worker> {
@@ -101,8 +102,13 @@ impl Worker {
         let text =
             String::from_utf8_lossy(if read_result.is_ok() { &text } else { b"" }).into_owned();
         let last_line = text.lines().rev().map(str::trim).find(|line| !line.is_empty());
-        let suffix = last_line.map(|line| format!("; its last words: {line}")).unwrap_or_default();
-        CommandError::failed(format!("the workers keep dying: {status}{suffix}"))
+        let suffix = last_line
+            .map(|line| format!(". That worker's last line on standard error was: {line}"))
+            .unwrap_or_default();
+        CommandError::failed(format!(
+            "the worker processes keep exiting, and the job makes no progress. The last worker's \
+             result was `{status}`{suffix}"
+        ))
     }
 }
 

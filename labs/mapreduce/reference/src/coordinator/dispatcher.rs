@@ -72,7 +72,11 @@ impl Dispatcher {
     ) -> Result<Self> {
         let folder = job.folder.metadata().with_path("read the folder", &job.folder)?;
         let maps = u32::try_from(inputs.len());
-        let maps = maps.map_err(|_| Error::Other("a job has at most 2^32 inputs".to_owned()))?;
+        let maps = maps.map_err(|_| {
+            Error::Other(
+                "too many input files. A job must have fewer than 2^32 input files".to_owned(),
+            )
+        })?;
         let state = JobState {
             tasks: Tasks::new(maps, job.reduces),
             outcome: None,
@@ -110,10 +114,14 @@ impl Dispatcher {
     /// accepted.
     fn rejection_reason(&self, hello: &Hello) -> Option<String> {
         if hello.magic != MAGIC {
-            return Some("it is no worker".to_owned());
+            return Some("the connecting program is not a MapReduce worker".to_owned());
         }
         if hello.protocol != PROTOCOL_VERSION || hello.build != self.build_id {
-            return Some("it is of another build than the coordinator".to_owned());
+            return Some(
+                "the worker and the coordinator are different builds. Start both from the same \
+                 executable"
+                    .to_owned(),
+            );
         }
         if hello.folder != self.folder_id {
             let state = self.lock_state();
@@ -124,16 +132,18 @@ impl Dispatcher {
             // If the job has already ended, `folder?` returns `None`, so the worker is accepted.
             // The answer to the worker's first call then reports the end of the job.
             return Some(format!(
-                "it works in another folder than the coordinator's `{}`",
+                "the worker does not use the coordinator's folder `{}`. Start the worker with that \
+                 output folder",
                 folder?
             ));
         }
         let job_app = &mut self.lock_state().application;
         let worker_app = &hello.application;
         match job_app {
-            Some(job_app) if !worker_app.is_empty() && job_app != worker_app => {
-                Some(format!("it runs `{worker_app}`, but this job's workers run `{job_app}`"))
-            }
+            Some(job_app) if !worker_app.is_empty() && job_app != worker_app => Some(format!(
+                "the worker runs the application `{worker_app}`, but the other workers of this job \
+                 run `{job_app}`"
+            )),
             None if !worker_app.is_empty() => {
                 *job_app = Some(worker_app.clone());
                 None

@@ -102,6 +102,6 @@ impl mapreduce::Coordinator for Coordinator {
 
 impl Drop for Coordinator {
     fn drop(&mut self) {
-        self.fail("its coordinator has stopped");
+        self.fail("the coordinator stopped before the job was finished");
     }
 }

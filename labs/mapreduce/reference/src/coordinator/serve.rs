@@ -22,7 +22,7 @@ pub(super) fn spawn_accept_loop(dispatcher: Arc<Dispatcher>, listener: UnixListe
                 // Retry after a short pause, because the error may be temporary. For example, "too
                 // many open files" ends when workers disconnect.
                 Err(error) => {
-                    tracing::warn!("cannot accept a connection: {error}");
+                    tracing::warn!("cannot accept a connection from a worker: {error}");
                     thread::sleep(Duration::from_millis(50));
                 }
             }
@@ -34,8 +34,12 @@ pub(super) fn spawn_accept_loop(dispatcher: Arc<Dispatcher>, listener: UnixListe
 fn serve_worker(dispatcher: &Dispatcher, worker: &UnixStream) {
     match handshake(dispatcher, worker) {
         Ok(Greeting::Welcome(_)) => {}
-        Ok(Greeting::Refused(reason)) => return tracing::warn!("refused a worker: {reason}"),
-        Err(error) => return tracing::warn!("lost a connection before it was a worker: {error}"),
+        Ok(Greeting::Refused(reason)) => {
+            return tracing::warn!("refused a worker's connection: {reason}");
+        }
+        Err(error) => {
+            return tracing::warn!("the handshake with a connecting worker failed: {error}");
+        }
     }
     while let Ok(call) = frame::receive::<Call>(worker) {
         let answer = dispatcher.answer(call);
@@ -55,7 +59,9 @@ fn handshake(dispatcher: &Dispatcher, worker: &UnixStream) -> Result<Greeting, F
     worker.set_read_timeout(Some(HANDSHAKE_TIMEOUT))?;
     let greeting = match frame::receive(worker) {
         Ok(hello) => dispatcher.greet(&hello),
-        Err(FrameError::NotAMessage) => Greeting::Refused("it is no worker".to_owned()),
+        Err(FrameError::NotAMessage) => {
+            Greeting::Refused("the connecting program is not a MapReduce worker".to_owned())
+        }
         Err(error) => return Err(error),
     };
     frame::send(worker, &greeting)?;

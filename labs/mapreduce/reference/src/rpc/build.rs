@@ -31,7 +31,8 @@ fn open_executable() -> Result<(File, PathBuf)> {
     if let Ok(file) = File::open(&path) {
         return Ok((file, path));
     }
-    let to_error = |error| Error::Other(format!("cannot tell which program this is: {error}"));
+    let to_error =
+        |error| Error::Other(format!("cannot find the path of the running executable: {error}"));
     let path = std::env::current_exe().map_err(to_error)?;
     let file = File::open(&path).with_path("read", &path)?;
     Ok((file, path))

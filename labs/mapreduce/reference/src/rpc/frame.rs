@@ -17,7 +17,7 @@ pub(crate) enum FrameError {
     #[error("the connection was closed")]
     Closed,
     /// The message is too long, or could not be encoded or decoded.
-    #[error("what came is not a message of this program")]
+    #[error("a message is too long or has an invalid format")]
     NotAMessage,
     /// Any other I/O error.
     #[error("{0}")]

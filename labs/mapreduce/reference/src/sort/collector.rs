@@ -111,7 +111,10 @@ impl<'a> Collector<'a> {
     /// Spills the remaining pairs, and returns the sorted runs of all collected pairs. Panics
     /// unless the collector was created for exactly one reduce task.
     pub(crate) fn into_runs(mut self) -> Result<Vec<Segment>> {
-        assert_eq!(self.reduces, 1, "one reduce task has all the runs");
+        assert_eq!(
+            self.reduces, 1,
+            "`into_runs` requires a collector with exactly one reduce task"
+        );
         self.spill()?;
         Ok(self.spilled_runs(0))
     }

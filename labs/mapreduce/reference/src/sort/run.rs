@@ -31,7 +31,7 @@ impl RunWriter<'_> {
 
     /// Appends a value that occurs `count` times to the current key.
     pub(crate) fn write_value(&mut self, value: &[u8], count: u64) -> Result<()> {
-        assert!(count > 0, "0 ends the values");
+        assert!(count > 0, "`count` must be at least 1, because 0 marks the end of a key's values");
         self.write_varint(count)?;
         self.write_text(value)
     }
@@ -122,13 +122,13 @@ impl RunReader {
         let mut bytes = buffer.into_bytes();
         self.input.read_bytes(length, &mut bytes)?;
         String::from_utf8(bytes)
-            .map_err(|_| self.input.damage_error("it holds a text that is not UTF-8"))
+            .map_err(|_| self.input.damage_error("a key or value is not valid UTF-8"))
     }
 
     fn read_varint(&mut self) -> Result<u64> {
         match self.input.read_byte()? {
             Some(first_byte) => self.finish_varint(first_byte),
-            None => Err(self.input.damage_error("it ends too early")),
+            None => Err(self.input.damage_error("unexpected end of file")),
         }
     }
 
@@ -138,7 +138,7 @@ impl RunReader {
         loop {
             let bits = u64::from(byte & 0x7f);
             if shift > 63 || (bits << shift) >> shift != bits {
-                return Err(self.input.damage_error("it holds a number of more than 64 bits"));
+                return Err(self.input.damage_error("an encoded number is longer than 64 bits"));
             }
             number |= bits << shift;
             if byte & 0x80 == 0 {
@@ -147,7 +147,7 @@ impl RunReader {
             shift += 7;
             byte = match self.input.read_byte()? {
                 Some(byte) => byte,
-                None => return Err(self.input.damage_error("it ends too early")),
+                None => return Err(self.input.damage_error("unexpected end of file")),
             };
         }
     }

@@ -117,13 +117,17 @@ fn a_second_coordinator() {
     let books = dir.write_books(2, 10_000);
     let expected = sequential_output(&dir, &books);
     let first = start_coordinator(&dir, &books);
-    let message = "error: another coordinator listens at the socket `out/mr.sock`\n";
+    let message = "error: cannot create the socket `out/mr.sock`: another coordinator is already \
+                   listening on this socket. Choose a different path for the socket\n";
     for command in ["coordinator", "run --app wc"] {
         let second = dir.mapreduce(&format!("{command} --output out {books}"));
         second.assert().code(1).stderr_eq(message);
     }
     let elsewhere = dir.mapreduce(&format!("coordinator --output out --socket other {books}"));
-    elsewhere.assert().code(1).stderr_eq("error: another job is running in the folder `out`\n");
+    elsewhere.assert().code(1).stderr_eq(
+        "error: another job is running in the folder `out`. Wait until that job finishes, or \
+         choose a different output folder\n",
+    );
 
     assert_eq!(start_worker(&dir).wait_for_exit(), CLEAN_EXIT);
     assert_eq!(first.wait_for_exit(), CLEAN_EXIT);
@@ -147,8 +151,8 @@ fn a_worker_of_another_build() {
         .current_dir(dir.path(""))
         .args(["worker", "--app", "wc", "--output", "out"]);
     refused.assert().code(1).stderr_eq(
-        "error: the coordinator at `out/mr.sock` refused this worker: it is of another build than \
-         the coordinator\n",
+        "error: the coordinator at `out/mr.sock` refused this worker: the worker and the \
+         coordinator are different builds. Start both from the same executable\n",
     );
 
     assert_eq!(start_worker(&dir).wait_for_exit(), CLEAN_EXIT);
@@ -212,7 +216,8 @@ fn workers_that_keep_dying_fail_the_job() {
         program_path().display()
     );
     let shell = snapbox::cmd::Command::new("sh").current_dir(dir.path("")).args(["-c", &script]);
-    let message = "error: the workers keep dying: signal: 25 (SIGXFSZ)\n";
+    let message = "error: the worker processes keep exiting, and the job makes no progress. The \
+                   last worker's result was `signal: 25 (SIGXFSZ)`\n";
     shell.assert().code(1).stderr_eq(message);
     assert_eq!(dir.job_files(), [""; 0]);
 }

@@ -43,12 +43,13 @@ fn bad_values() {
         ),
         (
             "--app wc --memory 10KiB one.txt",
-            "error: invalid value '10KiB' for '--memory <SIZE>': expected at least 1MiB\n",
+            "error: invalid value '10KiB' for '--memory <SIZE>': the memory size must be at least \
+             1MiB\n",
         ),
         (
             "--app wc --reissue-after soon one.txt",
-            "error: invalid value 'soon' for '--reissue-after <TIME>': expected a time above 0, \
-             such as 10s or 500ms\n",
+            "error: invalid value 'soon' for '--reissue-after <TIME>': expected a duration greater \
+             than 0, such as 10s or 500ms\n",
         ),
     ] {
         assert_fails(dir.mapreduce(&format!("run --output out {words}")), 2, expected_stderr);
@@ -80,14 +81,15 @@ fn inputs_that_cannot_be_read() {
         for (files, expected_stderr) in [
             (
                 "one.txt nowhere.txt",
-                "error: cannot read the input `nowhere.txt`: No such file or directory (os error \
-                 2)\n",
+                "error: cannot read the input file `nowhere.txt`: No such file or directory (os \
+                 error 2)\n",
             ),
-            ("one.txt out", "error: the input `out` is a folder\n"),
-            ("/dev/null", "error: the input `/dev/null` is no regular file\n"),
+            ("one.txt out", "error: the input `out` is a folder, not a file\n"),
+            ("/dev/null", "error: the input `/dev/null` is not a regular file\n"),
             (
                 "one.txt bad.txt",
-                "error: the input `bad.txt` is not UTF-8: byte 5 (counted from 0) is wrong\n",
+                "error: the input file `bad.txt` is not valid UTF-8. The first invalid byte is at \
+                 offset 5 (counted from 0)\n",
             ),
         ] {
             assert_fails(
@@ -106,7 +108,7 @@ fn a_table_that_is_none() {
     dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n\n1,Equifax,2023,high\n");
     for command in ["run", "sequential"] {
         let expected_stderr = str![[r#"
-error: `bad.csv`, line 3: the field Credit Score is no whole number: `high`
+error: `bad.csv`, line 3: the field `Credit Score` must be an integer, but its value is `high`
 
 "#]];
         assert_fails(
@@ -126,9 +128,9 @@ fn an_output_folder_that_is_none() {
         for (folder, expected_stderr) in [
             (
                 "nowhere",
-                "error: cannot use the folder `nowhere`: No such file or directory (os error 2)\n",
+                "error: cannot open the folder `nowhere`: No such file or directory (os error 2)\n",
             ),
-            ("one.txt", "error: cannot use the folder `one.txt`: Not a directory (os error 20)\n"),
+            ("one.txt", "error: cannot open the folder `one.txt`: Not a directory (os error 20)\n"),
         ] {
             let words = format!("{command} --app wc --output {folder} one.txt");
             assert_fails(dir.mapreduce(&words), 1, expected_stderr);
@@ -186,7 +188,7 @@ fn an_input_is_not_overwritten() {
             dir.mapreduce(&words),
             1,
             str![[r#"
-error: the input `out/mr-out-0` has the name of an output and is in the output's folder: it would be replaced; choose another folder for the output
+error: the input file `out/mr-out-0` would be deleted, because it is in the output folder and is named like an output file. Choose a different output folder
 
 "#]],
         );
@@ -198,7 +200,7 @@ error: the input `out/mr-out-0` has the name of an output and is in the output's
 fn a_worker_without_a_coordinator() {
     let dir = TestDir::new();
     let expected_stderr = str![[r#"
-error: no coordinator listens at the socket `out/mr.sock`
+error: no coordinator is listening on the socket `out/mr.sock`. Start `mapreduce coordinator` first, or pass the coordinator's socket with `--socket`
 
 "#]];
     assert_fails(dir.mapreduce("worker --app wc --output out"), 1, expected_stderr);

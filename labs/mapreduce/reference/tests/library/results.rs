@@ -111,7 +111,7 @@ fn a_failure_of_the_application_fails_the_job_and_its_worker() {
     let dir = TestDir::new();
     let good = dir.write("good.csv", &inputs::credit(1, 10));
     let bad = dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n1,Equifax,2023\n");
-    let message = format!("`{}`, line 2: expected 4 fields, found 3", bad.display());
+    let message = format!("`{}`, line 2: expected 4 fields in the row, found 3", bad.display());
     let coordinator = Coordinator::make(dir.job(vec![good, bad.clone()])).expect("a coordinator");
     let worker = dir.spawn_worker(Arc::new(Credit));
     assert_eq!(wait_for_job(&coordinator).expect_err("failed").to_string(), message);
@@ -154,7 +154,7 @@ fn an_output_is_whole_or_not_there() {
     let coordinator = Coordinator::make(job).expect("a coordinator");
     let worker = dir.spawn_worker(Arc::new(FailingReduceApp));
     let message = wait_for_job(&coordinator).expect_err("failed").to_string();
-    assert_eq!(message, "the application failed at the key `beta`: no");
+    assert_eq!(message, "the application failed while processing the key `beta`: no");
     assert!(worker.join().expect("no panic").is_err());
     assert_eq!(dir.job_files(), [""; 0]);
 }
@@ -167,8 +167,11 @@ fn an_input_that_is_not_utf_8() {
     let coordinator = Coordinator::make(dir.job(vec![file.clone()])).expect("a coordinator");
     let worker = dir.spawn_worker(Arc::new(WordCount));
     let message = wait_for_job(&coordinator).expect_err("failed").to_string();
-    let expected =
-        format!("the input `{}` is not UTF-8: byte 4 (counted from 0) is wrong", file.display());
+    let expected = format!(
+        "the input file `{}` is not valid UTF-8. The first invalid byte is at offset 4 (counted \
+         from 0)",
+        file.display()
+    );
     assert_eq!(message, expected);
     assert_eq!(worker.join().expect("no panic"), Err(expected));
 }

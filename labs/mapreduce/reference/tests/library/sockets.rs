@@ -27,7 +27,11 @@ fn a_second_coordinator_is_refused_and_the_first_goes_on() {
     let socket = dir.socket_path();
     assert_eq!(
         message,
-        format!("another coordinator listens at the socket `{}`", socket.display())
+        format!(
+            "cannot create the socket `{}`: another coordinator is already listening on this \
+             socket. Choose a different path for the socket",
+            socket.display()
+        )
     );
 
     assert_eq!(dir.spawn_worker(Arc::new(WordCount)).join().expect("no panic"), Ok(()));
@@ -56,7 +60,14 @@ fn what_belongs_to_others_is_left_to_them() {
     let socket = dir.socket_path();
     let other = UnixListener::bind(&socket).expect("a socket");
     let message = coordinator_error(&dir);
-    assert_eq!(message, format!("another program listens at the socket `{}`", socket.display()));
+    assert_eq!(
+        message,
+        format!(
+            "cannot create the socket `{}`: another program is already listening on this socket. \
+             Choose a different path for the socket",
+            socket.display()
+        )
+    );
     drop(other);
     fs::remove_file(&socket).expect("removed");
 
@@ -64,7 +75,11 @@ fn what_belongs_to_others_is_left_to_them() {
     let message = coordinator_error(&dir);
     assert_eq!(
         message,
-        format!("there is a file that is no socket at the socket `{}`", socket.display())
+        format!(
+            "cannot create the socket `{}`: a file with this path already exists and is not a \
+             socket. Choose a different path for the socket",
+            socket.display()
+        )
     );
     assert_eq!(fs::read_to_string(&socket).expect("a file"), "mine");
 }
@@ -80,7 +95,11 @@ fn something_that_is_no_worker_is_told_so_and_does_no_harm() {
     // Ignore the read error. The coordinator closes the connection with unread data, which causes a
     // connection reset.
     let _ = browser.read_to_end(&mut reply);
-    assert!(String::from_utf8_lossy(&reply).contains("it is no worker"), "{reply:?}");
+    assert!(
+        String::from_utf8_lossy(&reply)
+            .contains("the connecting program is not a MapReduce worker"),
+        "{reply:?}"
+    );
     // Other clients send nothing, or disconnect in the middle of a message.
     let _silent = UnixStream::connect(dir.socket_path()).expect("a connection");
     let mut hasty = UnixStream::connect(dir.socket_path()).expect("a connection");
@@ -102,7 +121,7 @@ fn a_worker_knows_that_something_is_no_coordinator() {
     let message = worker.join().expect("no panic").expect_err("an error");
     let socket = dir.socket_path();
     let expected =
-        format!("what listens at `{}` is no coordinator of this build", socket.display());
+        format!("the handshake with the program at the socket `{}` failed: ", socket.display());
     assert!(message.starts_with(&expected), "{message}");
 }
 
@@ -131,7 +150,7 @@ fn a_worker_in_another_folder_is_refused() {
     let message = result.expect_err("refused").to_string();
     let shared = dir.shared_folder();
     let expected =
-        format!("it works in another folder than the coordinator's `{}`", shared.display());
+        format!("the worker does not use the coordinator's folder `{}`", shared.display());
     assert!(message.contains(&expected), "{message}");
 }
 
@@ -152,7 +171,10 @@ fn one_job_has_one_application() {
         first.arrived.recv().expect("the map begins");
         let message = work(&app, "indexer").expect_err("refused").to_string();
         assert!(
-            message.ends_with("it runs `indexer`, but this job's workers run `wc`"),
+            message.ends_with(
+                "the worker runs the application `indexer`, but the other workers of this job run \
+                 `wc`"
+            ),
             "{message}"
         );
         first.release.send(()).expect("it waits");

@@ -37,11 +37,15 @@ pub(super) const DEFAULT_REISSUE_AFTER: Duration = Duration::from_secs(10);
 /// use this timeout block their map and reduce calls for a shorter time.
 pub(super) const LONG_REISSUE_AFTER: Duration = Duration::from_mins(1);
 /// Maximum duration of a job in which no process crashes.
-pub(super) const JOB_TIMEOUT: Limit = Limit::new("job-s", 60.0, "seconds for a job");
+pub(super) const JOB_TIMEOUT: Limit =
+    Limit::new("job-s", 60.0, "maximum seconds for a job in which no worker crashes");
 /// Timeout for events that should happen immediately but may be delayed on a busy machine. This
 /// timeout also applies to the startup of a coordinator.
-pub(super) const SHORT_TIMEOUT: Limit =
-    Limit::new("soon-s", 10.0, "seconds for what should happen at once");
+pub(super) const SHORT_TIMEOUT: Limit = Limit::new(
+    "soon-s",
+    10.0,
+    "maximum seconds to wait for an event that should be immediate, such as a worker's exit",
+);
 
 /// Maximum length in bytes of the path of the system's temporary folder. With the job's folder name
 /// and the socket name appended, the path must still fit Linux's limit of 107 bytes for the path of
@@ -78,8 +82,9 @@ pub(super) struct TestJob<'a> {
 
 impl<'a> TestJob<'a> {
     pub(super) fn new(ctx: &'a Context) -> Result<Self, Failure> {
-        let folder = create_short_temp_folder()
-            .map_err(|error| ctx.failure(format!("cannot make a temporary folder: {error}")))?;
+        let folder = create_short_temp_folder().map_err(|error| {
+            ctx.failure(format!("cannot create a temporary folder for the test: {error}"))
+        })?;
         let job = Self {
             coordinator: None,
             workers: Vec::new(),
@@ -118,7 +123,12 @@ impl<'a> TestJob<'a> {
 
     /// Converts an I/O error in one of the test's own operations to a `Failure`.
     pub(super) fn check_io<T>(&self, result: std::io::Result<T>) -> Result<T, Failure> {
-        result.map_err(|error| self.ctx.failure(format!("the test itself cannot go on: {error}")))
+        result.map_err(|error| {
+            self.ctx.failure(format!(
+                "the test cannot continue, because an I/O operation in the test program failed: \
+                 {error}"
+            ))
+        })
     }
 
     /// Creates an input file with the given `name` and `text`, and adds the file to the job.
@@ -233,14 +243,15 @@ impl<'a> TestJob<'a> {
         // Remove the ready marker that a previous coordinator may have created.
         let _ = fs::remove_file(&ready_file);
         self.coordinator = Some(self.spawn_coordinator("coordinator", self.config())?);
-        self.wait_for("`make` to return", SHORT_TIMEOUT.time(), |_| {
+        self.wait_for("expected `Coordinator::make` to return", SHORT_TIMEOUT.time(), |_| {
             Ok(ready_file.exists().then_some(()))
         })?;
         let has_socket =
             fs::metadata(self.socket()).is_ok_and(|metadata| metadata.file_type().is_socket());
         if !has_socket {
-            let message =
-                "`make` has returned, but there is no socket where workers are to connect";
+            let message = "`Coordinator::make` returned, but there is no socket at the path \
+                           `job.socket`. Create the socket before `make` returns, so that workers \
+                           can connect";
             return Err(self.failure(message));
         }
         Ok(())

@@ -117,7 +117,7 @@ mod tests {
         };
         let coordinator =
             label_threads("coordinator", vec![thread("a lock", 1), thread("a lock", 2)]);
-        let worker = label_threads("worker 1", vec![thread("something to read", 3)]);
+        let worker = label_threads("worker 1", vec![thread("data to read", 3)]);
         let lines = describe_waits(vec![
             (Duration::from_secs(9), coordinator),
             (Duration::from_secs(5), worker),
@@ -126,7 +126,7 @@ mod tests {
             lines,
             [
                 "coordinator (2 threads) have waited up to 8.0 s for a lock at src/lib.rs:7:1",
-                "worker 1 has waited 2.0 s for something to read at src/lib.rs:7:1",
+                "worker 1 has waited 2.0 s for data to read at src/lib.rs:7:1",
             ]
         );
     }

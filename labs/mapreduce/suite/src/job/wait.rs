@@ -24,7 +24,7 @@ const NO_COORDINATOR_EXIT_CODE: i32 = 1;
 const COORDINATOR_EXIT_GRACE: Duration = Duration::from_secs(1);
 
 fn timeout_message(expectation: &str, timeout: Duration) -> String {
-    format!("expected {expectation} within {} s", timeout.as_secs())
+    format!("{expectation} within {} s", timeout.as_secs_f64())
 }
 
 impl TestJob<'_> {
@@ -77,7 +77,7 @@ impl TestJob<'_> {
         let start = Instant::now();
         while process.poll_exit().is_none() {
             if start.elapsed() > timeout {
-                let message = timeout_message(&format!("{description} to end"), timeout);
+                let message = timeout_message(&format!("expected {description} to exit"), timeout);
                 return Err(self.timeout_failure_with(message, Some(process)));
             }
             sleep(POLL_INTERVAL);
@@ -114,14 +114,19 @@ impl TestJob<'_> {
     pub(crate) fn wait_for_job(&mut self, app: &App) -> Result<(), Failure> {
         let expected = self.expected_output(app)?;
         let (mut last_check, mut complete_since) = (Instant::now(), None);
-        self.wait_for("the job to end", JOB_TIMEOUT.time(), |job| {
+        self.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             if last_check.elapsed() > OUTPUT_POLL_INTERVAL {
                 last_check = Instant::now();
                 let is_complete = job.read_output()?.difference(&expected).is_none();
                 complete_since = complete_since.or(is_complete.then_some(last_check));
             }
             if complete_since.is_some_and(|since| since.elapsed() > SHORT_TIMEOUT.time()) {
-                let message = "the output has been complete for 10 s, but the job has not ended";
+                let message = format!(
+                    "the output has been complete for {} s, but the coordinator is still running. \
+                     Check that `Coordinator::done` returns `Ok(true)` once all reduce tasks have \
+                     finished",
+                    SHORT_TIMEOUT.value()
+                );
                 return Err(job.timeout_failure(message));
             }
             Ok(job.is_job_over()?.then_some(()))
@@ -141,7 +146,7 @@ impl TestJob<'_> {
     /// Waits until all workers have exited. Fails after `timeout`, or if a process exits
     /// unexpectedly. A crash that the test caused is expected.
     pub(crate) fn wait_for_workers(&mut self, timeout: Duration) -> Result<(), Failure> {
-        self.poll("every worker to end when the job is done", timeout, |job| {
+        self.poll("the job is done, so the test expected every worker to exit", timeout, |job| {
             job.expect_no_process_failure()?;
             Ok(job.workers.iter_mut().all(|worker| worker.poll_exit().is_some()).then_some(()))
         })?;
@@ -154,7 +159,7 @@ impl TestJob<'_> {
         match self.read_output()?.difference(&expected) {
             None => Ok(()),
             Some(difference) => Err(self.failure(format!(
-                "the output differs from that of a sequential run: {difference}"
+                "the job's output differs from the output of a sequential run: {difference}"
             ))),
         }
     }
@@ -236,7 +241,11 @@ impl TestJob<'_> {
         }
         let since = *self.no_workers_since.get_or_insert_with(Instant::now);
         if since.elapsed() > SHORT_TIMEOUT.time() {
-            let failure = self.timeout_failure("all workers have ended, but the job has not");
+            let failure = self.timeout_failure(
+                "all workers have exited, but the coordinator is still running. Check that workers \
+                 do not exit before the job is done, and that they report every finished or failed \
+                 task to the coordinator",
+            );
             return Err(Failure { kind: FailureKind::Check, ..failure });
         }
         Ok(())

@@ -115,7 +115,9 @@ impl ProbeAction {
                 }
             }
             Self::ReturnError { name } if name == call.name => {
-                return Err(CallError::AppError(format!("{name}: this is not what was asked for")));
+                return Err(CallError::AppError(format!(
+                    "the test's application deliberately returns an error for `{name}`"
+                )));
             }
             Self::ReturnError { .. } => {}
         }
@@ -126,7 +128,11 @@ impl ProbeAction {
 impl CallContext<'_> {
     pub(super) fn begin(&self) -> Result<(), CallError> {
         if self.journal.len() >= MAX_EVENTS {
-            return Err(CallError::Violation("called map and reduce endlessly".into()));
+            return Err(CallError::Violation(
+                "the workers called `map` and `reduce` far more often than the job needs. Check \
+                 for an infinite loop"
+                    .into(),
+            ));
         }
         self.record(EventKind::Begin);
         Ok(())

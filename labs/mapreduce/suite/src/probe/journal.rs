@@ -102,7 +102,7 @@ pub(crate) fn describe_unfinished_calls(entries: &[JournalEntry]) -> impl Iterat
             Phase::Reduce => "reduce",
         };
         let times = if count == 1 { "once".into() } else { format!("{count} times") };
-        format!("the {phase} of {name} has begun {times} and never ended")
+        format!("the {phase} call for `{name}` started {times}, but never returned")
     })
 }
 

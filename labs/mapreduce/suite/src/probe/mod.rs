@@ -87,8 +87,11 @@ impl Probe {
         let ProbeState { plan, inputs, .. } = &*self.0;
         let name = Path::new(file).file_name().unwrap_or_default().to_string_lossy();
         if !inputs.iter().any(|(path, text)| path == file && text == contents) {
-            let violation =
-                format!("called map for {name} with a path or contents that match no input file");
+            let violation = format!(
+                "`map` was called for `{name}` with a path or contents that match no input file. \
+                 Pass the path exactly as it appears in `job.files`, and pass the file's complete \
+                 contents"
+            );
             return Err(CallError::Violation(violation));
         }
         let call = CallContext { journal: &plan.journal, process, phase: Phase::Map, name: &name };
@@ -114,7 +117,11 @@ impl Probe {
     ) -> Result<String, CallError> {
         let ProbeState { plan, keys, .. } = &*self.0;
         if !keys.contains(key) {
-            return Err(CallError::Violation("called reduce for a key that no map emitted".into()));
+            return Err(CallError::Violation(
+                "`reduce` was called with a key that no map call emitted. Check how the worker \
+                 writes and reads the intermediate files"
+                    .into(),
+            ));
         }
         let call = CallContext { journal: &plan.journal, process, phase: Phase::Reduce, name: key };
         call.begin()?;

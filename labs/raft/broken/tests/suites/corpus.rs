@@ -93,7 +93,16 @@ fn the_courses_commit_index_on_an_empty_log_passes_with_a_warning() {
     let test = find_test("p2unit/append-entries-empty-log");
     let RunOutcome { failure: failed, warnings, .. } =
         run(submission("takes-over-the-leaders-commit-index"), test, 1);
-    assert_eq!((failed, &warnings[..]), (None, &["course value, not the paper's".to_owned()][..]));
+    assert_eq!(
+        (failed, &warnings[..]),
+        (
+            None,
+            &["a follower with an empty log copied the leader's commit index (10) from a \
+               heartbeat. The course's published test expects 10, so this test passes. The Raft \
+               paper requires the commit index to stay 0 (Figure 2, AppendEntries rule 5)"
+                .to_owned()][..]
+        )
+    );
 }
 
 /// Each entry has a bug, a test that always fails with that bug, and the properties that the

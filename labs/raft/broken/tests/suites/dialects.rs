@@ -78,9 +78,9 @@ fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own(
 const DIRECTED_TESTS: &[(&str, &str, &str)] = &[
     ("commits-older-terms", "raft-plus/figure8-steered", "applied different commands"),
     ("accepts-stale-appends", "raft-plus/deposed-leader", "applied different commands"),
-    ("votes-twice-in-a-term", "raft-plus/second-candidate", "both claim to lead"),
-    ("forgets-its-vote", "raft-plus/second-candidate", "both claim to lead"),
-    ("saves-term-and-vote-apart", "raft-plus/votes-between-saves", "both claim to lead"),
+    ("votes-twice-in-a-term", "raft-plus/second-candidate", "both claim to be the leader"),
+    ("forgets-its-vote", "raft-plus/second-candidate", "both claim to be the leader"),
+    ("saves-term-and-vote-apart", "raft-plus/votes-between-saves", "both claim to be the leader"),
     ("saves-its-log-in-a-second-write", "raft-plus/entries-between-saves", " applied "),
 ];
 
@@ -105,7 +105,10 @@ fn a_blank_entry_passes_raft_plus_and_is_named_by_the_courses_tests() {
             continue;
         };
         assert_ne!(test.0.id, "raft-plus", "{}: {message}", test.1.id);
-        assert!(message.contains("has added a blank entry at index 1 (§8)"), "{message}");
+        assert!(
+            message.contains("added a blank (no-op) entry at index 1. Raft allows this (§8)"),
+            "{message}"
+        );
         failure_count += 1;
     }
     assert!(failure_count >= 5, "{failure_count}");

@@ -15,12 +15,17 @@ const SEEDS: std::ops::Range<u64> = 0..5;
 /// Runs that must fail. Each case has the name of a faulty or unusual Raft, a test ID, a prefix of
 /// the step that fails, and a substring of the failure message.
 const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
-    ("applies-newest-first", "part2/rpc-efficiency", "3. Start", ", expected index "),
+    (
+        "applies-newest-first",
+        "part2/rpc-efficiency",
+        "3. Submit",
+        ", but the next index to apply was ",
+    ),
     (
         "applies-everything-at-each-commit",
         "part2/consensus-no-failure",
-        "2. Agree",
-        "applied 100 at index 1, expected index 2",
+        "2. Commit",
+        "applied command 100 at index 1, but the next index to apply was 2",
     ),
     (
         "takes-over-the-leaders-commit-index",
@@ -32,77 +37,83 @@ const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
         "goes-on-applying-after-a-restart",
         "part3/recovery-with-lagging-followers",
         "",
-        ", expected index 1: since its start it has applied nothing",
+        ", but the next index to apply was 1. Since its start, the server had applied nothing",
     ),
     (
         "says-that-it-leads",
         "part1/election-no-failure",
         "2. Wait for a leader",
-        "expected at most one leader a term; servers 0 and 1 both claim to lead term",
+        "servers 0 and 1 both claim to be the leader of term",
     ),
     (
         "refuses-logs-like-its-own",
         "part1/election-no-failure",
         "2. Wait for a leader",
-        "expected one leader among servers 0, 1 and 2; after 10 tries (",
+        "expected a leader among servers 0, 1 and 2, but no connected server claimed to be the \
+         leader in 10 checks over ",
     ),
     (
         "elected-by-a-minority",
         "part1/election-with-failure",
-        "7. Expect no leader",
-        "expected no leader, since server ",
+        "7. Check that the only connected server does not become the leader",
+        "expected no leader, because server ",
     ),
     (
         "restarts-its-timer-for-itself-only",
         "part1/election-no-failure",
-        "4. Expect the term unchanged",
-        " to last, since nothing failed; after 2 s it is term ",
+        "4. Wait 2 s (by default), and check that the term has not changed",
+        " within 2 s, although no server or network link failed",
     ),
     (
         "applies-under-the-lock",
         "raft-plus/slow-state-machine",
         "",
-        " to remain leader, but server ",
+        " to remain the leader, but server ",
     ),
     ("forgets-its-log", "part3/basic-persistence", "", " at index 1"),
     (
         "refuses-the-first-entries",
         "part2/consensus-no-failure",
-        "2. Agree",
-        "expected 5 servers to agree on command 100; after 2.",
+        "2. Commit",
+        "expected 5 servers to apply command 100 within 2.",
     ),
-    ("refuses-the-first-entries", "part3/basic-persistence", "1. Agree", "times, last by server"),
+    (
+        "refuses-the-first-entries",
+        "part3/basic-persistence",
+        "1. Commit",
+        "times, most recently by server",
+    ),
     (
         "counts-itself-twice",
         "part2/consensus-without-quorum",
-        "4. Expect that nobody commits it",
-        "have applied 20 there",
+        "4. Check that no server commits the command",
+        "have already applied command 20 at that index",
     ),
     (
         "begins-with-an-entry-of-its-own",
         "part2/consensus-no-failure",
-        "2. Agree",
-        "expected command 100 at index 1; it is at index 2",
+        "2. Commit",
+        "expected command 100 at log index 1, but the command is at index 2",
     ),
     (
         "counts-indices-from-zero",
         "part2/consensus-no-failure",
-        "2. Agree",
-        "accepted 100 at index 0; the first index is 1",
+        "2. Commit",
+        "accepted command 100 at index 0, but log indices must start at 1",
     ),
     (
         "refuses-logs-like-its-own",
         "part2/consensus-no-failure",
-        "2. Agree",
-        "expected 5 servers to agree on command 100; after 10.0 s none of servers 0, 1, 2, 3 and 4 \
-         has accepted it",
+        "2. Commit",
+        "expected 5 servers to apply command 100 within 10.0 s. The test submitted the command to \
+         servers 0, 1, 2, 3 and 4, but no server accepted it",
     ),
     ("sends-heartbeats-too-often", "part2/rpc-efficiency", "", " RPCs "),
     (
         "kill-takes-two-seconds",
         "4a/initial-election",
-        "End: stop all servers",
-        "kill took longer than 1 s; it must return at once",
+        "Stop all servers at the end of the test",
+        "the call to `kill` took longer than 1 s. This method must return immediately",
     ),
 ];
 
@@ -132,26 +143,33 @@ const VIOLATED_REQUIREMENTS: &[(&str, &str, Requirement, &str)] = &[
         "sends-heartbeats-too-often",
         "4a/initial-election",
         (FailureKind::Check, Some("few heartbeats")),
-        "expected at most 10 requests a second from leader ",
+        "expected at most 10 requests per second from leader ",
+    ),
+    // The next two cases check the same message, before and after the times that vary with the
+    // seed.
+    (
+        "refuses-logs-like-its-own",
+        "4b/basic-agree",
+        (FailureKind::Liveness, Some("new leader in time")),
+        "expected a new leader within 5 s, but the majority has had no leader since 0.0",
     ),
     (
         "refuses-logs-like-its-own",
         "4b/basic-agree",
         (FailureKind::Liveness, Some("new leader in time")),
-        "expected a new leader within 5 s: servers 0, 1 and 2 have been up and connected on a \
-         reliable network since 0.0",
+        "servers 0, 1 and 2 have been running and connected on a reliable network",
     ),
     (
         "start-asks-another-server",
         "4b/basic-agree",
         (FailureKind::Check, None),
-        ": start calls Raft.Hello at server ",
+        ": `start` sends the RPC `Raft.Hello` to server ",
     ),
     (
         "make-asks-another-server",
         "4b/basic-agree",
         (FailureKind::Check, None),
-        ": make calls Raft.Hello at server ",
+        ": `make` sends the RPC `Raft.Hello` to server ",
     ),
 ];
 
@@ -197,50 +215,58 @@ fn what_a_course_does_not_demand_is_no_failure() {
 /// Runs that must pass with warnings, because the bug is only slow, wasteful, or forbidden by
 /// another course. Each case has a bug, a test ID, and a substring of every warning.
 const EXPECTED_WARNINGS: &[(&str, &str, &str)] = &[
-    ("kill-takes-two-seconds", "part1/election-no-failure", ": kill "),
-    ("start-asks-another-server", "part2/consensus-no-failure", ": start calls Raft.Hello"),
-    ("make-asks-another-server", "part2/consensus-no-failure", ": make "),
+    ("kill-takes-two-seconds", "part1/election-no-failure", " `kill` "),
+    (
+        "start-asks-another-server",
+        "part2/consensus-no-failure",
+        ": `start` sends the RPC `Raft.Hello`",
+    ),
+    ("make-asks-another-server", "part2/consensus-no-failure", " `make` "),
     (
         "restarts-its-timer-for-itself-only",
         "4a/initial-election",
-        " to last, since nothing failed; after 2 s it is term ",
+        " within 2 s, although no server or network link failed",
     ),
     (
         "heartbeats-under-two-names",
         "4a/initial-election",
-        "with those of Raft.Hello there are more",
+        "The leader exceeds this limit if its `Raft.Hello` RPCs are counted",
     ),
-    ("waits-before-its-first-heartbeat", "4a/initial-election", " won term 1 at 0."),
+    (
+        "waits-before-its-first-heartbeat",
+        "4a/initial-election",
+        " won the election for term 1 at 0.",
+    ),
     (
         "entries-wait-for-a-heartbeat",
         "raft-plus/prompt-entries",
-        "entries are sent late: half of the commands are applied ",
+        "the leader sends new entries late. Half of the commands took ",
     ),
     (
         "sends-everything-at-each-start",
         "raft-plus/entries-travel-once",
-        "entries are sent again and again: ",
+        "the leader sends the same entries many times. ",
     ),
-    ("sends-the-whole-log", "part2/consensus-no-failure", "sends server "),
+    ("sends-the-whole-log", "part2/consensus-no-failure", "keeps resending entries up to index "),
     (
         "sends-entries-to-silent-servers",
         "raft-plus/absent-follower",
-        "was away for 20 s and missed 20 commands of 5000 bytes",
+        "was disconnected for 20 s and missed 20 commands of 5000 bytes",
     ),
     (
         "calls-without-a-bound",
         "raft-plus/waiting-calls",
-        " threads after 60 s in which no answer came from ",
+        " threads after 60 s without a reply from ",
     ),
     (
         "asks-for-votes-once",
         "raft-plus/lost-ballots",
-        "candidates do not repeat unanswered vote requests: ",
+        "candidates do not resend unanswered vote requests, ",
     ),
     (
         "asks-for-votes-without-a-pause",
         "raft-plus/lost-ballots",
-        "servers repeat unanswered calls without a pause: ",
+        "servers resend unanswered requests without a pause. ",
     ),
 ];
 

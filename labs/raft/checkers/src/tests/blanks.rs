@@ -28,10 +28,18 @@ fn hidden_blank_entries_are_accepted() {
     cluster.apply(1, 2).unwrap();
     assert!(!cluster.0.is_blank_at(1), "it has no index now");
     cluster.assert_no_warnings();
-    assert_violation(cluster.apply(1, 3), StateMachineSafety, "a majority holds another command");
-    assert_violation(cluster.apply(2, 1), NothingButMessages, "no message has brought it");
+    assert_violation(
+        cluster.apply(1, 3),
+        StateMachineSafety,
+        "a majority of the servers stores a different command",
+    );
+    assert_violation(
+        cluster.apply(2, 1),
+        NothingButMessages,
+        "never received that command in any message",
+    );
     let twice = cluster.0.check_accepted_command(0, position(2, 1), int_hash(9));
-    assert_violation(twice, LeaderAppendOnly, "gives index 2 to two commands");
+    assert_violation(twice, LeaderAppendOnly, "assigned index 2 to two different commands");
 }
 
 #[test]
@@ -41,7 +49,7 @@ fn an_entry_may_wrap_its_command() {
     assert_violation(
         cluster.apply(1, 4),
         CommitRule,
-        "server 1, a follower, applies index 4 before",
+        "server 1, a follower, applied index 4 before",
     );
 }
 

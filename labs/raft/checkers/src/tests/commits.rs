@@ -8,17 +8,17 @@ fn a_majority_of_an_entry_of_the_leaders_own_term_commits() {
     cluster.apply(0, 1).unwrap();
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     cluster.apply(1, 1).unwrap();
-    let expected = "no other server has acknowledged it to server 0, leader of term 1";
+    let expected = "no follower acknowledged index 3 to server 0, the leader of term 1";
     assert_violation(cluster.apply(1, 3), CommitRule, expected);
 
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.0.check_sent_append(0, &append_request(1, 0, EMPTY_LOG, &[1], 0)).unwrap();
-    assert_violation(cluster.apply(0, 1), CommitRule, "server 0 applies index 1");
+    assert_violation(cluster.apply(0, 1), CommitRule, "server 0 applied the entry at index 1");
     assert_violation(
         cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1], 1), true),
         CommitRule,
-        "says that index 1 is committed",
+        "announced that index 1 is committed",
     );
 }
 
@@ -64,7 +64,7 @@ fn a_leader_without_what_was_committed_before() {
     assert_violation(
         cluster.elect(1, 2, 2, position(1, 1)),
         LeaderCompleteness,
-        "without index 2 of term 1",
+        "lacks the entry at index 2 of term 1",
     );
 }
 
@@ -72,7 +72,11 @@ fn a_leader_without_what_was_committed_before() {
 fn another_command_than_the_one_committed() {
     let mut cluster = replicated_cluster();
     let verdict = cluster.0.check_apply(1, 2, text_command(&"x"));
-    assert_violation(verdict, StateMachineSafety, "a majority holds another command");
+    assert_violation(
+        verdict,
+        StateMachineSafety,
+        "a majority of the servers stores a different command",
+    );
 }
 
 /// Reproduces the scenario `servers 3; until 0.826s; 0.823 submit; 0.825 crash leader`, and the
@@ -126,14 +130,14 @@ fn a_commit_that_nobody_told() {
     assert_violation(
         cluster.apply(1, 1),
         NothingButMessages,
-        "it can only know that nothing is committed yet",
+        "has received do not show that any entry is committed",
     );
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 1), true).unwrap();
     cluster.apply(1, 1).unwrap();
     assert_violation(
         cluster.apply(1, 2),
         NothingButMessages,
-        "entries up to index 1 are committed",
+        "show only that the entries up to index 1 are committed",
     );
 }
 
@@ -145,13 +149,13 @@ fn what_followers_say_counts_when_the_leader_hears_it() {
     assert_violation(
         cluster.apply(0, 1),
         CommitRule,
-        "it can only know that nothing is committed yet",
+        "has received do not show that any entry is committed",
     );
     let claim = append_request(1, 0, position(1, 1), &[], 1);
     assert_violation(
         cluster.0.check_sent_append(0, &claim),
         CommitRule,
-        "it can only know that nothing is committed yet",
+        "has received do not show that any entry is committed",
     );
     let life = cluster.incarnation(0);
     cluster.0.record_ack_received(life, 1, 1, 1);

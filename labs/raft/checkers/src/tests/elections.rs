@@ -8,7 +8,7 @@ fn two_leaders_of_a_term() {
     assert_violation(
         cluster.0.record_leader(2, 1),
         ElectionSafety,
-        "servers 0 and 2 both claim to lead term 1",
+        "servers 0 and 2 both claim to be the leader of term 1",
     );
 }
 
@@ -16,14 +16,19 @@ fn two_leaders_of_a_term() {
 fn a_leader_without_a_majority() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
-    assert_violation(cluster.0.record_leader(2, 1), ElectionSafety, "only server 2 voted for it");
+    assert_violation(
+        cluster.0.record_leader(2, 1),
+        ElectionSafety,
+        "only server 2 voted for this leader",
+    );
 }
 
 #[test]
 fn a_role_and_a_term_of_two_moments() {
     let mut cluster = replicated_cluster();
     cluster.elect(2, 1, 2, position(2, 1)).unwrap();
-    let expected = "server 0 leads term 1, but says that it leads term 2: it reads its role and";
+    let expected = "server 0 won the election for term 1, but reported that it is the leader of \
+                    term 2. The server reads its role and";
     assert_violation(cluster.0.check_reported_leader(0, 2), ElectionSafety, expected);
 }
 
@@ -32,12 +37,12 @@ fn a_message_that_contradicts_its_sender_is_named_as_such() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
     let heartbeat = append_request(2, 2, EMPTY_LOG, &[], 0);
-    let asks = "server 2 asks for votes in term 1, but its AppendEntries carries term 2";
+    let asks = "server 2 requested votes for term 1, but sent an AppendEntries with term 2";
     assert_violation(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, asks);
 
     let mut cluster = Cluster::new();
     cluster.elect(2, 1, 1, EMPTY_LOG).unwrap();
-    let leads = "server 2 leads term 1, but its AppendEntries carries term 2";
+    let leads = "server 2 won the election for term 1, but sent an AppendEntries with term 2";
     assert_violation(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, leads);
 }
 
@@ -50,7 +55,7 @@ fn one_vote_a_term_also_over_a_restart() {
     assert_violation(
         cluster.grant_vote(1, 0, 4, EMPTY_LOG),
         OneVoteATerm,
-        "but had voted for server 2",
+        "had already voted for server 2",
     );
 
     let mut cluster = Cluster::new();
@@ -59,12 +64,12 @@ fn one_vote_a_term_also_over_a_restart() {
     assert_violation(
         cluster.grant_vote(1, 2, 3, EMPTY_LOG),
         OneVoteATerm,
-        "server 0, before its restart",
+        "server 0 in the same term. The voter restarted in between",
     );
     assert_violation(
         cluster.request_votes(1, 3, EMPTY_LOG),
         OneVoteATerm,
-        "votes for itself in term 3, but had",
+        "voted for itself in term 3, although server 1 had already",
     );
 
     let mut cluster = Cluster::new();
@@ -74,12 +79,12 @@ fn one_vote_a_term_also_over_a_restart() {
     assert_violation(
         cluster.grant_vote(1, 2, 3, EMPTY_LOG),
         OneVoteATerm,
-        "itself, before it led that term",
+        "itself in the same term. In between, the voter was the leader of that term",
     );
     assert_violation(
         cluster.grant_vote(0, 2, 3, EMPTY_LOG),
         OneVoteATerm,
-        "before it followed that term's",
+        "In between, the voter followed the leader of that term",
     );
 }
 
@@ -94,12 +99,12 @@ fn terms_go_on_over_a_restart_and_when_asked() {
     assert_violation(
         cluster.0.check_reported_term(2, 5, 4),
         TermsNeverGoBack,
-        "it was already in term 5, before",
+        "it had already reached term 5 before its last restart",
     );
     assert_violation(
         cluster.request_votes(2, 2, position(2, 1)),
         TermsNeverGoBack,
-        "before the restart it was already in term 5",
+        "it had already reached term 5 before the restart",
     );
 }
 
@@ -112,14 +117,14 @@ fn a_request_of_an_older_term_is_refused() {
     assert_violation(
         cluster.deliver(2, &late, true),
         StaleTermsAreRefused,
-        "it was already in term 5",
+        "server 2 was already in term 5",
     );
     let mut cluster = replicated_cluster();
     cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
     assert_violation(
         cluster.grant_vote(2, 0, 4, position(2, 1)),
         StaleTermsAreRefused,
-        "in term 4, although it was already in term 5",
+        "in the old term 4, although server 2 was already in term 5",
     );
 }
 
@@ -130,7 +135,7 @@ fn a_vote_for_a_log_that_is_less_up_to_date() {
     assert_violation(
         cluster.grant_vote(2, 0, 3, position(1, 1)),
         ElectionRestriction,
-        "its own had index 2 of term 1",
+        "the voter had stored index 2 of term 1",
     );
 }
 
@@ -142,6 +147,6 @@ fn a_vote_counts_when_the_candidate_hears_of_it() {
     assert_violation(
         cluster.0.record_leader(2, 1),
         ElectionSafety,
-        "but none of their votes had reached it by then",
+        "but the server had not yet received any of these votes",
     );
 }

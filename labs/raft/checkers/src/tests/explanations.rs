@@ -10,8 +10,10 @@ fn a_violation_names_the_acknowledgements_of_its_majority() {
     let violation = cluster.0.check_apply(1, 2, text_command(&"x")).expect_err("it is wrong");
     let events = cluster.0.events_leading_to(&violation);
     for words in [
-        "server 0 leads term 1 with index 2 of term 1 in its own log, and counts itself",
-        "server 1 acknowledges index 2 of term 1 to server 0, leader of term 1",
+        "server 0 is the leader of term 1 and stores index 2 of term 1, so it counts towards the \
+         majority",
+        "server 1 acknowledges the entries up to index 2 of term 1 to server 0, the leader of term \
+         1",
         "server 1 applies index 2",
     ] {
         assert_eq!(events.iter().filter(|line| line.ends_with(words)).count(), 1, "{events:#?}");
@@ -28,8 +30,8 @@ fn a_leader_that_leads_on_after_it_heard_of_a_later_term_is_named() {
     cluster.0.servers[0].later_term_reply = heard(40);
     assert_eq!(cluster.0.ignores_a_later_term(), None, "it may not have noticed yet");
     cluster.0.servers[0].later_term_reply = heard(10);
-    let expected =
-        "server 0 still leads term 1, although server 1 has answered it with term 3 (§5.1)";
+    let expected = "server 0 still acts as the leader of term 1, although it received a reply with \
+                    the higher term 3 from server 1 (§5.1)";
     assert_eq!(cluster.0.ignores_a_later_term().as_deref(), Some(expected));
 }
 
@@ -59,19 +61,19 @@ impl Cluster {
 fn elections_that_nobody_wins_are_told() {
     let mut cluster = Cluster::new();
     let explain = |cluster: &Cluster, term| cluster.0.elections_after(term);
-    assert_explains(explain(&cluster, 0), "none of servers 0, 1 and 2 has asked for votes");
+    assert_explains(explain(&cluster, 0), "servers 0, 1 and 2 sent no RequestVote");
     cluster.request_votes(0, 1, EMPTY_LOG).unwrap();
-    assert_explains(explain(&cluster, 0), "an election had no winner");
+    assert_explains(explain(&cluster, 0), "one election was held, but no candidate won");
     cluster.request_votes(1, 1, EMPTY_LOG).unwrap();
     for term in [2, 3] {
         (0..3).for_each(|candidate| cluster.request_votes(candidate, term, EMPTY_LOG).unwrap());
     }
     assert_explains(
         explain(&cluster, 0),
-        "in 3 of 3 elections several servers stood, and split the votes",
+        "in 3 of 3 elections, several servers were candidates in the same term and split the votes",
     );
     cluster.wait(3000);
-    assert_explains(explain(&cluster, 0), "nobody has stood for 3.0 s");
+    assert_explains(explain(&cluster, 0), "no server has started a new election for 3.0 s");
     assert_eq!(cluster.0.latest_election(), 3);
     assert_eq!(cluster.0.latest_winner(), None);
     cluster.elect(0, 1, 4, EMPTY_LOG).unwrap();
@@ -90,7 +92,7 @@ fn the_terms_of_a_server_that_is_cut_off_hide_no_election() {
     let explanation = cluster.0.why_nobody_leads(&[0, 1], Duration::from_millis(5));
     assert_explains(
         explanation,
-        "in the only election a server that had not voted in that term refused",
+        "in the only election, a server refused its vote, although it had not voted in that term",
     );
 }
 
@@ -99,25 +101,31 @@ fn what_keeps_a_candidate_from_winning_is_told() {
     let mut cluster = Cluster::new();
     cluster.request_votes(0, 1, EMPTY_LOG).unwrap();
     cluster.refuse_vote(1, 0, 1, 0);
-    assert_explains(cluster.0.elections_after(0), "(last: 1 refused 0 in term 1)");
+    assert_explains(
+        cluster.0.elections_after(0),
+        "Most recently, server 1 refused server 0 in term 1",
+    );
     // Server 1 is also a candidate in term 1, so it refused because it had voted for itself.
     cluster.request_votes(1, 1, EMPTY_LOG).unwrap();
-    assert_explains(cluster.0.elections_after(0), "an election had no winner");
+    assert_explains(cluster.0.elections_after(0), "one election was held, but no candidate won");
 
     let mut cluster = Cluster::new();
     cluster.0.check_vote_request(cluster.incarnation(0), &vote_request(0, 1, EMPTY_LOG)).unwrap();
     cluster.0.record_asked_voter(0, 1, 1);
-    assert_explains(cluster.0.elections_after(0), "(last: 0 did not ask 2)");
+    assert_explains(
+        cluster.0.elections_after(0),
+        "Most recently, server 0 sent no request to server 2",
+    );
     for term in [3, 4] {
         cluster.request_votes(0, term, EMPTY_LOG).unwrap();
         cluster.refuse_vote(1, 0, term, 1);
     }
     assert_explains(
         cluster.0.elections_after(0),
-        "in 2 of 3 elections a server refused its vote with an ear",
+        "in 2 of 3 elections, a server refused its vote and replied with a term lower than",
     );
     let alone = Checkers::new(1, true, false).elections_after(0);
-    assert_explains(alone, "one server is a majority by itself");
+    assert_explains(alone, "only one server, so that server's own vote is already a majority");
 }
 
 #[test]
@@ -131,10 +139,13 @@ fn a_timer_that_keeps_candidates_from_winning_is_told() {
         hasty.grant_vote(voter, candidate, term, EMPTY_LOG).unwrap();
         hasty.wait(15);
     }
-    assert_explains(late.0.elections_after(0), "came back when the candidate was in a later term");
+    assert_explains(
+        late.0.elections_after(0),
+        "arrived only after the candidate had moved to a later term",
+    );
     assert_explains(
         hasty.0.elections_after(0),
-        "server 0 stood for election 15 ms after it had voted",
+        "server 0 started an election only 15 ms after it voted",
     );
 
     let mut cluster = replicated_cluster();
@@ -146,7 +157,7 @@ fn a_timer_that_keeps_candidates_from_winning_is_told() {
     }
     assert_explains(
         cluster.0.elections_after(1),
-        "server 1 refused a candidate whose log may be older",
+        "server 1 refused a candidate whose log may be out of date",
     );
 }
 
@@ -161,7 +172,8 @@ fn a_leader_whose_timer_fires_is_told() {
     assert_eq!(stall.since, Duration::from_millis(400));
     assert_explains(
         Some(stall.cause),
-        "3 leaders were deposed, and 3 began the next election themselves",
+        "3 leaders were deposed by new elections. In 3 cases, the leader itself started the next \
+         election",
     );
     assert_eq!(cluster.0.stall(&[0], Duration::ZERO), None, "one server is no majority");
     cluster.wait(2000);
@@ -174,21 +186,21 @@ fn what_keeps_a_command_from_being_applied_is_told() {
         cluster.0.what_keeps(index, &ALL_SERVERS, applied, 0)
     };
     let mut cluster = Cluster::new();
-    assert_explains(explain(&cluster, 1, &[]), "has asked for votes");
+    assert_explains(explain(&cluster, 1, &[]), "sent no RequestVote");
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.0.check_accepted_command(0, position(1, 1), int_hash(1)).unwrap();
     assert_eq!(explain(&cluster, 1, &[]), None, "it has only just been elected");
     cluster.wait(100);
     cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[], 0), true).unwrap();
-    assert_explains(explain(&cluster, 1, &[]), "does not send index 1 to server 1");
+    assert_explains(explain(&cluster, 1, &[]), "does not send the entry at index 1 to server 1");
 
     let mut cluster = replicated_cluster();
     assert_explains(
         explain(&cluster, 2, &[]),
-        "index 2 is on a majority: servers 1 and 2 acknowledged it",
+        "a majority stores the entry at index 2: servers 1 and 2 acknowledged it",
     );
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
-    assert_explains(explain(&cluster, 2, &[0]), "server 1 has the entry and has not applied it");
+    assert_explains(explain(&cluster, 2, &[0]), "server 1 stored that entry and did not apply it");
     assert_eq!(explain(&cluster, 2, &[0, 1]), None, "server 2 has not heard of it yet");
 
     let counts_replicas = {
@@ -216,17 +228,20 @@ fn what_keeps_a_command_from_being_applied_is_told() {
     (0..5).for_each(|_| cluster.deliver(2, &refused, false).unwrap());
     assert_explains(
         explain(&cluster, 4, &[0, 1]),
-        "5 times in a row by server 2, and still sends what follows",
+        "server 2 rejected 5 AppendEntries requests in a row from server 0, the leader of term 1. \
+         The leader keeps resending the entries after",
     );
     assert_eq!(cluster.0.stuck_after_snapshot(&[2]), None);
 
     cluster.0.leaders.get_mut(&1).unwrap().sent_to[2].last_snapshot =
         Some((position(3, 1), Duration::ZERO));
-    assert!(
-        explain(&cluster, 4, &[0, 1])
-            .is_some_and(|reason| reason.ends_with("in a row by server 2"))
-    );
+    let rejections =
+        "server 2 rejected 5 AppendEntries requests in a row from server 0, the leader of term 1";
+    assert!(explain(&cluster, 4, &[0, 1]).is_some_and(|reason| reason.ends_with(rejections)));
     cluster.0.set_time(Duration::from_mins(1));
     let reason = cluster.0.stuck_after_snapshot(&[2]);
-    assert_explains(reason, "got no answer, and has not been sent again for 60.0 s");
+    assert_explains(
+        reason,
+        "but received no reply. The leader has not resent the snapshot for 60.0 s",
+    );
 }

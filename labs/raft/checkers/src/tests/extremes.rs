@@ -113,7 +113,11 @@ fn an_index_below_zero_is_the_senders_fault() {
     let sent = cluster.0.sent(cluster.incarnation(0), 1, &request);
     let failure = cluster.0.failure(&sent.expect_err("it is wrong"));
     assert_eq!(failure.title(), "check failed (course rule: numbering)");
-    assert!(failure.message.starts_with("server 0 names index 18446744073709551615, which no run"));
+    assert!(
+        failure
+            .message
+            .starts_with("server 0 used log index 18446744073709551615, which is impossibly large")
+    );
 }
 
 #[test]

@@ -7,11 +7,14 @@ use super::*;
 fn a_refusal_proves_no_loss() {
     let mut cluster = replicated_cluster();
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), false).unwrap();
-    cluster.assert_warning("as if it lacked index 2 of term 1, which it had acknowledged");
+    cluster.assert_warning(
+        "as if the entry at index 2 of term 1 were missing. However, server 2 had acknowledged \
+         that entry",
+    );
     let lost = cluster.request_votes(2, 2, position(1, 1)).expect_err("now it says so");
     let details = cluster.0.failure(&lost).details;
     assert!(
-        details[0].starts_with("before that, server 2 refuses an AppendEntries"),
+        details[0].starts_with("earlier in this run, server 2 rejected an AppendEntries"),
         "{details:?}"
     );
 }
@@ -36,7 +39,7 @@ fn a_success_may_be_for_some_of_the_entries() {
     assert_violation(
         cluster.request_votes(2, 3, position(2, 1)),
         AcknowledgedEntriesStay,
-        "has lost index 3",
+        "lost the entry at index 3",
     );
 }
 
@@ -58,10 +61,12 @@ fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
     let mut cluster = replicated_cluster();
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[1], 0)).unwrap();
     cluster.deliver(2, &append_request(1, 0, position(3, 1), &[], 0), true).unwrap();
-    cluster.assert_warning("(log matching): server 2 accepts what follows index 3 of term 1");
+    cluster.assert_warning(
+        "(log matching): server 2 accepted an AppendEntries with prevLogIndex 3 and prevLogTerm 1",
+    );
     cluster.request_votes(2, 2, position(2, 1)).unwrap();
     let claim = cluster.0.check_sent_append(0, &append_request(1, 0, position(3, 1), &[], 3));
-    assert_violation(claim, CommitRule, "no other server has acknowledged it");
+    assert_violation(claim, CommitRule, "no follower acknowledged index 3");
 }
 
 #[test]
@@ -78,12 +83,12 @@ fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
     assert_violation(
         with_tail().request_votes(2, 3, position(1, 1)),
         AcknowledgedEntriesStay,
-        "has lost index 2",
+        "lost the entry at index 2",
     );
     assert_violation(
         with_tail().grant_vote(2, 1, 3, position(1, 1)),
         ElectionRestriction,
-        "its own had index 2",
+        "the voter had stored index 2",
     );
 }
 
@@ -92,11 +97,7 @@ fn a_vote_after_a_short_request_points_to_that_request() {
     let mut cluster = replicated_cluster();
     cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).unwrap();
     let vote = cluster.grant_vote(2, 1, 2, position(1, 1));
-    assert_violation(
-        vote,
-        AcknowledgedEntriesStay,
-        "an AppendEntries that goes only up to index 1",
-    );
+    assert_violation(vote, AcknowledgedEntriesStay, "an AppendEntries that ends at index 1");
 }
 
 #[test]
@@ -106,7 +107,7 @@ fn a_term_that_binds_nobody_may_be_forgotten() {
     cluster.restart(2);
     cluster.0.check_reported_term(2, 2, 1).unwrap();
     cluster.assert_warning(
-        "says that it is in term 1; it was already in term 2, before its last restart",
+        "reported term 1, but it had already reached term 2 before its last restart",
     );
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true).unwrap();
     cluster.assert_warning("(stale terms are refused)");
@@ -129,11 +130,13 @@ fn a_candidate_may_give_its_vote_away_but_not_count_it() {
     let mut cluster = Cluster::new();
     cluster.request_votes(1, 3, EMPTY_LOG).unwrap();
     cluster.grant_vote(1, 2, 3, EMPTY_LOG).unwrap();
-    cluster.assert_warning("votes for server 2 in term 3, but had stood for election");
+    cluster.assert_warning(
+        "voted for server 2 in term 3, although server 1 had already started its own election",
+    );
     assert_violation(
         cluster.elect(1, 0, 3, EMPTY_LOG),
         ElectionSafety,
-        "only server 0 voted for it",
+        "only server 0 voted for this leader",
     );
 }
 
@@ -163,7 +166,7 @@ fn an_old_entry_that_every_server_holds_may_be_committed() {
     assert_violation(
         cluster.0.check_sent_append(0, &claim),
         CommitRule,
-        "an entry of an earlier term",
+        "the entry is from an earlier term",
     );
     cluster.deliver(2, &append_request(2, 0, EMPTY_LOG, &[1], 0), true).unwrap();
     cluster.0.check_sent_append(0, &claim).unwrap();
@@ -174,27 +177,27 @@ fn an_old_entry_that_every_server_holds_may_be_committed() {
 fn one_follower_of_two_may_count_itself() {
     let mut cluster = replicated_cluster();
     cluster.apply(1, 1).unwrap();
-    cluster.assert_warning("safe only where two servers are a majority");
+    cluster.assert_warning("safe only in a cluster in which two servers are a majority");
 }
 
 #[test]
 fn messages_of_another_convention_accuse_nobody() {
     let mut cluster = Cluster::new();
     cluster.0.check_sent_append(2, &append_request(0, 0, EMPTY_LOG, &[], 0)).unwrap();
-    cluster.assert_warning("server 2 sends an AppendEntries that carries term 0");
+    cluster.assert_warning("server 2 sent an AppendEntries with term 0");
 
     let hidden =
         |cluster: &Cluster| cluster.0.watched().into_iter().find_map(|coverage| coverage.hidden);
     let mut cluster = Cluster::new();
     cluster.0.check_vote_request(cluster.incarnation(1), &vote_request(2, 1, EMPTY_LOG)).unwrap();
-    cluster.assert_warning("its RequestVote names server 2 as the candidate");
+    cluster.assert_warning("its RequestVote specifies server 2 as the candidate");
     cluster.0.record_leader(1, 1).unwrap();
-    assert!(hidden(&cluster).unwrap().contains("number the servers from 0"));
+    assert!(hidden(&cluster).unwrap().contains("Number the servers from 0"));
 
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 2, position(1, 1)).unwrap();
     cluster.deliver(1, &append_request(2, 0, position(1, 1), &[2], 1), true).unwrap();
-    assert!(hidden(&cluster).unwrap().contains("entries that no leader has made"));
+    assert!(hidden(&cluster).unwrap().contains("entries that no leader created"));
 }
 
 #[test]
@@ -205,7 +208,7 @@ fn an_extra_field_may_report_entries_whose_request_is_not_answered_yet() {
         let request = append_request(1, 0, EMPTY_LOG, &[1], 0);
         cluster.0.check_sent_append(0, &request).unwrap();
         cluster.0.propagate_knowledge(1, 0);
-        assert_violation(cluster.apply(0, 1), CommitRule, "it takes a majority");
+        assert_violation(cluster.apply(0, 1), CommitRule, "A commit requires a majority");
 
         cluster.0.begin_append(1, &request);
         if restarts {

@@ -16,7 +16,11 @@ fn what_was_acknowledged_stays() {
     cluster.elect(2, 1, 2, position(2, 1)).unwrap();
     let started = Position { index: 2, term: 2 };
     let verdict = cluster.0.check_accepted_command(2, started, int_hash(9));
-    assert_violation(verdict, LeaderAppendOnly, "although its log ended with index 2 of term 1");
+    assert_violation(
+        verdict,
+        LeaderAppendOnly,
+        "although its log already ended with index 2 of term 1",
+    );
 }
 
 #[test]
@@ -77,7 +81,7 @@ fn a_leader_never_overwrites() {
             cluster.0.check_accepted_command(0, started, int_hash(9))
         }),
         LeaderAppendOnly,
-        "gives index 2 to two commands",
+        "assigned index 2 to two different commands",
     );
 
     let mut cluster = Cluster::new();
@@ -86,7 +90,7 @@ fn a_leader_never_overwrites() {
     assert_violation(
         cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1], 0), true),
         LeaderAppendOnly,
-        "told a client that its command is at index 1, but has another one there",
+        "returned index 1 for a client's command, but stored a different command at that index",
     );
 }
 
@@ -97,7 +101,8 @@ fn a_follower_accepts_only_after_what_it_holds() {
     assert_violation(
         cluster.deliver(2, &append_request(1, 0, position(4, 1), &[1], 0), true),
         LogMatching,
-        "follows index 4 of term 1 from server 0, leader of term 1, although it was never sent",
+        "prevLogIndex 4 and prevLogTerm 1 from server 0, the leader of term 1. However, server 2 \
+         was never sent",
     );
 }
 
@@ -118,7 +123,11 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
     cluster.restart(2);
     cluster.0.begins(Incarnation { number: 2, ..life }, &Request::Append(later));
     let verdict = cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true);
-    assert_violation(verdict, LogMatching, "although it was never sent that entry");
+    assert_violation(
+        verdict,
+        LogMatching,
+        "server 2 was never sent an entry with that index and term",
+    );
 }
 
 #[test]
@@ -161,7 +170,7 @@ fn an_entry_that_no_message_brought() {
     assert_violation(
         cluster.apply(2, 1),
         NothingButMessages,
-        "applies 1 at index 1, but no message has",
+        "applied command 1 at index 1, but never received",
     );
 
     // Server 2 never received the entry, so it also must not claim the entry as a candidate or send
@@ -169,7 +178,7 @@ fn an_entry_that_no_message_brought() {
     assert_violation(
         cluster.request_votes(2, 2, position(1, 1)),
         NothingButMessages,
-        "up to index 1 of term 1, which it was",
+        "ends with the entry at index 1 of term 1. However, no server ever sent",
     );
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
@@ -179,7 +188,8 @@ fn an_entry_that_no_message_brought() {
     assert_violation(
         cluster.0.check_sent_append(2, &passed_on),
         NothingButMessages,
-        "sends index 1 of term 1",
+        "sent an AppendEntries as the leader of term 2 that refers to the entry at index 1 of term \
+         1",
     );
 }
 
@@ -211,8 +221,9 @@ fn a_leader_knows_what_its_followers_acknowledged() {
     inspect(&mut cluster, [0, 2]).unwrap();
     inspect(&mut cluster, [1, 2]).unwrap();
     inspect(&mut cluster, [0, 2]).unwrap();
-    cluster.assert_warning("for server 1 is 0, but it was 1 before");
-    let too_much = "for server 2 is 3, but server 2 has acknowledged no more than index 2";
+    cluster.assert_warning("has matchIndex 0 for server 1, but that matchIndex was previously 1");
+    let too_much = "has matchIndex 3 for server 2, but server 2 has acknowledged only the entries \
+                    up to index 2";
     assert_violation(inspect(&mut cluster, [1, 3]), MatchIndex, too_much);
     // Two concurrent inspections of a server's state may be reported in the opposite order.
     let before = cluster.0.known_state(0);

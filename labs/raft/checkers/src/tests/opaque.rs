@@ -37,7 +37,7 @@ fn a_message_from_before_an_entry_existed_does_not_excuse_its_commit() {
     cluster.send_new_opaque(2, 1);
     cluster.send_opaque(0, 1, 0);
     assert_eq!(cluster.unobserved_properties(), [""; 0]);
-    assert_violation(cluster.apply(0, 3), CommitRule, "no other server has acknowledged it");
+    assert_violation(cluster.apply(0, 3), CommitRule, "no follower acknowledged index 3");
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn a_message_that_may_have_carried_the_entry_stops_only_the_checks_of_entries() 
     assert_violation(
         cluster.grant_vote(2, 0, 2, position(3, 1)),
         OneVoteATerm,
-        "had voted for server 1",
+        "had already voted for server 1",
     );
 }
 
@@ -64,7 +64,7 @@ fn no_message_commits_an_entry_of_an_earlier_term() {
     cluster.deliver(1, &append_request(3, 0, position(2, 1), &[1], 2), true).unwrap();
     cluster.send_new_opaque(0, 1);
     cluster.send_new_opaque(1, 0);
-    assert_violation(cluster.apply(0, 3), CommitRule, "an entry of an earlier term");
+    assert_violation(cluster.apply(0, 3), CommitRule, "the entry is from an earlier term");
 }
 
 #[test]
@@ -108,6 +108,6 @@ fn a_later_leader_may_cut_a_log_out_of_sight_but_not_what_was_committed() {
     assert_violation(
         with_third_entry().request_votes(2, 3, position(1, 1)),
         AcknowledgedEntriesStay,
-        "has lost index 2",
+        "lost the entry at index 2",
     );
 }

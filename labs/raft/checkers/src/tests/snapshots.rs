@@ -45,6 +45,6 @@ fn a_snapshot_that_cuts_the_log_is_named() {
     cluster.deliver(2, &entries, true).unwrap();
     let lost = cluster.request_votes(2, 2, position(2, 1)).expect_err("it is wrong");
     let message = cluster.0.failure(&lost).message;
-    let cause = "after the InstallSnapshot of server 0 to server 2, up to index 2 of term 1: ";
+    let cause = "after server 0 sent server 2 an InstallSnapshot up to index 2 of term 1, ";
     assert!(message.starts_with(cause), "{message}");
 }

@@ -109,8 +109,8 @@ impl FirstMessageTimer {
         let (winner, since) = self.silent_winner.take_if(|silent| is_late(silent))?;
         (!std::mem::replace(&mut self.has_warned, true)).then(|| {
             format!(
-                "server {winner} won term {} at {} and sent no AppendEntries for more than {} ms; \
-                 a winner's first AppendEntries must leave at once",
+                "server {winner} won the election for term {} at {}, but sent no AppendEntries for \
+                 more than {} ms. A new leader must send its first AppendEntries immediately",
                 self.term,
                 Seconds(since),
                 self.timeout.as_millis(),
@@ -163,8 +163,8 @@ mod tests {
         assert_eq!(timer.check_deadline(1_050 * MS), None);
         assert_eq!(
             timer.check_deadline(1_051 * MS).unwrap(),
-            "server 2 won term 7 at 1.000 s and sent no AppendEntries for more than 50 ms; a \
-             winner's first AppendEntries must leave at once"
+            "server 2 won the election for term 7 at 1.000 s, but sent no AppendEntries for more \
+             than 50 ms. A new leader must send its first AppendEntries immediately"
         );
         for voter in [0, 1] {
             vote(&mut timer, voter, 8, true, &connectivity);

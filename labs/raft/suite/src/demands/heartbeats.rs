@@ -103,8 +103,8 @@ impl HeartbeatCounter {
                 self.unobserved_reason.clone(),
             );
         }
-        let not_observed =
-            (self.checks == 0).then(|| "the cluster was never idle under a leader".to_owned());
+        let not_observed = (self.checks == 0)
+            .then(|| "the cluster was never idle while it had a leader".to_owned());
         PropertyCheck::new(PROPERTY, self.checks, not_observed)
     }
 
@@ -196,20 +196,21 @@ impl HeartbeatCounter {
         };
         requests.push_back(IdleRequest { sent_at: now, undecoded_method });
         let first = requests.front().filter(|_| requests.len() > self.max_per_window)?.sent_at;
-        let expected = format!("expected at most {} requests a second", self.max_per_second);
+        let expected = format!("expected at most {} requests per second", self.max_per_second);
         let read = requests.iter().filter(|request| request.undecoded_method.is_none()).count();
         if read <= self.max_per_window {
             let method = requests.iter().find_map(|request| request.undecoded_method.as_deref())?;
             self.unobserved_reason.get_or_insert_with(|| hidden_heartbeats_hint(method));
             let message = format!(
-                "{expected} from a leader to a server while nothing happens; with those of \
-                 {method} there are more"
+                "{expected} from the leader to each follower while the cluster is idle. The leader \
+                 exceeds this limit if its `{method}` RPCs are counted. The test cannot decode \
+                 these RPCs, so it cannot tell whether they are heartbeats"
             );
             return Some(Finding::failed_check(Severity::Warning, None, message));
         }
         let message = format!(
-            "{expected} from leader {leader} to server {to} while nothing happens; counted {read} \
-             in {}, from {} to {}",
+            "{expected} from leader {leader} to server {to} while the cluster is idle, but the \
+             leader sent {read} requests in {} (from {} to {}). Send heartbeats less often",
             Seconds(now.saturating_sub(first)),
             Seconds(first),
             Seconds(now),
@@ -265,8 +266,9 @@ mod tests {
         assert_eq!(send_periodically(&mut counter_with_leader(), 100, |_, _| {}), None);
         assert_eq!(
             send_periodically(&mut counter_with_leader(), 80, |_, _| {}).unwrap(),
-            "expected at most 10 requests a second from leader 1 to server 0 while nothing \
-             happens; counted 12 in 0.880 s, from 3.560 s to 4.440 s"
+            "expected at most 10 requests per second from leader 1 to server 0 while the cluster \
+             is idle, but the leader sent 12 requests in 0.880 s (from 3.560 s to 4.440 s). Send \
+             heartbeats less often"
         );
     }
 

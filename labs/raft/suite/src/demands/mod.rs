@@ -277,8 +277,8 @@ impl DemandChecker {
 /// `method` is the RPC method whose messages could not be decoded.
 fn hidden_heartbeats_hint(method: &str) -> String {
     format!(
-        "heartbeats may travel in messages of {method} that the checkers cannot read; while \
-         nothing happens, send only {APPEND_ENTRIES} with the contract's fields"
+        "the test cannot decode the `{method}` messages, which may be heartbeats. While the \
+         cluster is idle, send only `{APPEND_ENTRIES}`, with the fields that the lab's API defines"
     )
 }
 
@@ -522,7 +522,7 @@ mod tests {
         let mut fixture = Fixture::new();
         fixture.send_max_heartbeats();
         let finding = fixture.send_heartbeat(1).expect_err("it is the twelfth");
-        assert!(finding.message.contains("counted 12 in 0.951 s"), "{}", finding.message);
+        assert!(finding.message.contains("sent 12 requests in 0.951 s"), "{}", finding.message);
     }
 
     /// A leader may send a new entry before `start` returns. The checker only learns about the

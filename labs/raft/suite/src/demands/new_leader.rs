@@ -56,7 +56,10 @@ impl NewLeaderTimer {
             None if self.checks == 0 => PropertyCheck::new(
                 PROPERTY,
                 0,
-                Some("no majority had a leader to elect".to_owned()),
+                Some(
+                    "a connected majority of the servers never had to elect a new leader"
+                        .to_owned(),
+                ),
             ),
             unobserved_reason => {
                 PropertyCheck::unless_hidden(PROPERTY, self.checks, unobserved_reason.clone())
@@ -150,9 +153,9 @@ impl NewLeaderTimer {
             return None;
         }
         Some(format!(
-            "expected a new leader within {} s: {} have been up and connected on a reliable \
-             network since {}, without a leader since {}, and at {} none of them had answered an \
-             AppendEntries of the latest term, {}",
+            "expected a new leader within {0} s, but the majority has had no leader since {3}. \
+             Since {2}, {1} have been running and connected on a reliable network. At {4}, none of \
+             these servers had answered an AppendEntries of the latest term ({5})",
             self.timeout.as_secs_f64(),
             name_servers(&connectivity.available_servers()),
             Seconds(connectivity.changed_at()),
@@ -235,9 +238,10 @@ mod tests {
         fixture.vote(0, 1, 4);
         assert_eq!(
             fixture.advance(2).unwrap(),
-            "expected a new leader within 5 s: servers 0, 1 and 2 have been up and connected on a \
-             reliable network since 0.000 s, without a leader since 0.000 s, and at 5.001 s none \
-             of them had answered an AppendEntries of the latest term, 4"
+            "expected a new leader within 5 s, but the majority has had no leader since 0.000 s. \
+             Since 0.000 s, servers 0, 1 and 2 have been running and connected on a reliable \
+             network. At 5.001 s, none of these servers had answered an AppendEntries of the \
+             latest term (4)"
         );
     }
 
@@ -250,7 +254,7 @@ mod tests {
         fixture.append(0, 1, 3, 4);
         assert_eq!(fixture.advance(5_000), None);
         let message = fixture.advance(1).expect("nobody leads term 4");
-        assert!(message.contains("since 0.000 s, without a leader since 20.000 s"), "{message}");
+        assert!(message.contains("no leader since 20.000 s. Since 0.000 s,"), "{message}");
         fixture.append(2, 1, 4, 4);
         assert_eq!(fixture.advance(20_000), None);
         assert_eq!(fixture.timer.property_check().checks, 2);

@@ -45,8 +45,8 @@ impl PendingCall {
     fn blocking_rpc_message(&self, InFlightRequest { method, to, .. }: &InFlightRequest) -> String {
         let Self { server, name, .. } = self;
         format!(
-            "server {server}: {name} calls {method} at server {to} itself, and waits for the \
-             reply; it must return at once"
+            "server {server}: `{name}` sends the RPC `{method}` to server {to} and waits for the \
+             reply. `{name}` must return immediately. Send the RPC from another thread"
         )
     }
 }
@@ -100,7 +100,8 @@ impl PendingCalls {
         let message = match call.request.take() {
             Some(request) => call.blocking_rpc_message(&request),
             None => format!(
-                "server {server}: {name} has not returned for {limit} s; it must return at once"
+                "server {server}: `{name}` has not returned after {limit} s. This method must \
+                 return immediately"
             ),
         };
         let is_hung = std::mem::replace(&mut call.is_reported, true);
@@ -181,8 +182,8 @@ mod tests {
         assert_eq!(simulate_rpc(&mut calls, 7, 1, false), None, "a one-way message");
         assert_eq!(
             simulate_rpc(&mut calls, 7, 1, true).unwrap(),
-            "server 1: start calls Raft.Forward at server 2 itself, and waits for the reply; it \
-             must return at once"
+            "server 1: `start` sends the RPC `Raft.Forward` to server 2 and waits for the reply. \
+             `start` must return immediately. Send the RPC from another thread"
         );
         assert!(!calls.on_call_return(7));
         assert!(!calls.may_cause_work());
@@ -203,7 +204,8 @@ mod tests {
         calls.on_call_start(8, 2, STATE_METHOD, HANG_TIMEOUT);
         let late_call = |server: u32, call, limit: u64, is_hung| {
             let message = format!(
-                "server {server}: {call} has not returned for {limit} s; it must return at once"
+                "server {server}: `{call}` has not returned after {limit} s. This method must \
+                 return immediately"
             );
             Some(LateCall {
                 message,

@@ -75,10 +75,10 @@ impl RepeatDetector {
         let is_at_limit = follower.repeat_count >= REPEAT_LIMIT;
         (is_at_limit && !std::mem::replace(&mut self.has_warned, true)).then(|| {
             format!(
-                "server {from}, leader of term {}, sends server {to} entries up to index {last} \
-                 again and again, although {to} has acknowledged them: {REPEAT_LIMIT} messages in \
-                 a row brought nothing new; the leader's next index for that server is not past \
-                 its match index",
+                "server {from} (leader of term {}) keeps resending entries up to index {last}, \
+                 which server {to} has already acknowledged. {REPEAT_LIMIT} messages in a row \
+                 contained no new entry. Keep each follower's next index greater than its match \
+                 index",
                 append.term
             )
         })
@@ -161,8 +161,8 @@ mod tests {
         }
         assert_eq!(warnings.len(), 1);
         assert!(warnings[0].starts_with(
-            "server 0, leader of term 2, sends server 1 entries up to index 3 again and again, \
-             although 1 has acknowledged them: 5 messages in a row"
+            "server 0 (leader of term 2) keeps resending entries up to index 3, which server 1 has \
+             already acknowledged. 5 messages in a row"
         ));
     }
 

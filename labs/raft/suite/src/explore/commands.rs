@@ -66,24 +66,24 @@ impl Workload for CommandWorkload<'_> {
     }
 }
 
-/// Describes the accepted commands for the run's history, for example ": server 2 accepts 7 at
-/// index 3 in term 1".
+/// Describes the accepted commands for the run's history, for example ": server 2 accepts command 7
+/// at index 3 in term 1".
 fn describe_accepted(accepted_commands: &[(ServerId, Command, Started)]) -> String {
     let (Some(first), Some(last)) = (accepted_commands.first(), accepted_commands.last()) else {
-        return ": no server accepts it".to_owned();
+        return ": no server accepts a command".to_owned();
     };
     let is_same_server = accepted_commands.iter().all(|(server, ..)| *server == first.0);
     if is_same_server && accepted_commands.len() > 1 {
         let (server, from, Started { index, term }) = first;
         let (_, to, Started { index: to_index, .. }) = last;
         return format!(
-            ": server {server} accepts {from} to {to} at indices {index} to {to_index} in term \
-             {term}"
+            ": server {server} accepts commands {from} to {to} at indices {index} to {to_index} in \
+             term {term}"
         );
     }
     let describe_command =
         |(server, command, Started { index, term }): &(ServerId, Command, Started)| {
-            format!("server {server} accepts {command} at index {index} in term {term}")
+            format!("server {server} accepts command {command} at index {index} in term {term}")
         };
     format!(": {}", accepted_commands.iter().map(describe_command).collect::<Vec<_>>().join(", "))
 }

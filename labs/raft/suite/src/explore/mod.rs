@@ -109,23 +109,27 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     let extra_time = if scenario.network.hangs { HANGING } else { Duration::ZERO };
     let deadline = RECOVERY + extra_time + scenario.catch_up_time();
     let committed = cluster.applied().commands().len();
-    player.record_event(&format!("the network heals; committed so far: {committed}"));
+    player.record_event(&format!("the network heals. Commands committed so far: {committed}"));
     player.heal_network();
     if !std::mem::take(&mut player.workload.apply_delay).is_zero() {
         cluster.slow_down(Duration::ZERO);
     }
     let majority = cluster.connected();
     if majority.len() < cluster.size() && 2 * majority.len() > cluster.size() {
-        ctx.at("While a minority is away");
+        ctx.at("Commit a command while a minority of the servers is down or disconnected");
         let command = announce_recovery_command(&mut player, &majority);
         let agreement = cluster.agree_within(command, majority.len(), deadline);
-        agreement.map_err(|failure| liveness_failure("while a minority is away", failure))?;
+        agreement.map_err(|failure| {
+            liveness_failure("while a minority of the servers is down or disconnected", failure)
+        })?;
     }
-    ctx.at("After everything has healed");
+    ctx.at("Commit a command after all servers are running and connected again");
     player.heal_all()?;
     let command = announce_recovery_command(&mut player, &cluster.connected());
     let agreement = cluster.agree_within(command, cluster.size(), deadline);
-    agreement.map_err(|failure| liveness_failure("after everything has healed", failure))?;
+    agreement.map_err(|failure| {
+        liveness_failure("after all servers are running and connected again", failure)
+    })?;
     ctx.add_coverage(cluster.situations());
     let threads = cluster.threads();
     cluster.stop();
@@ -141,7 +145,7 @@ fn announce_recovery_command(
     let command = player.workload.next_command();
     let is_all = servers.len() == player.workload.cluster.size();
     let server_names = if is_all { "all servers".to_owned() } else { name_servers(servers) };
-    player.record_event(&format!("{server_names} are to agree on command {command}"));
+    player.record_event(&format!("{server_names} must now commit command {command}"));
     command
 }
 

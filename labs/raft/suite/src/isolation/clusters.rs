@@ -10,12 +10,14 @@ use super::super::{Cluster, election_time};
 
 /// The steps of [`two_clusters`].
 pub const TWO_CLUSTERS_STEPS: &[&str] = &[
-    "1. Agree on five commands, restart every server, and agree once more",
-    "2. Stop the cluster",
-    "3. Make another cluster, with empty storages, and disconnect its servers",
-    "4. Expect each server to begin as those of the first did",
-    "5. Expect nobody to lead or to apply anything",
-    "6. Connect the servers, and agree on two commands, the first two in the log",
+    "1. Commit five commands, restart every server, and commit one more command",
+    "2. Stop the first cluster",
+    "3. Create a second cluster with empty storage, and disconnect all its servers",
+    "4. Check that the second cluster's servers start in the same term as the first cluster's \
+     servers did",
+    "5. Check that no server becomes the leader or applies a command",
+    "6. Connect the servers, commit two commands, and check that they are the first two commands \
+     in the log",
 ];
 
 /// Runs two clusters of three servers, one after the other, and checks that the second cluster
@@ -44,8 +46,9 @@ pub fn two_clusters(ctx: &Context, setup: Setup) -> Result {
         let term = second.term_of(server);
         if term != initial_term {
             return Err(ctx.failure(format!(
-                "expected server {server} of a second cluster, whose storage is empty, to begin in \
-                 term {initial_term}, as in the first cluster; it begins in term {term}"
+                "server {server} of a second cluster started in term {term}, although its storage \
+                 is empty. Expected term {initial_term}, as in the first cluster. Do not keep a \
+                 server's state in a `static` or a file"
             )));
         }
     }

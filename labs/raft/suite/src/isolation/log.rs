@@ -11,13 +11,13 @@ use super::wait_for_messages;
 
 /// The steps of [`missed_entries`].
 pub const MISSED_ENTRIES_STEPS: &[&str] = &[
-    "1. Disconnect a server before any message has reached it",
-    "2. Agree on three commands on the other four",
-    "3. Disconnect one of their followers as well",
-    "4. Agree on ten commands of 5000 bytes on the other three",
-    "5. Expect the two to have applied nothing of that",
-    "6. Reconnect both, and agree on five servers",
-    "7. Expect the commands to have travelled to both",
+    "1. Disconnect one server before it receives any message",
+    "2. Commit three commands on the four connected servers",
+    "3. Disconnect a second server, which is a follower",
+    "4. Commit ten commands of 5000 bytes each on the three connected servers",
+    "5. Check that the two disconnected servers have not applied the commands that they missed",
+    "6. Reconnect the two disconnected servers, and commit a command on all five servers",
+    "7. Check that the missed commands were sent to the two reconnected servers by RPC",
 ];
 
 /// Number of commands that are committed while two servers are disconnected.
@@ -65,9 +65,10 @@ pub fn missed_entries(cluster: &Cluster) -> Result {
     let min_bytes = 2 * MISSED_COMMANDS * COMMAND_BYTES as u64;
     if bytes_sent < min_bytes {
         return Err(cluster.ctx().failure(format!(
-            "servers {never_connected} and {cut_off} have applied {MISSED_COMMANDS} commands of \
-             {COMMAND_BYTES} bytes each that they had missed, which takes RPCs of at least \
-             {min_bytes} bytes; only {bytes_sent} bytes were sent"
+            "servers {never_connected} and {cut_off} applied {MISSED_COMMANDS} commands of \
+             {COMMAND_BYTES} bytes each that they had missed. Sending these commands takes at \
+             least {min_bytes} bytes, but the RPCs contained only {bytes_sent} bytes. Servers must \
+             share data only by RPC"
         )));
     }
     Ok(())
@@ -75,13 +76,14 @@ pub fn missed_entries(cluster: &Cluster) -> Result {
 
 /// The steps of [`untold_commits`]. The test repeats them in each round.
 pub const UNTOLD_COMMITS_STEPS: &[&str] = &[
-    "1. Agree on a command on five servers",
-    "2. Keep the leader from reaching all followers but one",
-    "3. Start three commands on the leader",
-    "4. Disconnect that follower, and let the leader reach the others",
-    "5. Agree on one more command on the other four",
-    "6. Expect the follower to have applied none of that",
-    "7. Reconnect the follower, and agree on five servers",
+    "1. Commit a command on all five servers",
+    "2. Block the leader's messages to all followers except one",
+    "3. Submit three commands to the leader",
+    "4. Disconnect the only follower that the leader can reach, and let the leader reach the other \
+     followers again",
+    "5. Commit one more command on the four connected servers",
+    "6. Check that the disconnected follower has not applied the new commands",
+    "7. Reconnect the follower, and commit a command on all five servers",
 ];
 
 /// Number of rounds of the `untold_commits` test. The test is repeated because the follower may not

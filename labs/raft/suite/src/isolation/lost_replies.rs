@@ -11,14 +11,17 @@ use crate::traffic::RAFT_METHODS;
 
 /// The steps of [`lost_answers`].
 pub const LOST_ANSWERS_STEPS: &[&str] = &[
-    "1. Agree on a command on five servers",
-    "2. Lose every reply, and the followers' messages of methods that are not in the contract",
-    "3. Start three commands on the leader",
-    "4. Expect nobody to apply them, although all may hold them",
+    "1. Commit a command on all five servers",
+    "2. Drop every RPC reply. Also block the followers' requests to RPC methods that the lab's API \
+     does not define",
+    "3. Submit three commands to the leader",
+    "4. Check that no server applies the three commands, even if every server has them in its log",
     "5. Crash the leader",
-    "6. Expect no new leader, although all may have voted",
-    "7. Stop losing replies, restart the leader and agree on five servers",
-    "8. Hold back a candidate's votes until it stands again; they must not elect it",
+    "6. Check that no server becomes the leader, because all replies to vote requests are lost",
+    "7. Stop dropping replies, restart the crashed leader, and commit a command on all five \
+     servers",
+    "8. Delay the votes for a candidate until it starts a new election, and check that the old \
+     votes do not elect it",
 ];
 
 /// Tests that five servers neither commit entries nor elect a leader while all replies are lost.

@@ -10,13 +10,14 @@ use super::wait_for_messages;
 
 /// The steps of [`minority`].
 pub const MINORITY_STEPS: &[&str] = &[
-    "1. Agree on a command on five servers",
-    "2. Partition the leader and a follower from the other three",
-    "3. Start three commands on the leader",
-    "4. Wait for a new leader among the three, and agree on three other commands",
-    "5. Expect the two to know nothing of that",
-    "6. Heal the network, and agree on five servers",
-    "7. Expect nobody to have applied what was started on the old leader",
+    "1. Commit a command on all five servers",
+    "2. Partition the leader and one follower from the other three servers",
+    "3. Submit three commands to the leader, which is now in the minority partition",
+    "4. Wait for a new leader in the majority partition, and commit three different commands there",
+    "5. Check that the two servers in the minority partition apply no new command and elect no new \
+     leader",
+    "6. Heal the network, and commit a command on all five servers",
+    "7. Check that no server has applied the commands that were submitted to the old leader",
 ];
 
 /// Splits five servers into partitions of two and three, and checks that only the larger partition
@@ -58,8 +59,9 @@ pub fn minority(cluster: &Cluster) -> Result {
     match lost_commands.iter().find(|command| applied.contains(command)) {
         None => Ok(()),
         Some(command) => Err(cluster.ctx().failure(format!(
-            "command {command} was accepted by server {old_leader} without a majority, and other \
-             commands were agreed on in its place; it was applied all the same"
+            "command {command} was applied, although it cannot have been committed. Server \
+             {old_leader} accepted the command while it could not reach a majority, and the \
+             majority then committed different commands"
         ))),
     }
 }
@@ -86,8 +88,8 @@ fn agree_in_majority(cluster: &Cluster, minority_servers: &[ServerId], term: Ter
         }
     }
     Err(cluster.ctx().overdue(format!(
-        "expected three of five servers, which reach each other, to agree on three commands within \
-         {} s{}",
+        "expected the three servers in the majority partition (of five servers in total) to commit \
+         three commands within {} s{}",
         (10 * election_time()).as_secs_f64(),
         cluster.no_leader_reason(since)
     )))
@@ -95,11 +97,12 @@ fn agree_in_majority(cluster: &Cluster, minority_servers: &[ServerId], term: Ter
 
 /// The steps of [`no_majority`].
 pub const NO_MAJORITY_STEPS: &[&str] = &[
-    "1. Agree on a command on all servers",
-    "2. Partition the servers into two, two and one",
-    "3. Start a command on each of them",
-    "4. Expect no new leader, and nothing applied",
-    "5. Heal the network, and agree on all servers",
+    "1. Commit a command on all servers",
+    "2. Split the cluster into partitions of at most two servers, so that no partition has a \
+     majority",
+    "3. Submit a command to each server",
+    "4. Check that no new leader is elected, and that no server applies a new command",
+    "5. Heal the network, and commit a command on all servers",
 ];
 
 /// Checks that a cluster makes no progress while no partition has a majority. Five servers are

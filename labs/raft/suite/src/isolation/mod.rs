@@ -52,8 +52,9 @@ impl Cluster {
             return Ok(());
         }
         Err(self.ctx().failure(format!(
-            "expected server {server} to have applied nothing after index {index}; it has applied \
-             up to index {last_applied}, although no message can have told it to"
+            "expected server {server} to apply no entry after index {index}, but it applied \
+             entries up to index {last_applied}. No message could have told the server that these \
+             entries are committed"
         )))
     }
 
@@ -65,8 +66,8 @@ impl Cluster {
                 self.state(server).filter(|(current_term, _)| *current_term > term)
             {
                 return Err(self.ctx().failure(format!(
-                    "expected no new leader while no candidate can receive the votes of a \
-                     majority; server {server} leads term {current_term}"
+                    "server {server} became the leader of term {current_term}, although it could \
+                     not receive votes from a majority of the servers"
                 )));
             }
         }

@@ -13,9 +13,9 @@ const PROPERTY: &str = "lonely terms";
 /// The steps of [`lonely_terms`].
 pub const LONELY_TERMS_STEPS: &[&str] = &[
     "1. Wait for a leader",
-    "2. Disconnect three followers, each from everybody",
-    "3. Give the other four a new leader, five times",
-    "4. Expect each of the three to have entered terms only to stand for election in them",
+    "2. Disconnect three followers from all other servers and from each other",
+    "3. Restart the leader five times, so that the four connected servers elect a leader each time",
+    "4. Check that each disconnected server entered new terms only by starting its own elections",
 ];
 
 /// Number of times that the test restarts the leader.
@@ -67,10 +67,13 @@ fn property_check(cluster: &Cluster, checks: u64) -> PropertyCheck {
         return PropertyCheck::unless_hidden(PROPERTY, checks, hidden_reason);
     }
     let not_observed = if cluster.stood_in(0, 0..=0).is_none() {
-        Some("the traffic was not watched".to_owned())
+        Some("the test did not monitor the servers' RPCs".to_owned())
     } else {
         (checks == 0 && cluster.pre_votes()).then(|| {
-            format!("servers that ask with {PRE_VOTE} first enter no new term while nobody answers")
+            format!(
+                "the servers use `{PRE_VOTE}`, so they do not enter a new term while they are \
+                 disconnected"
+            )
         })
     };
     PropertyCheck::new(PROPERTY, checks, not_observed)
@@ -106,9 +109,10 @@ fn expect_votes_requested(
         return Ok(terms_entered);
     }
     let message = format!(
-        "expected server {server}, which no message reaches, to enter terms only by standing for \
-         election in the next one; it went from term {old_term} to term {new_term}, and asked for \
-         votes in {candidacies} of the {terms_entered} of these terms that had an election"
+        "server {server} went from term {old_term} to term {new_term} while it was disconnected. \
+         {terms_entered} of these terms had an election, but the server requested votes in only \
+         {candidacies} of them. A disconnected server may enter a new term only by starting an \
+         election"
     );
     Err(Failure { property: Some(PROPERTY.into()), ..cluster.ctx().failure(message) })
 }

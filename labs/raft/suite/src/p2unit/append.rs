@@ -14,7 +14,9 @@ const CONFLICTING_LOG: &[Term] = &[2, 2, 2, 3, 3, 4, 4, 4, 4, 4, 4, 4];
 
 /// Warning for a server that does what the course's published test expects, although the paper
 /// forbids it.
-const COURSE_VALUE_WARNING: &str = "course value, not the paper's";
+const COURSE_VALUE_WARNING: &str = "a follower with an empty log copied the leader's commit index \
+    (10) from a heartbeat. The course's published test expects 10, so this test passes. The Raft \
+    paper requires the commit index to stay 0 (Figure 2, AppendEntries rule 5)";
 
 /// The expected reply and server state after an AppendEntries call.
 struct ExpectedOutcome<'a> {
@@ -50,8 +52,13 @@ fn follower_with_log(terms: &[Term]) -> State {
 pub(super) const OLD_TERM: Test = test(
     "append-entries-old-term",
     "TestAppendEntriesOldTermP2Unit",
-    "Refuses AppendEntries of an earlier term and changes nothing (§5.1)",
-    &["Build a follower in term 22", "Send AppendEntries of term 20", "Reply: term 22, failure"],
+    "A follower refuses an AppendEntries from an earlier term, and does not change its state \
+     (§5.1)",
+    &[
+        "Create a follower in term 22",
+        "Send the follower an AppendEntries with term 20",
+        "Check that the follower refuses the request and replies with term 22",
+    ],
     |ctx| {
         let server = build_server(ctx, follower())?;
         let reply = server.append_entries(append_args(20, (0, 0), &[20], 1));
@@ -65,8 +72,12 @@ pub(super) const OLD_TERM: Test = test(
 pub(super) const NEW_TERM: Test = test(
     "append-entries-new-term",
     "TestAppendEntriesNewTermP2Unit",
-    "Enters the later term of an AppendEntries (§5.1)",
-    &["Build a follower in term 22", "Send AppendEntries of term 30", "It is in term 30"],
+    "A follower updates its term when it receives an AppendEntries from a later term (§5.1)",
+    &[
+        "Create a follower in term 22",
+        "Send the follower an AppendEntries with term 30",
+        "Check that the follower is now in term 30",
+    ],
     |ctx| {
         let server = build_server(ctx, follower())?;
         let reply = server.append_entries(append_args(30, (0, 0), &[], 0));
@@ -78,9 +89,14 @@ pub(super) const NEW_TERM: Test = test(
 pub(super) const EMPTY_LOG: Test = test(
     "append-entries-empty-log",
     "TestAppendEntriesEmptyLogP2Unit",
-    "Accepts a heartbeat on an empty log; its commit index stays 0. The published test wants the \
-     leader's 10, which the paper forbids (rule 5 for the receiver): 10 passes with a warning",
-    &["Build a follower", "Send a heartbeat with leader commit 10", "Reply: success, next index 1"],
+    "A follower with an empty log accepts a heartbeat, and its commit index stays 0 (AppendEntries \
+     rule 5). The course's published test expects the leader's commit index, 10, so 10 passes with \
+     a warning",
+    &[
+        "Create a follower with an empty log",
+        "Send the follower a heartbeat with `leader_commit` 10",
+        "Check that the follower replies with success and `next_index` 1",
+    ],
     |ctx| {
         let server = build_server(ctx, follower())?;
         let reply = server.append_entries(append_args(TERM, (0, 0), &[], 10));
@@ -99,8 +115,13 @@ pub(super) const EMPTY_LOG: Test = test(
 pub(super) const BASIC: Test = test(
     "append-entries-basic",
     "TestAppendEntriesBasicP2Unit",
-    "Appends one entry to an empty log and commits no further than it",
-    &["Build a follower", "Send one entry, leader commit 2", "It is stored and committed"],
+    "A follower appends one entry to its empty log, and does not move its commit index past that \
+     entry",
+    &[
+        "Create a follower with an empty log",
+        "Send the follower one entry, with `leader_commit` 2",
+        "Check that the follower stores and commits the entry",
+    ],
     |ctx| {
         let expected = ExpectedOutcome { reply: (TERM, true, 2), log: &[1], commit_index: 1 };
         check_append(ctx, follower(), append_args(TERM, (0, 0), &[1], 2), &expected).map(drop)
@@ -110,8 +131,13 @@ pub(super) const BASIC: Test = test(
 pub(super) const LONG_PREV_INDEX: Test = test(
     "append-entries-long-prev-index",
     "TestAppendEntriesLongPrevIndexP2Unit",
-    "Refuses entries that would leave a gap, and names the index after its last entry",
-    &["Build a follower", "Send an entry with prev (5, term 1)", "Reply: failure, next index 1"],
+    "A follower refuses entries that would leave a gap in its log, and replies with the index \
+     after its last entry",
+    &[
+        "Create a follower with an empty log",
+        "Send the follower an entry with `prev_log_index` 5 and `prev_log_term` 1",
+        "Check that the follower refuses the request and replies with `next_index` 1",
+    ],
     |ctx| {
         let expected = ExpectedOutcome { reply: (TERM, false, 1), log: &[], commit_index: 0 };
         check_append(ctx, follower(), append_args(TERM, (5, 1), &[1], 2), &expected).map(drop)
@@ -121,8 +147,12 @@ pub(super) const LONG_PREV_INDEX: Test = test(
 pub(super) const LONGER_LOG: Test = test(
     "append-entries-longer",
     "TestAppendEntriesLongerP2Unit",
-    "Appends two entries after the three it has",
-    &["Build a follower with log [2 2 2]", "Send entries 3 3", "Reply: success, next index 6"],
+    "A follower with three entries in its log appends two more entries",
+    &[
+        "Create a follower whose log has three entries of term 2",
+        "Send the follower two new entries of term 3",
+        "Check that the follower replies with success and `next_index` 6",
+    ],
     |ctx| {
         let expected =
             ExpectedOutcome { reply: (TERM, true, 6), log: &[2, 2, 2, 3, 3], commit_index: 2 };
@@ -134,8 +164,13 @@ pub(super) const LONGER_LOG: Test = test(
 pub(super) const CONFLICT_ONE: Test = test(
     "append-entries-conflict-one",
     "TestAppendEntriesConflictOneP2Unit",
-    "Refuses on a conflict at prev, keeps its log, and names the first index of its term (§5.3)",
-    &["Build a follower", "Send prev (9, term 6)", "Reply: failure, next index 6"],
+    "If the entry at `prev_log_index` conflicts, a follower refuses the request, keeps its log, \
+     and replies with the first index of the conflicting term (§5.3)",
+    &[
+        "Create a follower whose entries at indices 6 to 12 have term 4",
+        "Send the follower an AppendEntries with `prev_log_index` 9 and `prev_log_term` 6",
+        "Check that the follower refuses the request and replies with `next_index` 6",
+    ],
     |ctx| {
         let expected =
             ExpectedOutcome { reply: (TERM, false, 6), log: CONFLICTING_LOG, commit_index: 0 };
@@ -147,8 +182,13 @@ pub(super) const CONFLICT_ONE: Test = test(
 pub(super) const CONFLICT_TWO: Test = test(
     "append-entries-conflict-two",
     "TestAppendEntriesConflictTwoP2Unit",
-    "Refuses on a conflict in a term further back, and names that term's first index (§5.3)",
-    &["Build a follower", "Send prev (5, term 5)", "Reply: failure, next index 4"],
+    "If an entry of an older term conflicts, a follower refuses the request and replies with the \
+     first index of that term (§5.3)",
+    &[
+        "Create a follower whose entries at indices 4 and 5 have term 3",
+        "Send the follower an AppendEntries with `prev_log_index` 5 and `prev_log_term` 5",
+        "Check that the follower refuses the request and replies with `next_index` 4",
+    ],
     |ctx| {
         let expected =
             ExpectedOutcome { reply: (TERM, false, 4), log: CONFLICTING_LOG, commit_index: 0 };
@@ -160,8 +200,14 @@ pub(super) const CONFLICT_TWO: Test = test(
 pub(super) const CONFLICT_THREE: Test = test(
     "append-entries-conflict-three",
     "TestAppendEntriesConflictThreeP2Unit",
-    "Replaces what conflicts with the leader's entries, and all that follows it (§5.3)",
-    &["Build a follower", "Send 5 5 5 6 6 6 6 after prev (3, term 2)", "They replace its tail"],
+    "A follower deletes a conflicting entry and all later entries, and appends the leader's \
+     entries (§5.3)",
+    &[
+        "Create a follower with 12 entries of terms 2 to 4",
+        "Send the follower seven entries of terms 5 and 6, with `prev_log_index` 3 and \
+         `prev_log_term` 2",
+        "Check that the new entries replace all of the follower's entries after index 3",
+    ],
     |ctx| {
         let expected = ExpectedOutcome {
             reply: (TERM, true, 11),
@@ -176,13 +222,17 @@ pub(super) const CONFLICT_THREE: Test = test(
 pub(super) const REPEATED_REQUEST: Test = test(
     "append-entries-repeated",
     "TestAppendEntriesRepeatedP2Unit",
-    "Takes the same AppendEntries twice and stores its entries once",
-    &["Build a follower with log [2]", "Send entries 3 3 twice", "Both succeed, log [2 3 3]"],
+    "A follower accepts the same AppendEntries twice, but stores the entries only once",
+    &[
+        "Create a follower whose log has one entry of term 2",
+        "Send the follower the same AppendEntries twice, with two entries of term 3",
+        "Check that both requests succeed, and that the log entries have the terms [2 3 3]",
+    ],
     |ctx| {
         let expected = ExpectedOutcome { reply: (TERM, true, 4), log: &[2, 3, 3], commit_index: 0 };
         let args = append_args(TERM, (1, 2), &[3, 3], 0);
         let server = check_append(ctx, follower_with_log(&[2]), args.clone(), &expected)?;
-        ctx.at("handle the same AppendEntries again");
+        ctx.at("send the same AppendEntries a second time");
         expect::append_reply(&server, &server.append_entries(args), &append_reply(TERM, true, 4))?;
         expect::log(&server, &log(&[2, 3, 3]))
     },
@@ -191,8 +241,13 @@ pub(super) const REPEATED_REQUEST: Test = test(
 pub(super) const OVERTAKEN_REQUEST: Test = test(
     "append-entries-overtaken",
     "TestAppendEntriesOvertakenP2Unit",
-    "Keeps what follows the entries of an old AppendEntries that later ones overtook (rule 3)",
-    &["Build a follower with log [2 2 2 3 3]", "Send entries 2 2 after prev 1", "Log unchanged"],
+    "A follower keeps its newer entries when an old AppendEntries arrives late (AppendEntries rule \
+     3)",
+    &[
+        "Create a follower whose log entries have the terms [2 2 2 3 3]",
+        "Send the follower the entries at indices 2 and 3 again, with `prev_log_index` 1",
+        "Check that the follower's log is unchanged",
+    ],
     |ctx| {
         let terms = &[2, 2, 2, 3, 3];
         let expected = ExpectedOutcome { reply: (TERM, true, 4), log: terms, commit_index: 0 };
@@ -204,8 +259,13 @@ pub(super) const OVERTAKEN_REQUEST: Test = test(
 pub(super) const HEARTBEAT_KEEPS_LOG: Test = test(
     "append-entries-heartbeat-keeps-log",
     "TestAppendEntriesHeartbeatKeepsLogP2Unit",
-    "Keeps what follows prev when a heartbeat brings no entries (rule 3)",
-    &["Build a follower with log [2 2 2]", "Send a heartbeat with prev 1", "Log unchanged"],
+    "A follower keeps its entries after `prev_log_index` when it receives a heartbeat \
+     (AppendEntries rule 3)",
+    &[
+        "Create a follower whose log has three entries of term 2",
+        "Send the follower a heartbeat with `prev_log_index` 1",
+        "Check that the follower's log is unchanged",
+    ],
     |ctx| {
         let expected = ExpectedOutcome { reply: (TERM, true, 2), log: &[2, 2, 2], commit_index: 0 };
         let args = append_args(TERM, (1, 2), &[], 0);
@@ -216,8 +276,13 @@ pub(super) const HEARTBEAT_KEEPS_LOG: Test = test(
 pub(super) const HEARTBEAT_CONFLICT: Test = test(
     "append-entries-heartbeat-conflict",
     "TestAppendEntriesHeartbeatConflictP2Unit",
-    "Refuses a heartbeat whose prev conflicts, as it would an append, and commits nothing",
-    &["Build a follower", "Send a heartbeat with prev (9, term 6)", "Failure, next index 6"],
+    "A follower refuses a heartbeat and commits nothing if its entry at `prev_log_index` has a \
+     different term",
+    &[
+        "Create a follower whose entries at indices 6 to 12 have term 4",
+        "Send the follower a heartbeat with `prev_log_index` 9 and `prev_log_term` 6",
+        "Check that the follower refuses the heartbeat and replies with `next_index` 6",
+    ],
     |ctx| {
         let expected =
             ExpectedOutcome { reply: (TERM, false, 6), log: CONFLICTING_LOG, commit_index: 0 };
@@ -229,8 +294,13 @@ pub(super) const HEARTBEAT_CONFLICT: Test = test(
 pub(super) const HEARTBEAT_LONG_PREV_INDEX: Test = test(
     "append-entries-heartbeat-long-prev-index",
     "TestAppendEntriesHeartbeatLongPrevIndexP2Unit",
-    "Refuses a heartbeat whose prev is past the end of its log, and commits nothing",
-    &["Build a follower with log [2 2]", "Heartbeat with prev (7, term 2)", "Failure, next 3"],
+    "A follower refuses a heartbeat and commits nothing if `prev_log_index` is past the end of its \
+     log",
+    &[
+        "Create a follower whose log has two entries of term 2",
+        "Send the follower a heartbeat with `prev_log_index` 7 and `prev_log_term` 2",
+        "Check that the follower refuses the heartbeat and replies with `next_index` 3",
+    ],
     |ctx| {
         let expected = ExpectedOutcome { reply: (TERM, false, 3), log: &[2, 2], commit_index: 0 };
         let args = append_args(TERM, (7, 2), &[], 7);
@@ -241,9 +311,13 @@ pub(super) const HEARTBEAT_LONG_PREV_INDEX: Test = test(
 pub(super) const COMMIT_LAST_NEW: Test = test(
     "append-entries-commit-last-new",
     "TestAppendEntriesCommitLastNewP2Unit",
-    "Commits no further than the last entry that the leader vouched for: what follows in its log \
-     may not be the leader's (rule 5)",
-    &["Build a follower with log [2 2 2 3 3]", "Heartbeat: prev 2, commit 5", "Commit index 2"],
+    "A follower commits only the entries that the request confirms, because its later entries may \
+     differ from the leader's log (AppendEntries rule 5)",
+    &[
+        "Create a follower whose log entries have the terms [2 2 2 3 3]",
+        "Send the follower a heartbeat with `prev_log_index` 2 and `leader_commit` 5",
+        "Check that the follower's commit index is 2",
+    ],
     |ctx| {
         let terms = &[2, 2, 2, 3, 3];
         let expected = ExpectedOutcome { reply: (TERM, true, 3), log: terms, commit_index: 2 };
@@ -255,8 +329,13 @@ pub(super) const COMMIT_LAST_NEW: Test = test(
 pub(super) const COMMIT_NEVER_BACK: Test = test(
     "append-entries-commit-never-back",
     "TestAppendEntriesCommitNeverBackP2Unit",
-    "Never moves its commit index back, whatever an old AppendEntries says (rule 5)",
-    &["Build a follower with commit index 3", "Heartbeat with leader commit 1", "Still 3"],
+    "A follower never decreases its commit index, even if an old AppendEntries has a lower \
+     `leader_commit` (AppendEntries rule 5)",
+    &[
+        "Create a follower with commit index 3",
+        "Send the follower a heartbeat with `leader_commit` 1",
+        "Check that the follower's commit index is still 3",
+    ],
     |ctx| {
         let initial = State { commit_index: 3, ..follower_with_log(&[2, 2, 2]) };
         let expected = ExpectedOutcome { reply: (TERM, true, 4), log: &[2, 2, 2], commit_index: 3 };
@@ -267,8 +346,13 @@ pub(super) const COMMIT_NEVER_BACK: Test = test(
 pub(super) const CANDIDATE_STEPS_DOWN: Test = test(
     "append-entries-candidate-steps-down",
     "TestAppendEntriesCandidateStepsDownP2Unit",
-    "A candidate gives way to the leader of its own term, and keeps its vote (§5.2)",
-    &["Build a candidate in term 22", "Send AppendEntries of term 22", "It is a follower"],
+    "A candidate becomes a follower when it receives an AppendEntries with its current term, and \
+     keeps its `voted_for` (§5.2)",
+    &[
+        "Create a candidate in term 22",
+        "Send the candidate an AppendEntries with term 22",
+        "Check that the candidate has become a follower",
+    ],
     |ctx| {
         let server = build_server(ctx, candidate())?;
         let reply = server.append_entries(append_args(TERM, (0, 0), &[], 0));

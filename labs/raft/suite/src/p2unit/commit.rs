@@ -41,12 +41,14 @@ const CASES: &[CommitCase] = &[
 pub(super) const UPDATE_COMMIT_INDEX: Test = test(
     "update-commit-index",
     "TestUpdateCommitIndexP2Unit",
-    "Commits what a majority stores, counting only entries of its own term (§5.4.2). The test \
-     calls it until the index stops moving, and accepts any path that the paper allows",
+    "A leader commits an entry only if it is from the current term and a majority stores it \
+     (§5.4.2). The commit index may advance in several steps, if the paper allows each step",
     &[
-        "Build leader 0 in term 3 with log [1 1 1 2 2 3 3 3 3], commit index 2",
-        "Give it the match indices of case a to g; advance the commit index until it stops moving",
-        "a 9, b 8, c 8, all others 2",
+        "Create a leader (server 0) in term 3, with commit index 2 and log entries of the terms [1 \
+         1 1 2 2 3 3 3 3]",
+        "For each case (a to g), set the leader's match indices, and call `update_commit_index` \
+         until the commit index stops changing",
+        "Check that the commit index is 9 in case a, 8 in cases b and c, and 2 in all other cases",
     ],
     |ctx| CASES.iter().try_for_each(|case| check_case(ctx, case)),
 );
@@ -67,7 +69,10 @@ fn check_case(ctx: &Context, case: &CommitCase) -> Result<(), Failure> {
             ..leader()
         },
     )?;
-    ctx.at(format!("case {}: advance the commit index until it stops moving", case.name));
+    ctx.at(format!(
+        "case {}: call `update_commit_index` until the commit index stops changing",
+        case.name
+    ));
     let mut index = INITIAL_COMMIT;
     // Each call that makes progress commits at least one entry, so the length of the log limits the
     // number of calls.
@@ -80,15 +85,18 @@ fn check_case(ctx: &Context, case: &CommitCase) -> Result<(), Failure> {
         let is_allowed = actual > index && may_commit(case.match_indices, actual);
         server.check(is_allowed, CheckedPart::CommitIndex, || {
             let reason = if actual < index {
-                ": a commit index never goes back".to_owned()
+                ". The commit index must never decrease".to_owned()
             } else {
                 forbidden_commit_reason(case, actual)
             };
-            format!("expected {}, saw {actual}{reason}", describe_allowed_commits(case, index))
+            format!(
+                "expected {}, but it was {actual}{reason}",
+                describe_allowed_commits(case, index)
+            )
         })?;
         index = actual;
     }
-    let label = format!("commit index in case {}", case.name);
+    let label = format!("commit index in test case `{}`", case.name);
     expect::equal(&server, CheckedPart::CommitIndex, &label, index, case.expected)
 }
 
@@ -105,10 +113,13 @@ fn may_commit(match_indices: &[LogIndex], index: LogIndex) -> bool {
 fn forbidden_commit_reason(case: &CommitCase, index: LogIndex) -> String {
     match LOG.get((index as usize).wrapping_sub(1)) {
         Some(term) if *term != TERM => {
-            format!(": that entry is of term {term}, and the leader leads term {TERM} (§5.4.2)")
+            format!(
+                ". The entry at index {index} is from term {term}, but the leader's current term \
+                 is {TERM} (§5.4.2)"
+            )
         }
         Some(_) if !may_commit(case.match_indices, index) => {
-            ": no majority stores that entry".to_owned()
+            format!(". The entry at index {index} is not stored on a majority of the servers")
         }
         _ => String::new(),
     }
@@ -123,9 +134,9 @@ fn describe_allowed_commits(case: &CommitCase, index: LogIndex) -> String {
     let alternatives = match &*allowed {
         [] => String::new(),
         [only] => format!(" or {only}"),
-        several => format!(" or one of {several:?}"),
+        several => format!(" or one of the indices {several:?}"),
     };
-    format!("a commit index of {index}{alternatives} in case {}", case.name)
+    format!("the commit index in test case `{}` to be {index}{alternatives}", case.name)
 }
 
 #[cfg(test)]
@@ -135,11 +146,10 @@ mod tests {
     #[test]
     fn what_is_expected_names_no_choice_where_there_is_none() {
         let describe = |case: usize| describe_allowed_commits(&CASES[case], INITIAL_COMMIT);
-        assert!(describe(3).starts_with("a commit index of 2 in"), "{}", describe(3));
-        assert!(
-            describe(2).starts_with("a commit index of 2 or one of [6, 7, 8]"),
-            "{}",
-            describe(2)
+        assert_eq!(describe(3), "the commit index in test case `d` to be 2");
+        assert_eq!(
+            describe(2),
+            "the commit index in test case `c` to be 2 or one of the indices [6, 7, 8]"
         );
     }
 
@@ -147,9 +157,9 @@ mod tests {
     fn what_must_not_be_committed_has_its_reason() {
         assert!(
             forbidden_commit_reason(&CASES[3], 5)
-                .contains("is of term 2, and the leader leads term 3")
+                .contains("is from term 2, but the leader's current term is 3")
         );
-        assert!(forbidden_commit_reason(&CASES[3], 6).contains("no majority"));
+        assert!(forbidden_commit_reason(&CASES[3], 6).contains("not stored on a majority"));
         assert_eq!(forbidden_commit_reason(&CASES[2], 6), "");
     }
 

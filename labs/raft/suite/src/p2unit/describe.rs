@@ -27,21 +27,21 @@ impl Describe for u64 {
 
 impl Describe for (Role, Term) {
     fn describe(&self) -> String {
-        format!("{}, term {}", role_name(self.0), self.1)
+        format!("a {} in term {}", role_name(self.0), self.1)
     }
 }
 
 /// Describes a server's `voted_for` field.
 impl Describe for Option<ServerId> {
     fn describe(&self) -> String {
-        self.map_or_else(|| "nobody".to_owned(), |id| format!("server {id}"))
+        self.map_or_else(|| "`None`".to_owned(), |id| format!("server {id}"))
     }
 }
 
 impl Describe for AppendEntriesReply {
     fn describe(&self) -> String {
         let Self { term, success, next_index } = self;
-        format!("{} (term {term}, next index {next_index})", success_or_refusal(*success))
+        format!("{} (term {term}, next_index {next_index})", success_or_refusal(*success))
     }
 }
 
@@ -56,7 +56,9 @@ impl Describe for RequestVoteArgs {
     fn describe(&self) -> String {
         let Self { term, candidate_id, last_log_index, last_log_term } = self;
         let last = format_position(*last_log_index, *last_log_term);
-        format!("RequestVote term {term}, candidate {candidate_id}, last entry {last}")
+        format!(
+            "RequestVote from candidate {candidate_id} in term {term}, with last_log_index {last}"
+        )
     }
 }
 
@@ -64,11 +66,11 @@ impl Describe for AppendEntriesArgs {
     fn describe(&self) -> String {
         let entries = match &*self.entries {
             [] => "no entries".to_owned(),
-            entries => format!("entries {}", format_terms(entries)),
+            entries => format!("entries of terms {}", format_terms(entries)),
         };
         let prev = format_position(self.prev_log_index, self.prev_log_term);
         format!(
-            "AppendEntries term {}, prev {prev}, {entries}, commit {}",
+            "AppendEntries with term {}, prev_log_index {prev}, {entries}, leader_commit {}",
             self.term, self.leader_commit
         )
     }
@@ -78,17 +80,17 @@ impl Describe for State {
     fn describe(&self) -> String {
         let mut parts = vec![(self.role, self.current_term).describe()];
         if let Some(id) = self.voted_for.filter(|id| *id != self.me) {
-            parts.push(format!("voted for {id}"));
+            parts.push(format!("voted for server {id}"));
         }
-        parts.push(format!("log {}", format_terms(&self.log)));
-        parts.push(format!("commit {}", self.commit_index));
+        parts.push(format!("log terms {}", format_terms(&self.log)));
+        parts.push(format!("commit index {}", self.commit_index));
         if self.role == Role::Leader {
             parts.push(format!(
-                "next {}",
+                "next indices {}",
                 format_list(self.followers.iter().map(|follower| follower.next_index))
             ));
             parts.push(format!(
-                "match {}",
+                "match indices {}",
                 format_list(self.followers.iter().map(|follower| follower.match_index))
             ));
         }
@@ -102,7 +104,7 @@ impl Describe for State {
 
 /// Describes the `success` field of an AppendEntries reply.
 pub(super) fn success_or_refusal(success: bool) -> &'static str {
-    if success { "success" } else { "a refusal" }
+    if success { "a success" } else { "a refusal" }
 }
 
 /// Formats the terms of the entries in `log` as a list, such as `[2 2 3]`.
@@ -140,10 +142,14 @@ mod tests {
     #[test]
     fn a_state_is_described_in_one_line() {
         let state = State { log: fixtures::log(&[2, 2, 3]), ..fixtures::leader() };
-        let expected = "leader, term 22, log [2 2 3], commit 0, next [1 1], match [0 0]";
+        let expected = "a leader in term 22, log terms [2 2 3], commit index 0, next indices [1 \
+                        1], match indices [0 0]";
         assert_eq!(state.describe(), expected);
         let state = State { voted_for: Some(0), commit_index: 2, ..fixtures::follower() };
-        assert_eq!(state.describe(), "follower, term 22, voted for 0, log [], commit 2");
+        assert_eq!(
+            state.describe(),
+            "a follower in term 22, voted for server 0, log terms [], commit index 2"
+        );
     }
 
     #[test]
@@ -151,11 +157,17 @@ mod tests {
         let append = fixtures::append_args(22, (9, 6), &[], 10);
         assert_eq!(
             append.describe(),
-            "AppendEntries term 22, prev 9 (term 6), no entries, commit 10"
+            "AppendEntries with term 22, prev_log_index 9 (term 6), no entries, leader_commit 10"
         );
         let append = fixtures::append_args(22, (0, 0), &[3, 3], 0);
-        assert_eq!(append.describe(), "AppendEntries term 22, prev 0, entries [3 3], commit 0");
+        assert_eq!(
+            append.describe(),
+            "AppendEntries with term 22, prev_log_index 0, entries of terms [3 3], leader_commit 0"
+        );
         let ballot = fixtures::vote_args(23, (3, 2));
-        assert_eq!(ballot.describe(), "RequestVote term 23, candidate 2, last entry 3 (term 2)");
+        assert_eq!(
+            ballot.describe(),
+            "RequestVote from candidate 2 in term 23, with last_log_index 3 (term 2)"
+        );
     }
 }

@@ -30,8 +30,13 @@ fn new_candidate(ctx: &Context) -> Result<(RecordedServer, RequestVoteArgs), Fai
 pub(super) const START_ELECTION: Test = test(
     "start-election",
     "TestStartElectionP2Unit",
-    "A candidate enters a new term, votes for itself, and describes its log in its ballot (§5.2)",
-    &["Build a follower in term 22 with log [2 3]", "Its timer runs out", "Look at its ballot"],
+    "A new candidate increments its term, votes for itself, and sends its last log index and term \
+     in RequestVote (§5.2)",
+    &[
+        "Create a follower in term 22 whose log entries have the terms [2 3]",
+        "Make the follower start an election",
+        "Check the fields of the candidate's RequestVote",
+    ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;
         let expected = RequestVoteArgs {
@@ -40,7 +45,7 @@ pub(super) const START_ELECTION: Test = test(
             last_log_index: 2,
             last_log_term: 3,
         };
-        expect::equal(&server, CheckedPart::Ballot, "ballot", ballot, expected)?;
+        expect::equal(&server, CheckedPart::Ballot, "vote request", ballot, expected)?;
         expect::role(&server, Role::Candidate, ELECTION_TERM)?;
         expect::vote(&server, Some(SERVER_ID))
     },
@@ -49,9 +54,13 @@ pub(super) const START_ELECTION: Test = test(
 pub(super) const FIRST_ELECTION: Test = test(
     "first-election",
     "TestFirstElectionP2Unit",
-    "A new server first stands for election in term 1, with a ballot that names no entry (§5.1, \
-     Figure 2)",
-    &["Build a follower in term 0 with an empty log", "Its timer runs out", "Look at its ballot"],
+    "A new server starts its first election in term 1, and sends 0 as its last log index and term \
+     (§5.1, Figure 2)",
+    &[
+        "Create a follower in term 0 with an empty log",
+        "Make the follower start an election",
+        "Check the fields of the candidate's RequestVote",
+    ],
     |ctx| {
         let server = build_server(ctx, State { current_term: 0, ..follower() })?;
         ctx.at("start an election");
@@ -62,7 +71,7 @@ pub(super) const FIRST_ELECTION: Test = test(
             last_log_index: 0,
             last_log_term: 0,
         };
-        expect::equal(&server, CheckedPart::Ballot, "ballot", ballot, expected)?;
+        expect::equal(&server, CheckedPart::Ballot, "vote request", ballot, expected)?;
         expect::role(&server, Role::Candidate, 1)
     },
 );
@@ -70,11 +79,13 @@ pub(super) const FIRST_ELECTION: Test = test(
 pub(super) const MAJORITY: Test = test(
     "send-ballot-majority",
     "TestSendBallotMajorityP2Unit",
-    "The vote that completes a majority makes a leader, the one before does not (§5.2)",
+    "A candidate becomes the leader as soon as it has votes from a majority, but not earlier \
+     (§5.2)",
     &[
-        "Build a candidate of five servers",
-        "Server 0 votes for it: still a candidate",
-        "Server 3 votes for it: leader; next indices are past its log, match indices 0",
+        "Create a candidate in a cluster of five servers",
+        "Deliver a vote from server 0, and check that the server is still a candidate",
+        "Deliver a vote from server 3, and check that the candidate becomes the leader, with all \
+         next indices 3 and all match indices 0",
     ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;
@@ -84,8 +95,12 @@ pub(super) const MAJORITY: Test = test(
         expect::role(&server, Role::Leader, ELECTION_TERM)?;
         let entries = server.state().log;
         if entries.len() == 3 && entries[2].term == ELECTION_TERM {
-            let failure = Failure::check("log: expected 2 entries, saw 3");
-            return Err(blank_entries::explain_added_blank(failure, 3, "leave it out"));
+            let failure = Failure::check("expected 2 entries in the new leader's log, but found 3");
+            return Err(blank_entries::explain_added_blank(
+                failure,
+                3,
+                "do not append a blank entry when a server becomes the leader",
+            ));
         }
         expect::log(&server, &log(&[2, 3]))?;
         [0, 2, 3, 4].into_iter().try_for_each(|id| expect::indices(&server, id, 3, 0))
@@ -95,8 +110,12 @@ pub(super) const MAJORITY: Test = test(
 pub(super) const SAME_VOTER: Test = test(
     "send-ballot-same-voter",
     "TestSendBallotSameVoterP2Unit",
-    "Counts each voter once, however often its reply comes",
-    &["Build a candidate of five servers", "Server 0's vote comes twice", "Still a candidate"],
+    "A candidate counts each server's vote only once, even if the reply arrives several times",
+    &[
+        "Create a candidate in a cluster of five servers",
+        "Deliver the vote from server 0 twice",
+        "Check that the server is still a candidate",
+    ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;
         server.handle_vote_reply(0, ballot.clone(), vote_reply(ELECTION_TERM, true));
@@ -108,8 +127,12 @@ pub(super) const SAME_VOTER: Test = test(
 pub(super) const VOTES_REFUSED: Test = test(
     "send-ballot-refused",
     "TestSendBallotRefusedP2Unit",
-    "Counts votes, not replies",
-    &["Build a candidate of five servers", "All others refuse", "Still a candidate"],
+    "A candidate does not count a reply that refuses the vote",
+    &[
+        "Create a candidate in a cluster of five servers",
+        "Let all four other servers refuse to vote for the candidate",
+        "Check that the server is still a candidate",
+    ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;
         for id in [0, 2, 3, 4] {
@@ -122,8 +145,13 @@ pub(super) const VOTES_REFUSED: Test = test(
 pub(super) const HIGHER_TERM: Test = test(
     "send-ballot-higher-term",
     "TestSendBallotHigherTermP2Unit",
-    "A reply of a later term makes a candidate a follower in that term, free to vote (§5.1)",
-    &["Build a candidate in term 23", "Server 0 refuses in term 30", "It follows in term 30"],
+    "A candidate that receives a reply from a later term becomes a follower in that term, and \
+     clears its vote (§5.1)",
+    &[
+        "Create a candidate in term 23",
+        "Deliver a reply from server 0 that refuses the vote and has term 30",
+        "Check that the candidate has become a follower in term 30",
+    ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;
         server.handle_vote_reply(0, ballot, vote_reply(30, false));
@@ -135,12 +163,15 @@ pub(super) const HIGHER_TERM: Test = test(
 pub(super) const STALE_TERM: Test = test(
     "send-ballot-stale-term",
     "TestSendBallotStaleTermP2Unit",
-    "Ignores votes of an earlier election: they were given for that term only (§5.2)",
+    "A candidate ignores votes from an earlier election, because a vote is valid for only one term \
+     (§5.2)",
     &[
-        "Build a candidate of five servers in term 23; server 4 votes for it",
-        "Its timer runs out again: a candidate in term 24",
-        "Servers 0, 2 and 3 vote for it in term 23: still a candidate",
-        "Server 0 votes for it in term 24: still a candidate",
+        "Create a candidate in term 23 in a cluster of five servers, and deliver a vote from \
+         server 4",
+        "Make the candidate start a new election, in term 24",
+        "Deliver votes for term 23 from servers 0, 2 and 3, and check that the server is still a \
+         candidate",
+        "Deliver a vote for term 24 from server 0, and check that the server is still a candidate",
     ],
     |ctx| {
         let (server, old_ballot) = new_candidate(ctx)?;
@@ -159,11 +190,11 @@ pub(super) const STALE_TERM: Test = test(
 pub(super) const NO_LONGER_CANDIDATE: Test = test(
     "send-ballot-not-running",
     "TestSendBallotNotRunningP2Unit",
-    "Ignores votes that come after it has given way to a leader (§5.2)",
+    "A candidate that has become a follower ignores votes that arrive late (§5.2)",
     &[
-        "Build a candidate of five servers in term 23",
-        "Server 4 proves to be the leader of term 23",
-        "Servers 0, 2 and 3 vote for it: still a follower",
+        "Create a candidate in term 23 in a cluster of five servers",
+        "Send the candidate a heartbeat from server 4, the leader of term 23",
+        "Deliver votes from servers 0, 2 and 3, and check that the server is still a follower",
     ],
     |ctx| {
         let (server, ballot) = new_candidate(ctx)?;

@@ -19,7 +19,11 @@ pub(super) fn equal<T: PartialEq + Describe>(
     expected: T,
 ) -> Result<(), Failure> {
     server.check(actual == expected, subject, || {
-        format!("{label}: expected {}, saw {}", expected.describe(), actual.describe())
+        format!(
+            "expected the {label} to be {}, but it was {}",
+            expected.describe(),
+            actual.describe()
+        )
     })
 }
 
@@ -31,7 +35,7 @@ pub(super) fn success(
 ) -> Result<(), Failure> {
     server.check(actual == expected, CheckedPart::Success, || {
         let (expected, seen) = (success_or_refusal(expected), success_or_refusal(actual));
-        format!("reply: expected {expected}, saw {seen}")
+        format!("expected the reply to be {expected}, but it was {seen}")
     })
 }
 
@@ -49,9 +53,9 @@ pub(super) fn append_reply(
     reply_term(server, actual.term, expected.term)?;
     success(server, actual.success, expected.success)?;
     let (subject, label) = if actual.success {
-        (CheckedPart::NextIndexOfSuccess, "next_index of a success")
+        (CheckedPart::NextIndexOfSuccess, "`next_index` in the successful reply")
     } else {
-        (CheckedPart::NextIndexOfRefusal, "next_index of a refusal")
+        (CheckedPart::NextIndexOfRefusal, "`next_index` in the reply that refuses the request")
     };
     equal(server, subject, label, actual.next_index, expected.next_index)
 }
@@ -70,12 +74,12 @@ pub(super) fn vote_reply(
 pub(super) fn role(server: &RecordedServer, role: Role, term: Term) -> Result<(), Failure> {
     let state = server.state();
     let subject = if state.current_term == term { CheckedPart::Role } else { CheckedPart::Term };
-    equal(server, subject, "role and term", (state.role, state.current_term), (role, term))
+    equal(server, subject, "server", (state.role, state.current_term), (role, term))
 }
 
 /// Checks which candidate the server has voted for.
 pub(super) fn vote(server: &RecordedServer, expected: Option<ServerId>) -> Result<(), Failure> {
-    equal(server, CheckedPart::Vote, "vote", server.state().voted_for, expected)
+    equal(server, CheckedPart::Vote, "server's `voted_for`", server.state().voted_for, expected)
 }
 
 /// Checks the commit index.
@@ -89,9 +93,14 @@ pub(super) fn log(server: &RecordedServer, expected: &[Entry]) -> Result<(), Fai
     server.check(actual == expected, CheckedPart::Log, || {
         let (actual, expected) = (format_terms(&actual), format_terms(expected));
         if actual == expected {
-            format!("log: the terms are right, {actual}, but other commands were stored")
+            format!(
+                "the log entries have the expected terms {actual}, but contain the wrong commands"
+            )
         } else {
-            format!("log: expected {expected}, saw {actual}")
+            format!(
+                "expected the log entries to have the terms {expected}, but they have the terms \
+                 {actual}"
+            )
         }
     })
 }
@@ -104,7 +113,13 @@ pub(super) fn indices(
     matched: LogIndex,
 ) -> Result<(), Failure> {
     let actual = checked_next_index(server, id, matched)?;
-    equal(server, CheckedPart::Indices, &format!("next index of server {id}"), actual, next)
+    equal(
+        server,
+        CheckedPart::Indices,
+        &format!("leader's next index for server {id}"),
+        actual,
+        next,
+    )
 }
 
 /// Checks that the match index of follower `id` equals `matched`, and that the follower's next
@@ -116,7 +131,10 @@ pub(super) fn next_index_above_match(
 ) -> Result<(), Failure> {
     let actual = checked_next_index(server, id, matched)?;
     server.check(actual > matched, CheckedPart::Indices, || {
-        format!("expected a next index past the match index {matched}, saw {actual}")
+        format!(
+            "expected the leader's next index for server {id} to be greater than the match index \
+             ({matched}), but it was {actual}"
+        )
     })
 }
 
@@ -127,9 +145,10 @@ fn checked_next_index(
     matched: LogIndex,
 ) -> Result<LogIndex, Failure> {
     let follower = server.state().followers.into_iter().find(|follower| follower.id == id);
-    let follower = follower
-        .ok_or_else(|| Failure::check(format!("the state has no entry for server {id}")))?;
-    let label = format!("match index of server {id}");
+    let follower = follower.ok_or_else(|| {
+        Failure::check(format!("the leader's state has no entry for server {id} in `followers`"))
+    })?;
+    let label = format!("leader's match index for server {id}");
     equal(server, CheckedPart::Indices, &label, follower.match_index, matched)?;
     Ok(follower.next_index)
 }

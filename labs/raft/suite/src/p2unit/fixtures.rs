@@ -115,8 +115,14 @@ pub(super) fn vote_reply(term: Term, vote_granted: bool) -> RequestVoteReply {
 /// Builds a server of the submission in the given state. Fails if the submission does not expose
 /// its internals.
 pub(super) fn build_server(ctx: &Context, state: State) -> Result<RecordedServer, Failure> {
-    ctx.at("build the server");
+    ctx.at("create the server in the test's initial state");
     ctx.set_servers(1);
     let server = RecordedServer::build(ctx, state);
-    server.ok_or_else(|| Failure::check("the submission does not open its internals"))
+    server.ok_or_else(|| {
+        Failure::check(
+            "the submission does not implement `RaftInternals`, which these unit tests need. \
+             Implement the trait, and register your type with `.raft_internals::<YourType>()` in \
+             `submission()`",
+        )
+    })
 }

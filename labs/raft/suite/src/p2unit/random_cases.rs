@@ -67,12 +67,12 @@ fn random_log_pair(max_len: usize) -> (Vec<Term>, Vec<Term>, usize) {
 pub(super) const APPEND_ENTRIES: Test = test(
     "drawn-append-entries",
     "TestDrawnAppendEntriesP2Unit",
-    "Answers any AppendEntries as Figure 2 says, with the hint that the course demands (§5.3): 48 \
-     drawn cases",
+    "In 48 random cases, a server handles AppendEntries as Figure 2 specifies, and replies with \
+     the `next_index` that the course requires (§5.3)",
     &[
-        "Build a follower, or a candidate, with a drawn log",
-        "Send a part of its leader's log",
-        "Compare with Figure 2",
+        "Create a follower or a candidate with a random log",
+        "Send the server an AppendEntries with a random part of the leader's log",
+        "Check that the server's reply and new state follow Figure 2",
     ],
     |ctx| check_all_cases(ctx, check_random_append),
 );
@@ -118,8 +118,12 @@ fn check_append_against_model(
 pub(super) const REQUEST_VOTE: Test = test(
     "drawn-request-vote",
     "TestDrawnRequestVoteP2Unit",
-    "Answers any RequestVote as Figure 2 says: 48 drawn cases",
-    &["Build a voter with a drawn log and vote", "Ask for its vote", "Compare with Figure 2"],
+    "In 48 random cases, a server handles RequestVote as Figure 2 specifies",
+    &[
+        "Create a server with a random log and a random `voted_for`",
+        "Send the server a RequestVote",
+        "Check that the server's reply and new state follow Figure 2",
+    ],
     |ctx| check_all_cases(ctx, check_random_vote),
 );
 
@@ -151,16 +155,32 @@ fn check_vote_against_model(
     let server = build_server(ctx, initial)?;
     expect::vote_reply(&server, server.request_vote(args), reply)?;
     let state = server.state();
-    expect::equal(&server, CheckedPart::Term, "term", state.current_term, expected.current_term)?;
-    expect::equal(&server, CheckedPart::Vote, "vote", state.voted_for, expected.voted_for)
+    expect::equal(
+        &server,
+        CheckedPart::Term,
+        "server's term",
+        state.current_term,
+        expected.current_term,
+    )?;
+    expect::equal(
+        &server,
+        CheckedPart::Vote,
+        "server's `voted_for`",
+        state.voted_for,
+        expected.voted_for,
+    )
 }
 
 pub(super) const APPEND_REPLY: Test = test(
     "drawn-append-reply",
     "TestDrawnAppendReplyP2Unit",
-    "Continues at the index that a follower's reply names, whatever the numbers (§5.3): 48 drawn \
-     cases",
-    &["Build a leader with drawn indices", "Server 0 accepts or refuses", "Compare with Figure 2"],
+    "In 48 random cases, a leader sets a follower's next index to the `next_index` in the \
+     follower's reply (§5.3)",
+    &[
+        "Create a leader with a random next index and match index for server 0",
+        "Deliver a reply in which server 0 accepts or refuses an AppendEntries",
+        "Check that the leader's next index and match index for server 0 follow Figure 2",
+    ],
     |ctx| check_all_cases(ctx, check_random_reply),
 );
 

@@ -82,7 +82,10 @@ fn context_lines(initial_state: &str, calls: &[(String, u32)]) -> Vec<String> {
 
 impl RaftInternals for RecordedServer {
     fn build(_: State) -> Self {
-        unreachable!("it is built by its context")
+        unreachable!(
+            "a `RecordedServer` must be created with `RecordedServer::build`, which takes the \
+             test's context"
+        )
     }
 
     fn state(&self) -> State {
@@ -111,7 +114,11 @@ impl RaftInternals for RecordedServer {
     fn handle_vote_reply(&self, from: ServerId, args: RequestVoteArgs, reply: RequestVoteReply) {
         self.record_call(
             ServerMethod::HandleVoteReply,
-            format!("reply of server {from}, {}, to {}", reply.describe(), args.describe()),
+            format!(
+                "server {from} replies with {} to this request: {}",
+                reply.describe(),
+                args.describe()
+            ),
         );
         self.server.handle_vote_reply(from, args, reply);
     }
@@ -124,7 +131,11 @@ impl RaftInternals for RecordedServer {
     ) {
         self.record_call(
             ServerMethod::HandleAppendReply,
-            format!("reply of server {from}, {}, to {}", reply.describe(), args.describe()),
+            format!(
+                "server {from} replies with {} to this request: {}",
+                reply.describe(),
+                args.describe()
+            ),
         );
         self.server.handle_append_reply(from, args, reply);
     }
@@ -159,9 +170,13 @@ mod tests {
                 &correct_reply,
             )
         });
-        let message = "after `append_entries`, next_index of a success: expected 2, saw 4";
+        let message = "after `append_entries`, expected the `next_index` in the successful reply \
+                       to be 2, but it was 4";
         assert_eq!(failure.message, message);
-        assert!(failure.details[0].contains("prev_log_index + the number of entries + 1"));
+        assert!(
+            failure.details[0]
+                .contains("`prev_log_index` + the number of entries in the request + 1")
+        );
     }
 
     #[test]

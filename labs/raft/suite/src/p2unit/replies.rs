@@ -13,8 +13,13 @@ use super::test;
 pub(super) const NO_OP: Test = test(
     "send-append-entries-no-op",
     "TestSendAppendEntriesNoOpP2Unit",
-    "An accepted heartbeat leaves next and match index as they are",
-    &["Build a leader: next [1 1], match [0 0]", "Server 0 accepts a heartbeat", "No change"],
+    "When a follower accepts a heartbeat, the leader does not change the follower's next index or \
+     match index",
+    &[
+        "Create a leader with next index 1 and match index 0 for both followers",
+        "Deliver a reply in which server 0 accepts a heartbeat",
+        "Check that the next index and match index for server 0 are unchanged",
+    ],
     |ctx| {
         let server = build_server(ctx, leader())?;
         let args = sent_append_args(TERM, (0, 0), &[]);
@@ -27,8 +32,12 @@ pub(super) const NO_OP: Test = test(
 pub(super) const STOPS_LEADING: Test = test(
     "send-append-entries-stops-leading",
     "TestSendAppendEntriesStopsLeadingP2Unit",
-    "A reply of a later term makes a leader a follower in that term (§5.1)",
-    &["Build a leader in term 22", "Server 0 replies with term 25", "It follows in term 25"],
+    "A leader that receives a reply from a later term becomes a follower in that term (§5.1)",
+    &[
+        "Create a leader in term 22",
+        "Deliver a reply with term 25 from server 0",
+        "Check that the leader has become a follower in term 25",
+    ],
     |ctx| {
         let server = build_server(ctx, leader())?;
         let args = sent_append_args(TERM, (0, 0), &[]);
@@ -41,13 +50,14 @@ pub(super) const STOPS_LEADING: Test = test(
 pub(super) const SUCCESS_UPDATE_INDICES: Test = test(
     "send-append-entries-success-update-indices",
     "TestSendAppendEntriesSuccessUpdateIndicesP2Unit",
-    "A success moves both indices past what was sent, whatever the reply's next index. The \
-     published test leaves the log empty, which may break a correct server; here the log holds the \
-     entries that were sent",
+    "After a successful reply, a leader computes the next index and match index from its request, \
+     not from the reply's `next_index`. The course's published test uses an empty log, which may \
+     break a correct server. In this test, the log contains the sent entries",
     &[
-        "Build a leader with log [22 22 22 22]: next [2 5], match [1 0]",
-        "Server 0 accepts three entries after index 1",
-        "match 4, next 5",
+        "Create a leader with four entries. For server 0, the next index is 2 and the match index \
+         is 1",
+        "Deliver a reply in which server 0 accepts three entries after index 1",
+        "Check that the match index for server 0 is 4 and the next index is 5",
     ],
     |ctx| {
         let initial =
@@ -63,11 +73,13 @@ pub(super) const SUCCESS_UPDATE_INDICES: Test = test(
 pub(super) const FAILURE_UPDATE_INDICES: Test = test(
     "send-append-entries-failure-update-indices",
     "TestSendAppendEntriesFailureUpdateIndicesP2Unit",
-    "A refusal moves the next index to the follower's hint and leaves the match index (§5.3)",
+    "When a follower refuses entries, the leader sets the next index to the reply's `next_index`, \
+     and keeps the match index (§5.3)",
     &[
-        "Build a leader with eight entries: next [6 6], match [1 0]",
-        "Server 0 refuses entries after index 5, hint 3",
-        "match 1, next 3",
+        "Create a leader with eight entries. For server 0, the next index is 6 and the match index \
+         is 1",
+        "Deliver a reply with `next_index` 3, in which server 0 refuses the entries after index 5",
+        "Check that the match index for server 0 is 1 and the next index is 3",
     ],
     |ctx| {
         let initial =
@@ -88,12 +100,14 @@ fn half_replicated_leader() -> State {
 pub(super) const OLDER_REQUEST: Test = test(
     "send-append-entries-older-request",
     "TestSendAppendEntriesOlderRequestP2Unit",
-    "Uses the reply to an older request of the same term, and computes from what was sent: on a \
-     network that reorders messages, no other reply may come",
+    "A leader uses the reply to an older request of its current term, and computes the indices \
+     from that request. If the network reorders messages, this reply may be the only reply that \
+     arrives",
     &[
-        "Build a leader with eight entries: match[0] 4, next[0] 5",
-        "The reply to an older request arrives: entries up to 6 match",
-        "match 6, next 7",
+        "Create a leader with eight entries. For server 0, the next index is 5 and the match index \
+         is 4",
+        "Deliver a reply to an older request, in which server 0 accepts the entries up to index 6",
+        "Check that the match index for server 0 is 6 and the next index is 7",
     ],
     |ctx| {
         let server = build_server(ctx, half_replicated_leader())?;
@@ -106,11 +120,13 @@ pub(super) const OLDER_REQUEST: Test = test(
 pub(super) const LATE_SUCCESS: Test = test(
     "send-append-entries-late-success",
     "TestSendAppendEntriesLateSuccessP2Unit",
-    "A late success never moves the match index back",
+    "A leader never decreases a match index when a successful reply arrives late",
     &[
-        "Build a leader with eight entries: match[0] 4, next[0] 5",
-        "The success of an earlier request arrives: entry 1 matches",
-        "match 4, next past it",
+        "Create a leader with eight entries. For server 0, the next index is 5 and the match index \
+         is 4",
+        "Deliver a late reply in which server 0 accepts only the entry at index 1",
+        "Check that the match index for server 0 is still 4, and that the next index is greater \
+         than 4",
     ],
     |ctx| {
         let server = build_server(ctx, half_replicated_leader())?;
@@ -123,11 +139,15 @@ pub(super) const LATE_SUCCESS: Test = test(
 pub(super) const LATE_FAILURE: Test = test(
     "send-append-entries-late-failure",
     "TestSendAppendEntriesLateFailureP2Unit",
-    "A late refusal moves neither the match index nor the next index back into what matches",
+    "When a refusal arrives late, the leader keeps the follower's match index, and keeps the next \
+     index above the match index",
     &[
-        "Build a leader with eight entries: match[0] 4, next[0] 5",
-        "A refusal of prev 3 arrives, hint 1, from before they matched",
-        "match 4, next past it",
+        "Create a leader with eight entries. For server 0, the next index is 5 and the match index \
+         is 4",
+        "Deliver a late reply with `next_index` 1, in which server 0 refuses an old request with \
+         `prev_log_index` 3",
+        "Check that the match index for server 0 is still 4, and that the next index is greater \
+         than 4",
     ],
     |ctx| {
         let server = build_server(ctx, half_replicated_leader())?;
@@ -140,11 +160,13 @@ pub(super) const LATE_FAILURE: Test = test(
 pub(super) const STALE_TERM: Test = test(
     "send-append-entries-stale-term",
     "TestSendAppendEntriesStaleTermP2Unit",
-    "Ignores the replies to what it sent in an earlier term: the follower may have lost it since",
+    "A leader ignores replies to its requests from an earlier term, because the follower may have \
+     lost those entries since then",
     &[
-        "Build a leader with eight entries: match[0] 4, next[0] 5",
-        "Replies to requests of term 20 arrive: a success and a refusal",
-        "No change",
+        "Create a leader in term 22 with eight entries. For server 0, the next index is 5 and the \
+         match index is 4",
+        "Deliver two replies to a request from term 20: one success and one refusal",
+        "Check that the next index and match index for server 0 are unchanged",
     ],
     |ctx| {
         let server = build_server(ctx, half_replicated_leader())?;
@@ -160,11 +182,11 @@ pub(super) const STALE_TERM: Test = test(
 pub(super) const NOT_LEADING: Test = test(
     "send-append-entries-not-leading",
     "TestSendAppendEntriesNotLeadingP2Unit",
-    "Ignores the replies to what it sent as leader when it no longer leads",
+    "A server that is no longer the leader ignores replies to its old AppendEntries requests",
     &[
-        "Build a follower in term 22 that led in term 20",
-        "A success of term 20 arrives",
-        "Still a follower, nothing committed",
+        "Create a follower in term 22 that was the leader in term 20",
+        "Deliver a successful reply to an AppendEntries from term 20",
+        "Check that the server is still a follower and has committed no entry",
     ],
     |ctx| {
         let initial = State { log: log(&[20; 3]), ..follower() };

@@ -51,68 +51,78 @@ pub(super) fn rule_text(function: ServerMethod, subject: CheckedPart) -> &'stati
     use {CheckedPart as S, ServerMethod as F};
     match (function, subject) {
         (_, S::Success) => {
-            "the reply is a success exactly if the leader's term is not old and the log has an \
-             entry of prev_log_term at prev_log_index"
+            "a follower replies with success if and only if the request's term is at least the \
+             follower's term, and the entry at `prev_log_index` has the term `prev_log_term`"
         }
         (_, S::NextIndexOfSuccess) => {
-            "on success, next_index is prev_log_index + the number of entries + 1, even if the log \
-             is longer"
+            "in a successful reply, `next_index` is `prev_log_index` + the number of entries in \
+             the request + 1, even if the follower's log is longer"
         }
         (_, S::NextIndexOfRefusal) => {
-            "on a refusal, next_index is one past the end of a log that is too short, else the \
-             first index of the conflicting term"
+            "if the follower's log is too short, it refuses with `next_index` = its last index + \
+             1. If an entry conflicts, `next_index` is the first index of the conflicting term"
         }
         (_, S::Ballot) => {
-            "a ballot has the new term, and the index and term of the last entry: both 0 if the \
-             log is empty"
+            "a RequestVote contains the candidate's new term, and the index and term of its last \
+             log entry. If the log is empty, the last index and last term are 0"
         }
         (_, S::TimerRestart) => {
-            "four things restart the timer: any message of the current leader, a granted vote, a \
-             new election, and a leader's stepping down"
+            "a server restarts its election timer only when it receives a request from the current \
+             leader, grants a vote, starts an election, or steps down as leader"
         }
         (_, S::Timeout) => {
-            "each election timeout is drawn anew, from a wide range (`restart_election_timer`)"
+            "each time the election timer restarts, choose a new random timeout from a wide range \
+             (see `restart_election_timer`)"
         }
         (F::StartElection, S::Term | S::Role | S::Vote) => {
-            "a candidate enters the next term and votes for itself (`become_candidate`); it leads \
-             only with a majority of the whole cluster"
+            "a new candidate increments its term and votes for itself (see `become_candidate`). \
+             The candidate becomes the leader only with votes from a majority of all servers"
         }
         (F::RequestVote, S::Vote) => {
-            "one candidate a term gets the vote, again if it asks again, unless its term is old or \
-             its log is behind (by last term, then by length)"
+            "a server votes for at most one candidate per term, and grants that candidate's \
+             repeated requests. The server refuses if the candidate's term is old or its log is \
+             less up-to-date (compare last terms, then lengths)"
         }
-        (_, S::Vote) => "a later term clears the vote, and nothing else does (`observe_term`)",
+        (_, S::Vote) => {
+            "a server clears `voted_for` when it enters a later term, and at no other time (see \
+             `observe_term`)"
+        }
         (F::HandleVoteReply, S::Role) => {
-            "a candidate leads with votes of this term from a majority, each voter counted once; \
-             `become_candidate` forgets earlier votes"
+            "a candidate becomes the leader when a majority has voted for it in the current term. \
+             Count each voter only once. `become_candidate` must clear the votes of earlier \
+             elections"
         }
         (F::AppendEntries, S::Role) => {
-            "a server follows whoever sends AppendEntries in its own term or a later one"
+            "a server becomes a follower when it receives an AppendEntries with its current term \
+             or a later term"
         }
         (_, S::Term | S::Role) => {
-            "a later term in any request or reply is entered first, as a follower; no other term \
-             changes anything (`observe_term`)"
+            "if a request or reply has a later term, the server first updates its term and becomes \
+             a follower. A message with an equal or earlier term does not change the server's term \
+             (see `observe_term`)"
         }
         (F::AppendEntries, S::Log) => {
-            "a refusal leaves the log alone; a success deletes only from the first conflict on, \
-             and appends only what is missing"
+            "a follower that refuses a request must not change its log. A follower that accepts \
+             deletes only the first conflicting entry and all later entries, and appends only the \
+             missing entries"
         }
-        (_, S::Log) => "only `start` and `append_entries` change the log",
+        (_, S::Log) => "only the methods `start` and `append_entries` may change the log",
         (F::AppendEntries, S::CommitIndex) => {
-            "on success the commit index rises to the leader's, but not past prev_log_index + the \
-             number of entries; it never goes back"
+            "after accepting a request, a follower raises its commit index to min(`leader_commit`, \
+             `prev_log_index` + the number of entries). The commit index never decreases"
         }
         (_, S::CommitIndex) => {
-            "only a leader commits: up to the last entry of its own term that a majority has, \
-             itself counted once"
+            "only a leader decides that entries are committed. The leader commits up to the last \
+             entry of its current term that a majority stores, and counts itself exactly once"
         }
         (F::HandleVoteReply, S::Indices) => {
-            "a new leader sets each next index one past its log, and each match index to 0 \
-             (`become_leader`)"
+            "a new leader sets each next index to its last log index + 1, and each match index to \
+             0 (see `become_leader`)"
         }
         (_, S::Indices) => {
-            "for a request of this term, a success raises match to prev_log_index + the number of \
-             entries; a refusal sets next to the reply's; next stays above match"
+            "a successful reply raises the match index to `prev_log_index` + the number of \
+             entries. A refusal sets the next index to the reply's `next_index`, but always above \
+             the match index. Ignore replies to requests from earlier terms"
         }
     }
 }

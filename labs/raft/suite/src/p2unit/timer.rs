@@ -34,25 +34,34 @@ fn check_timer(
     call: impl FnOnce(&RecordedServer) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let server = build_server(ctx, initial)?;
-    ctx.at("let the election timer run out");
+    ctx.at("wait until the election timer expires");
     let timeout = server.election_timer();
     let is_running = Duration::ZERO < timeout && timeout <= MAX_ELECTION_TIMEOUT;
     server.check(is_running, CheckedPart::Timeout, || {
-        format!("expected a new server's election timer to run for up to 60 s, saw {timeout:?}")
+        format!(
+            "expected a new server's election timer to be running, with at most 60 s left, but \
+             `election_timer` returned {timeout:?}"
+        )
     })?;
     thread::sleep(timeout + Duration::from_millis(1));
     let remaining = server.election_timer();
-    that(remaining.is_zero(), "no time left when the election timer has run out", remaining)?;
-    ctx.at("make the call");
+    that(
+        remaining.is_zero(),
+        "`election_timer` to return zero after the election timeout has passed",
+        remaining,
+    )?;
+    ctx.at("call the server after its election timer has expired");
     call(&server)?;
     let remaining = server.election_timer();
     server.check(should_restart != remaining.is_zero(), CheckedPart::TimerRestart, || {
         if should_restart {
-            return "the expired election timer was not restarted".to_owned();
+            return "the election timer was still expired. This call must restart the timer"
+                .to_owned();
         }
         let remaining_ms = remaining.as_millis();
         format!(
-            "the expired election timer runs again, for {remaining_ms} ms; it must stay expired"
+            "the election timer was running again, with {remaining_ms} ms left. This call must not \
+             restart the timer"
         )
     })
 }
@@ -60,11 +69,11 @@ fn check_timer(
 pub(super) const APPEND_ENTRIES: Test = test(
     "reset-timer-append-entries",
     "TestResetTimerAppendEntriesP2Unit",
-    "AppendEntries of the current leader restarts the election timer (§5.2)",
+    "An AppendEntries from the current leader restarts the election timer (§5.2)",
     &[
-        "Build a follower in term 22",
-        "Send a heartbeat of term 22: the timer runs again",
-        "The same with an entry",
+        "Create a follower in term 22, and let its election timer expire",
+        "Send the follower a heartbeat with term 22, and check that the election timer restarts",
+        "Repeat the test with an AppendEntries that contains one entry",
     ],
     |ctx| {
         [&[][..], &[TERM]].into_iter().try_for_each(|entries| {
@@ -79,8 +88,13 @@ pub(super) const APPEND_ENTRIES: Test = test(
 pub(super) const APPEND_ENTRIES_REFUSED: Test = test(
     "reset-timer-append-entries-refused",
     "TestResetTimerAppendEntriesRefusedP2Unit",
-    "AppendEntries of the current leader restarts the timer even when the logs do not match yet",
-    &["Build a follower in term 22", "Heartbeat with prev (5, term 1)", "The timer runs again"],
+    "An AppendEntries from the current leader restarts the election timer, even if the logs do not \
+     match yet",
+    &[
+        "Create a follower in term 22 with an empty log, and let its election timer expire",
+        "Send the follower a heartbeat with `prev_log_index` 5 and `prev_log_term` 1",
+        "Check that the election timer has restarted",
+    ],
     |ctx| {
         check_timer(ctx, follower(), true, |server| {
             let reply = server.append_entries(append_args(TERM, (5, 1), &[], 0));
@@ -92,8 +106,12 @@ pub(super) const APPEND_ENTRIES_REFUSED: Test = test(
 pub(super) const APPEND_ENTRIES_OLD_TERM: Test = test(
     "reset-timer-append-entries-old-term",
     "TestResetTimerAppendEntriesOldTermP2Unit",
-    "AppendEntries of an old leader does not restart the election timer",
-    &["Build a follower in term 22", "Send a heartbeat of term 20", "The timer stays expired"],
+    "An AppendEntries from an earlier term does not restart the election timer",
+    &[
+        "Create a follower in term 22, and let its election timer expire",
+        "Send the follower a heartbeat with term 20",
+        "Check that the election timer has not restarted",
+    ],
     |ctx| {
         check_timer(ctx, follower(), false, |server| {
             let reply = server.append_entries(append_args(20, (0, 0), &[], 0));
@@ -106,7 +124,11 @@ pub(super) const VOTE_GRANTED: Test = test(
     "reset-timer-vote-granted",
     "TestResetTimerVoteGrantedP2Unit",
     "Granting a vote restarts the election timer (§5.2)",
-    &["Build a follower in term 22", "Grant a vote", "The timer runs again"],
+    &[
+        "Create a follower in term 22, and let its election timer expire",
+        "Send the follower a RequestVote that it must grant",
+        "Check that the election timer has restarted",
+    ],
     |ctx| {
         check_timer(ctx, follower(), true, |server| {
             let reply = server.request_vote(vote_args(TERM, (0, 0)));
@@ -118,8 +140,13 @@ pub(super) const VOTE_GRANTED: Test = test(
 pub(super) const VOTE_REFUSED: Test = test(
     "reset-timer-vote-refused",
     "TestResetTimerVoteRefusedP2Unit",
-    "Refusing a vote that another candidate already has does not restart the election timer",
-    &["Build a follower that voted for 0", "Server 2 asks", "The timer stays expired"],
+    "A server does not restart its election timer when it refuses a vote because it has already \
+     voted",
+    &[
+        "Create a follower that has voted for server 0, and let its election timer expire",
+        "Send the follower a RequestVote from server 2",
+        "Check that the election timer has not restarted",
+    ],
     |ctx| {
         let initial = State { voted_for: Some(0), ..follower() };
         check_timer(ctx, initial, false, |server| {
@@ -132,9 +159,14 @@ pub(super) const VOTE_REFUSED: Test = test(
 pub(super) const VOTE_REFUSED_NEW_TERM: Test = test(
     "reset-timer-vote-refused-new-term",
     "TestResetTimerVoteRefusedNewTermP2Unit",
-    "Refusing a candidate of a later term whose log is behind does not restart the timer: that \
-     could keep servers that can win from trying",
-    &["Build a follower with log [2 3]", "2 asks in term 25, log empty", "Stays expired"],
+    "A server does not restart its election timer when it refuses a candidate with a later term \
+     but an outdated log. Otherwise, this candidate could stop better candidates from starting an \
+     election",
+    &[
+        "Create a follower with two log entries, and let its election timer expire",
+        "Send the follower a RequestVote with term 25 from server 2, whose log is empty",
+        "Check that the election timer has not restarted",
+    ],
     |ctx| {
         let initial = State { log: log(&[2, 3]), ..follower() };
         check_timer(ctx, initial, false, |server| {
@@ -147,8 +179,12 @@ pub(super) const VOTE_REFUSED_NEW_TERM: Test = test(
 pub(super) const VOTE_OLD_TERM: Test = test(
     "reset-timer-vote-old-term",
     "TestResetTimerVoteOldTermP2Unit",
-    "Refusing a candidate of an earlier term does not restart the election timer",
-    &["Build a follower in term 22", "Server 2 asks in term 20", "The timer stays expired"],
+    "A server does not restart its election timer when it refuses a candidate from an earlier term",
+    &[
+        "Create a follower in term 22, and let its election timer expire",
+        "Send the follower a RequestVote with term 20 from server 2",
+        "Check that the election timer has not restarted",
+    ],
     |ctx| {
         check_timer(ctx, follower(), false, |server| {
             let reply = server.request_vote(vote_args(20, (0, 0)));
@@ -161,13 +197,17 @@ pub(super) const ELECTION: Test = test(
     "reset-timer-election",
     "TestResetTimerElectionP2Unit",
     "Starting an election restarts the election timer (§5.2)",
-    &["Build a follower", "Start an election", "The timer runs again"],
+    &[
+        "Create a follower, and let its election timer expire",
+        "Make the follower start an election",
+        "Check that the election timer has restarted",
+    ],
     |ctx| {
         check_timer(ctx, follower(), true, |server| {
             expect::equal(
                 server,
                 CheckedPart::Ballot,
-                "term of the ballot",
+                "term of the RequestVote",
                 server.start_election().term,
                 TERM + 1,
             )
@@ -178,14 +218,25 @@ pub(super) const ELECTION: Test = test(
 pub(super) const BALLOT_REPLY: Test = test(
     "reset-timer-ballot-reply",
     "TestResetTimerBallotReplyP2Unit",
-    "A reply to a ballot does not restart the election timer, not even one of a later term",
-    &["Build a candidate", "Server 2 refuses in term 30", "The timer stays expired"],
+    "A reply to RequestVote does not restart the election timer, even if the reply has a later \
+     term",
+    &[
+        "Create a candidate, and let its election timer expire",
+        "Deliver a reply from server 2 that refuses the vote and has term 30",
+        "Check that the election timer has not restarted",
+    ],
     |ctx| {
         check_timer(ctx, candidate(), false, |server| {
             let mut ballot = vote_args(TERM, (0, 0));
             ballot.candidate_id = super::fixtures::SERVER_ID;
             server.handle_vote_reply(2, ballot, vote_reply(30, false));
-            expect::equal(server, CheckedPart::Term, "term", server.state().current_term, 30)
+            expect::equal(
+                server,
+                CheckedPart::Term,
+                "server's term",
+                server.state().current_term,
+                30,
+            )
         })
     },
 );
@@ -201,9 +252,13 @@ const MIN_TIMEOUT_SPREAD: Duration = Duration::from_millis(25);
 pub(super) const RANDOM_TIMEOUTS: Test = test(
     "reset-timer-drawn-anew",
     "TestResetTimerDrawnAnewP2Unit",
-    "Draws a new election timeout for each election, so that servers that stood together do not do \
-     so again (§5.2)",
-    &["Build a follower", "Start 20 elections", "The timer runs for different times"],
+    "A server chooses a new random timeout for each election, so that split votes do not repeat \
+     (§5.2)",
+    &[
+        "Create a follower",
+        "Make the server start 20 elections",
+        "Check that the election timeouts are not all nearly the same",
+    ],
     |ctx| {
         let server = build_server(ctx, follower())?;
         ctx.at("start 20 elections");
@@ -217,7 +272,8 @@ pub(super) const RANDOM_TIMEOUTS: Test = test(
         let spread = longest.zip(shortest).map(|(longest, shortest)| longest.abs_diff(*shortest));
         server.check(spread >= Some(MIN_TIMEOUT_SPREAD), CheckedPart::Timeout, || {
             format!(
-                "expected election time-outs that differ by {} ms or more, saw {} ms",
+                "expected the longest and the shortest election timeout to differ by at least {} \
+                 ms, but the timeouts were {} ms",
                 MIN_TIMEOUT_SPREAD.as_millis(),
                 format_list(timeouts.iter().map(Duration::as_millis))
             )

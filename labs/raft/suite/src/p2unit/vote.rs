@@ -9,8 +9,8 @@ use super::recorded::RecordedServer;
 use super::{expect, test};
 
 /// Warning for a leader that does not step down when a candidate requests its vote in a later term.
-const IGNORED_CANDIDATE_WARNING: &str = "the leader disregards a candidate of a later term; the \
-                          Raft paper wants it to step down (§5.1)";
+const IGNORED_CANDIDATE_WARNING: &str = "the leader ignored a RequestVote from a later term. The \
+    Raft paper requires the leader to step down in this case (§5.1)";
 
 /// Builds a server in the state `initial`, and requests its vote. Then checks the reply and the
 /// server's `voted_for`.
@@ -42,24 +42,36 @@ fn check_up_to_date(ctx: &Context, last: (LogIndex, Term), granted: bool) -> Res
 pub(super) const GRANTED: Test = test(
     "request-vote-granted",
     "TestRequestVoteGrantedP2Unit",
-    "Votes for the first candidate that asks in its term (§5.2)",
-    &["Build a follower that has not voted", "Server 2 asks for its vote", "It gets it"],
+    "A follower votes for the first candidate that requests its vote in the current term (§5.2)",
+    &[
+        "Create a follower that has not voted",
+        "Send the follower a RequestVote from server 2",
+        "Check that the follower grants the vote",
+    ],
     |ctx| check_vote(ctx, follower(), vote_args(TERM, (0, 0)), (TERM, true), Some(2)).map(drop),
 );
 
 pub(super) const OLD_TERM: Test = test(
     "request-vote-old-term",
     "TestRequestVoteOldTermP2Unit",
-    "Refuses a candidate of an earlier term (§5.1)",
-    &["Build a follower in term 22", "Server 2 asks in term 20", "Reply: term 22, refused"],
+    "A server refuses to vote for a candidate from an earlier term (§5.1)",
+    &[
+        "Create a follower in term 22",
+        "Send the follower a RequestVote with term 20 from server 2",
+        "Check that the follower refuses the vote and replies with term 22",
+    ],
     |ctx| check_vote(ctx, follower(), vote_args(20, (9, 20)), (TERM, false), None).map(drop),
 );
 
 pub(super) const NEW_TERM: Test = test(
     "request-vote-new-term",
     "TestRequestVoteNewTermP2Unit",
-    "Can vote again in a later term (§5.1, §5.2)",
-    &["Build a follower that voted for 0 in term 22", "2 asks in term 30", "It gets the vote"],
+    "A server that has already voted can vote again in a later term (§5.1, §5.2)",
+    &[
+        "Create a follower that has voted for server 0 in term 22",
+        "Send the follower a RequestVote with term 30 from server 2",
+        "Check that the follower grants the vote",
+    ],
     |ctx| {
         let initial = State { voted_for: Some(0), ..follower() };
         let server = check_vote(ctx, initial, vote_args(30, (0, 0)), (30, true), Some(2))?;
@@ -70,8 +82,12 @@ pub(super) const NEW_TERM: Test = test(
 pub(super) const ALREADY_VOTED: Test = test(
     "request-vote-already-voted",
     "TestRequestVoteAlreadyVotedP2Unit",
-    "Votes for one candidate a term (§5.2)",
-    &["Build a follower that voted for 0 in term 22", "2 asks in term 22", "Refused"],
+    "A server votes for at most one candidate in each term (§5.2)",
+    &[
+        "Create a follower that has voted for server 0 in term 22",
+        "Send the follower a RequestVote with term 22 from server 2",
+        "Check that the follower refuses the vote",
+    ],
     |ctx| {
         let initial = State { voted_for: Some(0), ..follower() };
         check_vote(ctx, initial, vote_args(TERM, (5, 22)), (TERM, false), Some(0)).map(drop)
@@ -81,8 +97,13 @@ pub(super) const ALREADY_VOTED: Test = test(
 pub(super) const SAME_CANDIDATE: Test = test(
     "request-vote-same-candidate",
     "TestRequestVoteSameCandidateP2Unit",
-    "Grants its vote again to the candidate that has it: the first reply may have been lost",
-    &["Build a follower that voted for 2 in term 22", "2 asks again", "Granted"],
+    "A server grants its vote again if the same candidate asks again, because the first reply may \
+     have been lost",
+    &[
+        "Create a follower that has voted for server 2 in term 22",
+        "Send the follower another RequestVote with term 22 from server 2",
+        "Check that the follower grants the vote",
+    ],
     |ctx| {
         let initial = State { voted_for: Some(2), ..follower() };
         check_vote(ctx, initial, vote_args(TERM, (0, 0)), (TERM, true), Some(2)).map(drop)
@@ -92,45 +113,65 @@ pub(super) const SAME_CANDIDATE: Test = test(
 pub(super) const OLDER_LAST_TERM: Test = test(
     "request-vote-older-last-term",
     "TestRequestVoteOlderLastTermP2Unit",
-    "Refuses a candidate whose last entry is of an earlier term, however long its log (§5.4.1)",
-    &["Build a follower with log [2 3 3]", "2 asks with last entry (9, term 2)", "Refused"],
+    "A server refuses a candidate whose last log entry has an earlier term, even if the \
+     candidate's log is longer (§5.4.1)",
+    &[
+        "Create a follower whose log entries have the terms [2 3 3]",
+        "Send the follower a RequestVote with `last_log_index` 9 and `last_log_term` 2",
+        "Check that the follower refuses the vote",
+    ],
     |ctx| check_up_to_date(ctx, (9, 2), false),
 );
 
 pub(super) const NEWER_LAST_TERM: Test = test(
     "request-vote-newer-last-term",
     "TestRequestVoteNewerLastTermP2Unit",
-    "Votes for a candidate whose last entry is of a later term, however short its log (§5.4.1)",
-    &["Build a follower with log [2 3 3]", "2 asks with last entry (1, term 4)", "Granted"],
+    "A server votes for a candidate whose last log entry has a later term, even if the candidate's \
+     log is shorter (§5.4.1)",
+    &[
+        "Create a follower whose log entries have the terms [2 3 3]",
+        "Send the follower a RequestVote with `last_log_index` 1 and `last_log_term` 4",
+        "Check that the follower grants the vote",
+    ],
     |ctx| check_up_to_date(ctx, (1, 4), true),
 );
 
 pub(super) const SHORTER_LOG: Test = test(
     "request-vote-shorter-log",
     "TestRequestVoteShorterLogP2Unit",
-    "Refuses a candidate with the same last term and a shorter log (§5.4.1)",
-    &["Build a follower with log [2 3 3]", "2 asks with last entry (2, term 3)", "Refused"],
+    "A server refuses a candidate whose log ends in the same term as the server's log, but is \
+     shorter (§5.4.1)",
+    &[
+        "Create a follower whose log entries have the terms [2 3 3]",
+        "Send the follower a RequestVote with `last_log_index` 2 and `last_log_term` 3",
+        "Check that the follower refuses the vote",
+    ],
     |ctx| check_up_to_date(ctx, (2, 3), false),
 );
 
 pub(super) const SAME_LOG: Test = test(
     "request-vote-same-log",
     "TestRequestVoteSameLogP2Unit",
-    "Votes for a candidate whose log is just as up-to-date (§5.4.1)",
-    &["Build a follower with log [2 3 3]", "2 asks with last entry (3, term 3)", "Granted"],
+    "A server votes for a candidate whose log is exactly as up-to-date as the server's own log \
+     (§5.4.1)",
+    &[
+        "Create a follower whose log entries have the terms [2 3 3]",
+        "Send the follower a RequestVote with `last_log_index` 3 and `last_log_term` 3",
+        "Check that the follower grants the vote",
+    ],
     |ctx| check_up_to_date(ctx, (3, 3), true),
 );
 
 pub(super) const LEADER_STEPS_DOWN: Test = test(
     "request-vote-leader-steps-down",
     "TestRequestVoteLeaderStepsDownP2Unit",
-    "A leader becomes a follower in the later term of a candidate, even of one that it refuses \
-     (§5.1). One that disregards candidates while it leads, as Ongaro's dissertation allows \
-     (§4.2.3), passes with a warning",
+    "A leader becomes a follower when it receives a RequestVote from a later term, even if it \
+     refuses the vote (§5.1). A leader that ignores the request passes with a warning, because \
+     Ongaro's dissertation allows this (§4.2.3)",
     &[
-        "Build a leader in term 22 with log [22 22]",
-        "Server 2 asks in term 25 with an empty log",
-        "It follows in term 25, without a vote",
+        "Create a leader in term 22 whose log has two entries of term 22",
+        "Send the leader a RequestVote with term 25 from server 2, whose log is empty",
+        "Check that the leader has become a follower in term 25, and has not voted",
     ],
     |ctx| {
         let server = build_server(ctx, State { log: log(&[22, 22]), ..leader() })?;

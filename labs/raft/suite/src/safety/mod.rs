@@ -76,7 +76,7 @@ impl Safety {
             }
         }
         for (server, term) in elected {
-            let text = format_args!("server {server} leads term {term}");
+            let text = format_args!("server {server} is the leader of term {term}");
             labrt::trace::emit(TraceEvent::Leader, self.trace_id(server), term, text);
         }
         verdict.unwrap_or_else(|violation| self.fail(&violation));
@@ -97,8 +97,10 @@ impl Safety {
     fn prefix_with_group(&self, message: String) -> String {
         let Some((name, servers)) = &self.group else { return message };
         let (first, last) = (servers.start, servers.end - 1);
-        let id_mapping =
-            format!("its servers 0 to {} are {first} to {last} in the log", last - first);
+        let id_mapping = format!(
+            "this group's servers 0 to {} appear as servers {first} to {last} in the test's output",
+            last - first
+        );
         format!("in group {name} ({id_mapping}), {message}")
     }
 
@@ -111,7 +113,7 @@ impl Safety {
     pub fn watched(&self) -> Vec<PropertyCheck> {
         let to_property_check = |raft_checkers::Watched { property, checks, hidden }| {
             if !self.ctx.checkers() && (property.needs_votes() || property.needs_entries()) {
-                let reason = "the traffic was not watched".to_owned();
+                let reason = "the test did not monitor the servers' RPCs".to_owned();
                 return PropertyCheck::new(property.name(), checks, Some(reason));
             }
             PropertyCheck::unless_hidden(property.name(), checks, hidden)

@@ -20,11 +20,14 @@ use crate::{Cluster, election_time, on_cluster};
 pub(super) const BIG_SNAPSHOTS: Test = Test {
     id: "big-snapshots",
     course_name: "TestBigSnapshotsSnapshots",
-    description: "A snapshot of 20 to 100 kB arrives whole, although its transfer is disturbed",
+    description: "A follower receives a complete snapshot of 20 to 100 kB, even if the transfer is \
+                  interrupted",
     steps: &[
-        "1. Let a follower fall behind, and stop the transfer of a snapshot to it",
-        "2. Restart the follower or the leader, take a newer snapshot, or deliver a chunk late",
-        "3. Let the transfer go on, and agree on three servers",
+        "1. Let a follower fall behind, and pause the transfer of the leader's snapshot to the \
+         follower",
+        "2. Restart the follower or the leader, take a newer snapshot, or deliver a chunk of the \
+         snapshot late",
+        "3. Resume the snapshot transfer, and commit a command on all three servers",
     ],
     time_limit_s: 300.0,
     run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), big_snapshots),

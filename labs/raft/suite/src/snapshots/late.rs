@@ -29,12 +29,16 @@ fn heartbeat_wait() -> Duration {
 pub(super) const LATE_SNAPSHOTS: Test = Test {
     id: "late-snapshots",
     course_name: "TestLateSnapshotsSnapshots",
-    description: "A snapshot of a prefix of the log leaves the entries after it",
+    description: "If a snapshot covers only a prefix of a follower's log, the follower keeps the \
+                  entries after the snapshot",
     steps: &[
-        "1. Hold a follower's acknowledgements or entries until the leader takes a snapshot",
-        "2. Deliver the snapshot: before these, after them, or after a restart",
-        "3. Hold back AppendEntries until an election shows the follower's log",
-        "4. Agree on three servers",
+        "1. Delay the AppendEntries replies from a follower, or the requests to it, until the \
+         leader takes a snapshot",
+        "2. Deliver the snapshot before the delayed messages, after the delayed messages, or after \
+         the follower restarts",
+        "3. Block AppendEntries to the follower until an election reveals the follower's last log \
+         entry",
+        "4. Commit a command on all three servers",
     ],
     run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), late_snapshots),
     ..UNWEIGHTED_TEST
@@ -114,12 +118,16 @@ fn late_snapshots(cluster: &Cluster) -> Result {
 pub(super) const CONFLICTING_LOGS: Test = Test {
     id: "conflicting-logs",
     course_name: "TestConflictingLogsSnapshots",
-    description: "A snapshot replaces the whole log if its last entry conflicts",
+    description: "A follower discards its whole log if the log conflicts with the last entry that \
+                  a snapshot includes",
     steps: &[
-        "1. Cut the leader off with entries up to the next snapshot's index, or beyond",
-        "2. Let it install the new leader's snapshot, and hold back the entries after that",
-        "3. Cut it off, or restart it, until it asks for votes and so shows its log",
-        "4. Agree on three servers",
+        "1. Disconnect the leader, and submit commands to it until its log reaches or passes the \
+         index of the next snapshot",
+        "2. Let the old leader install the new leader's snapshot, and block the entries that \
+         follow the snapshot",
+        "3. Disconnect or restart the old leader, and wait until its RequestVote reveals its last \
+         log entry",
+        "4. Commit a command on all three servers",
     ],
     run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), conflicting_logs),
     ..UNWEIGHTED_TEST
@@ -179,12 +187,14 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
 pub(super) const OLD_TERMS: Test = Test {
     id: "old-terms",
     course_name: "TestOldTermsSnapshots",
-    description: "A snapshot of an earlier term deposes no leader, and delays no election",
+    description: "An InstallSnapshot from an earlier term does not make a leader step down, and \
+                  does not delay an election",
     steps: &[
-        "1. Let a follower catch up by a snapshot, and keep the request",
-        "2. Let that follower win an election, and deliver the request again",
-        "3. Let it follow another leader, cut it off, and deliver the request again and again",
-        "4. Agree on three servers",
+        "1. Let a follower catch up from a snapshot, and record the InstallSnapshot request",
+        "2. Let the follower win an election, and deliver the old InstallSnapshot to it again",
+        "3. Restart the new leader so that it is a follower, block all messages to it, and deliver \
+         the old InstallSnapshot repeatedly",
+        "4. Commit a command on all three servers",
     ],
     run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), old_terms),
     ..UNWEIGHTED_TEST
@@ -214,8 +224,9 @@ fn old_terms(cluster: &Cluster) -> Result {
         thread::sleep(DELIVERY_TIME);
         expect::check(cluster.state(server) != Some((term, false)), || {
             format!(
-                "an InstallSnapshot of an earlier term makes server {server}, leader of term \
-                 {term}, step down; it must change nothing (Figure 13, rule 1)"
+                "server {server}, the leader of term {term}, stepped down after an InstallSnapshot \
+                 from an earlier term. A server must refuse such a request without changing its \
+                 state (Figure 13, rule 1)"
             )
         })?;
     }
@@ -233,9 +244,10 @@ fn old_terms(cluster: &Cluster) -> Result {
         });
         expect::check(starts_election, || {
             format!(
-                "an InstallSnapshot of an earlier term restarts the election timer of server \
-                 {server}, which has heard no leader for {} s; it must change nothing (Figure 13, \
-                 rule 1)",
+                "an InstallSnapshot from an earlier term restarts the election timer of server \
+                 {server}. The server started no election, although it heard from no current \
+                 leader for {} s. A server must refuse such a request without changing its state \
+                 (Figure 13, rule 1)",
                 timeout.as_secs_f64()
             )
         })?;
@@ -250,11 +262,14 @@ fn old_terms(cluster: &Cluster) -> Result {
 pub(super) const LATE_REPLIES: Test = Test {
     id: "late-replies",
     course_name: "TestLateRepliesSnapshots",
-    description: "A late reply acknowledges only the snapshot that it answers",
+    description: "A leader does not treat a late InstallSnapshot reply as an acknowledgement of a \
+                  newer snapshot",
     steps: &[
-        "1. Hold a follower's reply to a snapshot, and crash the follower",
-        "2. Let the leader take later snapshots; in round 2, let it lose and win an election",
-        "3. Deliver the reply, restart the follower, and agree on three servers",
+        "1. Delay a follower's reply to InstallSnapshot, and crash the follower",
+        "2. Let the leader take newer snapshots. In round 2, also let the leader step down and be \
+         elected again",
+        "3. Deliver the delayed reply, restart the follower, and commit a command on all three \
+         servers",
     ],
     run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), late_replies),
     ..UNWEIGHTED_TEST

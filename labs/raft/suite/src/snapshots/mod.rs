@@ -40,15 +40,19 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "log-stays-bounded",
             course_name: "TestLogStaysBoundedSnapshots",
-            description: "What a server saves does not grow with the number of commands",
-            steps: &["1. Agree on ten long commands", "2. Look at what each server has saved"],
+            description: "The size of a server's saved state does not grow with the number of \
+                          commands",
+            steps: &[
+                "1. Commit ten long commands",
+                "2. Check the size of each server's saved state",
+            ],
             run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), log_stays_bounded),
             ..Test::DEFAULT
         },
         Test {
             id: "follower-catches-up",
             course_name: "TestFollowerCatchesUpSnapshots",
-            description: "A server that was cut off goes on from the leader's snapshot",
+            description: "A server that was disconnected catches up from the leader's snapshot",
             steps: ABSENCE_STEPS,
             run: |ctx| {
                 on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), |cluster| {
@@ -60,7 +64,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "crashes",
             course_name: "TestCrashesSnapshots",
-            description: "A server that was down restores its own snapshot, and gets a later one",
+            description: "A server that crashed restores its own snapshot, and then receives a \
+                          newer snapshot from the leader",
             steps: ABSENCE_STEPS,
             run: |ctx| {
                 on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), |cluster| {
@@ -72,7 +77,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "partitions",
             course_name: "TestPartitionsSnapshots",
-            description: "Snapshots replace what leaders of minorities have appended",
+            description: "Snapshots replace the uncommitted entries that a leader appended while \
+                          it was in a minority partition",
             steps: PARTITION_STEPS,
             run: |ctx| on_cluster(ctx, snapshot_setup(5, 4), partitions),
             ..Test::DEFAULT
@@ -80,7 +86,8 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "unreliable",
             course_name: "TestUnreliableSnapshots",
-            description: "Snapshots are lost and delayed, while servers crash and are cut off",
+            description: "The cluster recovers after snapshots are lost or delayed, and servers \
+                          crash or are partitioned",
             steps: PARTITION_STEPS,
             run: |ctx| on_cluster(ctx, snapshot_setup(5, 4).unreliable(), partitions_with_restarts),
             ..Test::DEFAULT
@@ -88,11 +95,13 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "saved-together",
             course_name: "TestSavedTogetherSnapshots",
-            description: "A server that crashes between two saves has a log that fits its snapshot",
+            description: "If a server crashes between two saves to its storage, its saved log is \
+                          still consistent with its saved snapshot",
             steps: &[
-                "1. Crash a follower, and let the other two take a snapshot",
-                "2. Let a server take or install a snapshot, and crash it after one of its saves",
-                "3. Restart it, and agree on three servers",
+                "1. Crash a follower, and let the other two servers take a snapshot",
+                "2. Let a server take or install a snapshot, and crash the server right after a \
+                 save to its storage",
+                "3. Restart the crashed server, and commit a command on all three servers",
             ],
             run: |ctx| on_cluster(ctx, snapshot_setup(3, 2), crash_between_saves),
             ..Test::DEFAULT
@@ -100,11 +109,12 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "old-and-repeated",
             course_name: "TestOldAndRepeatedSnapshots",
-            description: "Snapshots that are old or come twice change nothing",
+            description: "An old or duplicate snapshot does not change a server's state",
             steps: &[
-                "1. Let a follower catch up by a snapshot",
-                "2. Agree on more commands, while each InstallSnapshot arrives again and again",
-                "3. Restart the follower, and agree on three servers",
+                "1. Let a follower catch up from the leader's snapshot",
+                "2. Commit more commands, and deliver each old InstallSnapshot request again \
+                 several times",
+                "3. Restart the follower, and commit a command on all three servers",
             ],
             run: old_and_repeated_snapshots,
             ..Test::DEFAULT
@@ -112,8 +122,11 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "restart-all",
             course_name: "TestRestartAllSnapshots",
-            description: "All servers restart from their snapshots at once",
-            steps: &["1. Agree on some commands", "2. Crash all servers, restart them, and agree"],
+            description: "All servers crash at the same time, and restart from their snapshots",
+            steps: &[
+                "1. Commit several commands",
+                "2. Crash all servers, restart them, and commit a command",
+            ],
             run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), restart_all),
             ..Test::DEFAULT
         },
@@ -193,9 +206,10 @@ fn log_stays_bounded(cluster: &Cluster) -> Result {
             let (bytes, max_bytes) = (cluster.stored_bytes(server), STORED_BYTES.count());
             expect::check(bytes as u64 <= max_bytes, || {
                 format!(
-                    "server {server} does not discard its log: it has saved {bytes} bytes at index \
-                     {index}, more than {max_bytes}, with a snapshot every {SNAPSHOT_INTERVAL} \
-                     commands (§7)"
+                    "server {server} does not discard old log entries. At index {index}, its saved \
+                     state has {bytes} bytes, but the limit is {max_bytes} bytes. The test takes a \
+                     snapshot every {SNAPSHOT_INTERVAL} commands. Discard the entries that each \
+                     snapshot covers (§7)"
                 )
             })
         })
@@ -209,10 +223,12 @@ enum Absence {
 }
 
 const ABSENCE_STEPS: &[&str] = &[
-    "1. Take a follower away, or the leader with commands that nobody else has",
-    "2. Agree on enough commands for two snapshots",
-    "3. Bring the server back, and agree on three",
-    "4. Disconnect another server, and agree on the two that are left",
+    "1. Disconnect or crash one server. If this server is the leader, give it commands that no \
+     other server receives",
+    "2. Commit enough commands for two snapshots",
+    "3. Reconnect the missing server (restart it if it crashed), and commit a command on all three \
+     servers",
+    "4. Disconnect a different server, and commit a command on the two remaining servers",
 ];
 
 fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
@@ -250,8 +266,8 @@ fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
 }
 
 const PARTITION_STEPS: &[&str] = &[
-    "1. Partition the servers at random, and start commands on all of them",
-    "2. Heal everything, and agree on five servers",
+    "1. Partition the servers at random, and submit commands to every server",
+    "2. Heal the network, and commit a command on all five servers",
 ];
 
 fn partitions(cluster: &Cluster) -> Result {

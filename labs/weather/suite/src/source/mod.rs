@@ -69,13 +69,15 @@ pub(super) fn find_foreign_locks(
     locks: Option<&Locks>,
 ) -> SourceScan {
     let unknown = |missing_fact: &str| {
-        SourceScan::Unknown(format!("its program does not say {missing_fact}"))
+        SourceScan::Unknown(format!(
+            "the program's debug information does not contain {missing_fact}"
+        ))
     };
     match (locks, &function.symbol, &function.file) {
         (Some(locks), Some(symbol), _) => scan_compiled_code(symbol, solution, locks),
-        (Some(_), None, _) => unknown("what the aggregator is"),
+        (Some(_), None, _) => unknown("the name of the aggregator function"),
         (None, _, Some(file)) => labrt::with_stack(STACK_BYTES, || scan_source(Path::new(file))),
-        (None, _, None) => unknown("where the aggregator stands"),
+        (None, _, None) => unknown("the source file of the aggregator function"),
     }
 }
 
@@ -96,7 +98,10 @@ fn scan_compiled_code(name: &str, solution: Solution, locks: &Locks) -> SourceSc
 fn scan_source(file: &Path) -> SourceScan {
     let is_package = |dir: &&Path| dir.join("Cargo.toml").is_file();
     let Some(folder) = file.ancestors().skip(1).find(is_package) else {
-        return SourceScan::Unknown(format!("{} is in no package on this machine", file.display()));
+        return SourceScan::Unknown(format!(
+            "the source file `{}` is not inside a Cargo package on this machine",
+            file.display()
+        ));
     };
     let package = match Package::read(folder) {
         Ok(package) => package,
@@ -105,7 +110,10 @@ fn scan_source(file: &Path) -> SourceScan {
     let mentions = match reach::reachable_mentions(&package, file) {
         Ok(Some(mentions)) => mentions,
         Ok(None) => {
-            return SourceScan::Unknown(format!("{} is no module of its package", file.display()));
+            return SourceScan::Unknown(format!(
+                "the source file `{}` is not a module of its package's library",
+                file.display()
+            ));
         }
         Err(error) => return SourceScan::Unknown(error.to_string()),
     };
@@ -124,7 +132,8 @@ fn scan_source(file: &Path) -> SourceScan {
     match unresolved {
         _ if !locations.is_empty() => SourceScan::Found(locations),
         Some(Mention { file, line, path }) => SourceScan::Unknown(format!(
-            "a macro decides what `{}` in {}:{line} means; only grading will tell",
+            "the meaning of `{}` at {}:{line} depends on a macro, which this check cannot expand. \
+             Use `grader run`, which checks the compiled code",
             path.join("::"),
             file.strip_prefix(folder).unwrap_or(file).display(),
         )),

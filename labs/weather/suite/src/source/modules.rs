@@ -26,7 +26,7 @@ pub(super) struct UnreadableFile {
 
 impl fmt::Display for UnreadableFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "cannot read {}: {}", self.file.display(), self.reason)
+        write!(f, "cannot read `{}`: {}", self.file.display(), self.reason)
     }
 }
 

@@ -63,7 +63,8 @@ fn a_lock_whose_name_a_macro_gets_is_not_called_clean() {
     let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", text)], "src/lib.rs") else {
         panic!("a macro decides what the name means");
     };
-    let expected = "a macro decides what `Mutex` in src/lib.rs:2 means; only grading will tell";
+    let expected = "the meaning of `Mutex` at src/lib.rs:2 depends on a macro, which this check \
+                    cannot expand. Use `grader run`, which checks the compiled code";
     assert_eq!(reason, expected);
     for import in ["use labrt::sync::Mutex;", "use labrt::sync::*;"] {
         let text = format!("{import}\nfn f() {{ of!(Mutex); }}");
@@ -120,5 +121,5 @@ fn what_cannot_be_read_is_said() {
     else {
         panic!("the file is no module");
     };
-    assert!(reason.contains("a.rs is no module of its package"), "{reason}");
+    assert!(reason.contains("a.rs` is not a module of its package's library"), "{reason}");
 }
