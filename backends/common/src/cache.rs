@@ -14,7 +14,7 @@ use tempfile::TempDir;
 pub const PROGRAM: &str = "submission";
 
 /// Message to print while a build waits for the build of another `grader` process.
-pub const OTHER_BUILDS: &str = "another grader is building, this one waits";
+pub const OTHER_BUILDS: &str = "waiting for another `grader` process to finish its build";
 
 /// A cache folder is removed if it has not been used for this long.
 const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);

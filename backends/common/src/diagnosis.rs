@@ -139,7 +139,7 @@ impl CompileError {
                 let summary = match diagnosis.count() {
                     0 | 1 => first.to_owned(),
                     count if diagnosis.is_enough().is_break() => {
-                        format!("{first} (and at least {} more)", count - 1)
+                        format!("{first} (and at least {} more errors)", count - 1)
                     }
                     count => format!("{first} (and {} more)", count - 1),
                 };
@@ -147,8 +147,8 @@ impl CompileError {
                 // folder. Only `.rs` files are copied from there for the build.
                 let is_missing_file =
                     first.starts_with("couldn't read") && first.contains("No such file");
-                let hint =
-                    "; only the package's `.rs` files are compiled, so put its text into one";
+                let hint = ". Only the package's `.rs` files are copied for the build. Move the \
+                            content of the missing file into a `.rs` file";
                 (summary + if is_missing_file { hint } else { "" }, diagnosis.rendered())
             }
         }

@@ -173,8 +173,8 @@ impl Stop {
     /// failure.
     #[must_use]
     pub fn with_remedy(self, remedy: &str) -> Self {
-        let reason = self.reason.map(|reason| format!("{reason}; {remedy}").into());
-        Self { message: format!("{}; {remedy}", self.message), reason, ..self }
+        let reason = self.reason.map(|reason| append_sentence(&reason, remedy).into());
+        Self { message: append_sentence(&self.message, remedy), reason, ..self }
     }
 
     /// Creates an error for a mistake in the course's own labs or tests.
@@ -215,6 +215,15 @@ impl Stop {
     pub fn usage(message: impl Display) -> Self {
         Self::new(USAGE, message)
     }
+}
+
+/// Appends `sentence` to `text` as a new sentence. Adds a period after `text` unless it already has
+/// one, and capitalizes the first letter of `sentence`.
+pub(crate) fn append_sentence(text: &str, sentence: &str) -> String {
+    let text = text.strip_suffix('.').unwrap_or(text);
+    let mut letters = sentence.chars();
+    let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
+    format!("{text}. {first}{}", letters.as_str())
 }
 
 impl From<handin::Error> for Stop {

@@ -35,7 +35,7 @@ pub fn line_at(text: &str, offset: usize) -> usize {
 /// Returns the current working directory.
 pub fn current_folder() -> exit::Result<PathBuf> {
     std::env::current_dir()
-        .map_err(|error| Stop::new(SETUP, format!("cannot find the current folder: {error}")))
+        .map_err(|error| Stop::new(SETUP, format!("cannot determine the current folder: {error}")))
 }
 
 /// Writes `contents` to `file` unless the file already has these contents, and returns whether it

@@ -170,7 +170,10 @@ pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
     sandbox.place(program).map_err(|error| {
         let program = program.display();
         machine::fault(
-            format_args!("cannot copy {program} to a place where its user can run it"),
+            format_args!(
+                "cannot copy the program `{program}` to a folder where the sandbox's user can run \
+                 it"
+            ),
             error,
         )
     })
@@ -178,7 +181,8 @@ pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
 
 /// Creates a request for a single run of `test` that is not part of a session.
 pub fn request(test: &str) -> Result<Request> {
-    let nonce = runner::secret::nonce()
-        .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
+    let nonce = runner::secret::nonce().map_err(|error| {
+        Stop::new(SETUP, format!("cannot generate a random token for the test run: {error}"))
+    })?;
     Ok(Request::new(test, 0, nonce))
 }

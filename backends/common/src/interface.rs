@@ -27,6 +27,13 @@ pub trait Buildable {
         self.hash(hash);
     }
 
+    /// Returns whether the submission is rejected before it is compiled. Version 1.1 then hashed
+    /// the error message, so [`former_hash`](Self::former_hash) cannot reproduce the stored hash.
+    #[doc(hidden)]
+    fn is_rejected(&self) -> bool {
+        false
+    }
+
     /// Returns the command-line options that select this submission.
     fn options(&self) -> Vec<OsString> {
         vec!["-S".into(), self.path().into()]

@@ -36,7 +36,7 @@ const REQUIRED_LIMITS: &[RequiredLimit] = &[
     RequiredLimit {
         resource: Resource::Fsize,
         minimum: 1 << 30,
-        label: "bytes in a file",
+        label: "bytes per file",
         flag: "-f",
     },
 ];
@@ -72,11 +72,11 @@ const THREAD_ERROR_PATTERNS: &[&str] = &[
     "unable to create native thread",
 ];
 
-const THREAD_ADVICE: &str = "allow more processes (`ulimit -u`, or the limit of the container or \
-                            the service), or lower --jobs";
+const THREAD_ADVICE: &str = "Raise the limit on processes (`ulimit -u`, or the limit of the \
+    container or service), or lower --jobs";
 
 const INSTALL_RUST_ADVICE: &str =
-    "install a stable Rust toolchain (https://rustup.rs) and have its `cargo` and `rustc` in PATH";
+    "Install a stable Rust toolchain from https://rustup.rs, and add `cargo` and `rustc` to PATH";
 
 /// Minimum free disk space, in bytes, for temporary files and programs.
 const MIN_FREE_BYTES: u64 = 64 << 20;
@@ -87,16 +87,17 @@ const MIN_FREE_BYTES: u64 = 64 << 20;
 const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
     (
         &["Too many open files"],
-        "let a process open more files: `ulimit -n 4096`, or `--ulimit nofile=4096` of a container",
+        "Raise the limit on open files with `ulimit -n 4096`. For a container, pass `--ulimit \
+         nofile=4096`",
     ),
     (
         &["No space left on device", "Disk quota exceeded", "disk is full"],
-        "free some disk space, or name another folder with CARGO_TARGET_DIR and TMPDIR",
+        "Free some disk space, or set CARGO_TARGET_DIR and TMPDIR to folders on another disk",
     ),
     (
         &["Read-only file system", "Permission denied"],
-        "let this user write and start programs there, or name another folder with \
-         CARGO_TARGET_DIR and TMPDIR",
+        "Give the current user permission to write files and run programs in that folder, or set \
+         CARGO_TARGET_DIR and TMPDIR to other folders",
     ),
     (
         &[
@@ -106,14 +107,14 @@ const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
             "cannot find crti.o",
             "unable to find library -l",
         ],
-        "install a C compiler, which links programs (Debian and Ubuntu: `apt-get install gcc \
-         libc6-dev`), and have it in PATH",
+        "Linking needs a C compiler in PATH. On Debian or Ubuntu, install the compiler with \
+         `apt-get install gcc libc6-dev`",
     ),
     (THREAD_ERROR_PATTERNS, THREAD_ADVICE),
     (
         &["Cannot allocate memory", "Resource temporarily unavailable", "memory allocation of"],
-        "give it more memory and more processes: see `ulimit -v`, `ulimit -u` and the limits of \
-         the container",
+        "Allow `grader` to use more memory and more processes. Check `ulimit -v`, `ulimit -u` and \
+         the limits of the container",
     ),
     (
         &["`rustc -vV`", "E0514", "incompatible version of rustc", "requires rustc"],
@@ -130,14 +131,15 @@ pub fn advice(output: &str) -> Option<&'static str> {
 
 /// Returns a machine error if a line in the `output` of a failed build reports that a thread could
 /// not be created. Ignores lines that contain a source location.
-#[deprecated = "a submission can print such a line; use `check_room`"]
+#[deprecated = "this check is unreliable, because a submission can print the same error lines. Use \
+                `check_room` instead"]
 pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
     let has_location =
         |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
     let is_thread_error =
         |line: &&str| THREAD_ERROR_PATTERNS.iter().any(|pattern| line.contains(pattern));
     let line = output.into_iter().filter(is_thread_error).find(|line| !has_location(line))?;
-    Some(fault("a build got no thread", protocol::harmless::line(line.trim())))
+    Some(fault("the build could not start a thread", protocol::harmless::line(line.trim())))
 }
 
 /// Creates an error that blames the machine. The message contains the `action` that failed, the
@@ -145,8 +147,7 @@ pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<
 pub fn fault(action: impl Display, reason: impl Display) -> Stop {
     let mut message = format!("{action}: {reason:#}");
     if let Some(advice) = advice(&message) {
-        message += "; ";
-        message += advice;
+        message = crate::exit::append_sentence(&message, advice);
     }
     Stop::new(MACHINE, message)
 }
@@ -157,11 +158,12 @@ pub fn fault(action: impl Display, reason: impl Display) -> Stop {
 pub fn cannot_run_rust_tool(tool: &str, reason: impl Display) -> Stop {
     let reason = format!("{reason:#}");
     let advice = if reason.starts_with("Permission denied") {
-        "the Rust in PATH belongs to another user; install one for this user (https://rustup.rs)"
+        "The Rust toolchain in PATH belongs to another user. Install Rust for the current user \
+         from https://rustup.rs"
     } else {
         advice(&reason).unwrap_or(INSTALL_RUST_ADVICE)
     };
-    Stop::new(MACHINE, format!("cannot run {tool}: {reason}; {advice}"))
+    Stop::new(MACHINE, format!("cannot run {tool}: {reason}. {advice}"))
 }
 
 /// Checks the machine's resource limits, available threads and temporary folder. First raises the
@@ -232,9 +234,9 @@ impl RequiredLimit {
         Err(Stop::new(
             MACHINE,
             format!(
-                "this machine allows a process only {granted} {label}, but grading needs \
-                 {minimum}; raise the limit (`ulimit {flag}`, or that of the container or the \
-                 service)"
+                "this machine allows each process only {granted} {label}, but grading needs \
+                 {minimum}. Raise the limit with `ulimit {flag}`, or in the settings of the \
+                 container or service"
             ),
         ))
     }
@@ -299,15 +301,16 @@ pub fn check_folder(folder: &Path) -> Result<()> {
         ErrorKind::NotFound => Stop::new(
             MACHINE,
             format!(
-                "there is no folder {folder_display} for temporary files; make it, or set TMPDIR"
+                "the folder `{folder_display}` for temporary files does not exist. Create the \
+                 folder, or set TMPDIR to an existing folder"
             ),
         ),
-        _ => fault(format_args!("cannot write temporary files to {folder_display}"), error),
+        _ => fault(format_args!("cannot write temporary files to `{folder_display}`"), error),
     })?;
     match free_bytes(folder) {
         Some(free) if free < MIN_FREE_BYTES => {
-            let reason = format!("the disk is full, it has {} MiB left", free >> 20);
-            Err(fault(format_args!("no room in {folder_display}"), reason))
+            let reason = format!("the disk is full (only {} MiB are free)", free >> 20);
+            Err(fault(format_args!("not enough free space in `{folder_display}`"), reason))
         }
         _ => Ok(()),
     }

@@ -45,8 +45,8 @@ const MAX_BUFFERED_LINES: usize = 2;
 /// Interval for polling the exit status of a subprocess that has closed its output pipes.
 const EXIT_POLL_INTERVAL: Duration = Duration::from_micros(500);
 
-const STARVED_MESSAGE: &str = "it was stopped or had no processor for most of its time; try again \
-                       when the machine is less busy, or lower --jobs";
+const STARVED_MESSAGE: &str = "the process was suspended, or waited for a CPU, for most of its \
+    time limit. Try again when the machine is less busy, or lower --jobs";
 
 /// Runs `command` with an empty standard input, and passes each line of its output to `on_line`.
 ///

@@ -54,7 +54,7 @@ pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
         }
     };
     let name = harmless::line(&name.chars().take(MAX_NAME_CHARS).collect::<String>());
-    let stop = Stop::unbuilt(format_args!("`{name}` in {}", path.display()), &reason);
+    let stop = Stop::unbuilt(format_args!("the package `{name}` in `{}`", path.display()), &reason);
     let mistakes =
         refusals.iter().take(MAX_LISTED_REFUSALS).map(|Refusal { file, line, why: reason }| {
             Mistake { file: path.join(file), line: *line, what: reason.clone() }

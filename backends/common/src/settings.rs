@@ -12,6 +12,6 @@ pub fn word<'de, D: Deserializer<'de>, W: clap::ValueEnum>(
             .iter()
             .filter_map(|value| Some(value.to_possible_value()?.get_name().to_owned()))
             .collect();
-        de::Error::custom(format!("expected one of {}, not {text:?}", valid_names.join(", ")))
+        de::Error::custom(format!("expected one of {}, but found {text:?}", valid_names.join(", ")))
     })
 }

@@ -33,7 +33,8 @@ pub struct Interrupt {
 impl Interrupt {
     /// Spawns a thread that listens for termination signals.
     pub fn listen() -> Result<Self> {
-        let to_machine_error = |error| machine::fault("cannot listen for signals", error);
+        let to_machine_error =
+            |error| machine::fault("cannot set up the handler for Ctrl-C and other signals", error);
         let signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(to_machine_error)?;
         let (sender, receiver) = bounded(0);
         let cancel = CancelToken::new().map_err(to_machine_error)?;

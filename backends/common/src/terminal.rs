@@ -144,7 +144,7 @@ impl Screen {
         };
         match write_result {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
-                Err(Stop::new(WRITE_FAILED, format!("cannot write the result: {error}")))
+                Err(Stop::new(WRITE_FAILED, format!("cannot write the command's output: {error}")))
             }
             _ => Ok(()),
         }

@@ -46,7 +46,12 @@ pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
         }
         Ok(folder)
     };
-    write().map_err(|error| machine::fault("cannot write a sample submission", error))
+    write().map_err(|error| {
+        machine::fault(
+            "cannot write the sample submission that is used to check this machine",
+            error,
+        )
+    })
 }
 
 /// Calls `trial`, which builds and runs a known-good sample submission. Reports a failure of the
@@ -59,15 +64,17 @@ pub fn attempt(
     show_progress: bool,
     trial: impl FnOnce() -> Result<()>,
 ) -> Result<()> {
-    let _activity =
-        show_progress.then(|| Activity::new(format!("trying a known-good {sample_name}")));
+    let _activity = show_progress
+        .then(|| Activity::new(format!("checking this machine with a known-good {sample_name}")));
     machine::check()?;
     trial().map_err(|stop| {
         let prefix = format!("even a known-good {sample_name} fails on this machine");
         let fault = match advice {
             _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{prefix}: {}", stop.message)),
             _ if stop.defect().is_none() && !may_be_machine_fault(&stop) => return stop,
-            Some(advice) => Stop::new(MACHINE, format!("{prefix}: {}; {advice}", stop.message)),
+            Some(advice) => {
+                Stop::new(MACHINE, format!("{prefix}: {}", stop.message)).with_remedy(&advice)
+            }
             None => machine::fault(prefix, &stop.message),
         };
         fault.with_details(stop.details)

@@ -103,7 +103,9 @@ impl std::fmt::Display for LeftOut {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Unreadable(reason) => reason.fmt(f),
-            Self::NoRoom => f.write_str("is past the limit for all files"),
+            Self::NoRoom => {
+                f.write_str("exceeds the limit on the number or total size of a submission's files")
+            }
         }
     }
 }

@@ -21,24 +21,24 @@ func NeedsRealClock(why string) {
 
 // undecided is the failure of a run that the simulated clock cannot judge.
 func undecided(why string, details []string) *failure {
-	message := "the simulated clock cannot judge this run: " + why
+	message := "this run cannot be graded on the simulated clock: " + why
 	return &failure{Kind: "needs-real-clock", Message: message, Details: details}
 }
 
 // beyondSimulation are the ends of a run with a seed that say nothing of the submission.
 var beyondSimulation = map[uint64]string{
-	processorIsOver:   "it computes for longer than its time limit",
-	standsStill:       "a goroutine is stuck in a system call, or computes outside of the lab",
-	toolGoesOn:        "the test starts a program that is not the lab's and keeps running",
-	toolStartsProgram: "a program that is not the lab's starts one that is",
-	notSimulated: "a process is stopped, a tool gets a signal, or processes are too many " +
-		"or hidden",
+	processorIsOver:   "the test used more CPU time than its time limit allows",
+	standsStill:       "a goroutine is stuck in a system call, or is busy outside the lab's code",
+	toolGoesOn:        "the test started an external program that did not exit",
+	toolStartsProgram: "an external program started one of the lab's programs",
+	notSimulated: "a process was suspended, an external program was sent a signal, " +
+		"the test started too many processes, or this machine hides child processes",
 }
 
 // doubts are the reasons why a run that fails is made again on the real clock.
 var doubts = map[uint64]string{
-	1: "the test waits for a program that is not the lab's and sleeps",
-	2: "the test reads the time of a file",
+	1: "the test waited for an external program that sleeps in real time",
+	2: "the test read a file's timestamp, which comes from the real clock",
 }
 
 // cannotJudge says why the simulated clock could not go on; nothing if it could.
@@ -53,17 +53,18 @@ func (left remains) cannotJudge(all []goroutine) string {
 	case left.outcome.Undecided != "":
 		return left.outcome.Undecided
 	case left.trace.Over == allAsleep && slices.ContainsFunc(all, goroutine.isOutside):
-		return "a goroutine waits for something outside of the test"
+		return "all goroutines are blocked, and at least one is waiting for I/O, such as a socket"
 	case left.order.Seeded:
 		return beyondSimulation[left.trace.Over]
 	case left.state.ExitCode() != crashStatus:
 		return ""
 	case left.stopped:
-		return "a goroutine computes without end, or waits for something outside of the test"
+		return "a goroutine runs without ever blocking, or waits for something outside the test"
 	case strings.Contains(first, "all goroutines are asleep"):
-		return "a goroutine waits for a lock, or for a channel that was made before the test"
+		return "a goroutine waits for a mutex, or for a channel created before the test started"
 	case strings.Contains(first, "asynctimerchan"):
-		return "the lab stops or resets timers, and synctest lacks those of a go.mod before 1.23"
+		return "the lab stops or resets timers. The `synctest` clock supports that only if " +
+			"go.mod specifies Go 1.23 or later"
 	case strings.Contains(first, "synctest"):
 		return nameCrash(first).Message
 	default:

@@ -60,10 +60,10 @@ func (left remains) explainLocks(why *failure) *failure {
 	}
 	told.Details = append(told.Details, why.Details...)
 	if why.Kind == "time-limit" {
-		told.Message = "goroutines have waited for a mutex through most of the run"
+		told.Message = "goroutines were blocked on a mutex for most of the run"
 		told.Details = append(told.Details, "then: "+why.Message)
 		if held != "" {
-			told.Message += "; it is held at " + told.Location
+			told.Message += ". The mutex is held at " + told.Location
 		}
 	}
 	return told
@@ -94,15 +94,15 @@ func blameHolder(all []goroutine, waiter goroutine) (place, line string) {
 	switch {
 	case lock.holder == endedID:
 		return lock.takenAt, "a goroutine took the lock at " + lock.takenAt +
-			" and ended without unlocking it"
+			" and exited without unlocking it"
 	case !found:
 		return lock.takenAt, "the lock was taken at " + lock.takenAt
 	case holder.id == waiter.id:
 		return holder.frames[0].place, fmt.Sprintf(
-			"%v waits for the lock that it took itself at %s", holder, lock.takenAt)
+			"the goroutine in %v waits for a lock that it already took at %s", holder, lock.takenAt)
 	default:
 		return placeNear(holder, lock.takenAt), fmt.Sprintf(
-			"%v holds the lock that it took at %s", holder, lock.takenAt)
+			"the goroutine in %v holds the lock that it took at %s", holder, lock.takenAt)
 	}
 }
 

@@ -30,13 +30,13 @@ type crash struct {
 
 // crashes are those that are told apart; the first that fits counts.
 var crashes = []crash{
-	{"panic: deadlock: ", "deadlock", "all goroutines wait for each other"},
-	{"fatal error: all goroutines are asleep", "deadlock", "all goroutines wait for each other"},
-	{"fatal error: stack overflow", "stack-overflow", "look for endless recursion"},
+	{"panic: deadlock: ", "deadlock", "all goroutines are blocked forever"},
+	{"fatal error: all goroutines are asleep", "deadlock", "all goroutines are blocked forever"},
+	{"fatal error: stack overflow", "stack-overflow", "the recursion is endless or too deep"},
 	{"fatal error: runtime: out of memory", "memory", ""},
 	{"fatal error: runtime: cannot allocate memory", "memory", ""},
 	{"fatal error: ", "crash", ""},
-	{"panic: unexpected call to os.Exit(0)", "exit", "os.Exit was called before the test was over"},
+	{"panic: unexpected call to os.Exit(0)", "exit", "`os.Exit` was called during the test"},
 	{"panic: ", "panic", ""},
 }
 
@@ -58,7 +58,8 @@ func (left remains) failure(limits limits) *failure {
 		return undecided(why, nil)
 	}
 	if place, found := left.trace.busyLoop(); found && last.Kind == "check" {
-		last.Details = append(last.Details, "meanwhile, a loop at "+place+" never waited")
+		last.Details = append(last.Details,
+			"meanwhile, a busy loop at "+place+" ran without sleeping or blocking")
 	}
 	return cmp.Or(first, last)
 }
@@ -72,7 +73,7 @@ func (left remains) cause(last *failure) *failure {
 		return nil
 	case tested.StartsPrograms && printed.crashes > 0 && !isOwn:
 		why := crashOf(printed.firstCrash)
-		why.Message = "a program that the test started crashed: " + why.Message
+		why.Message = "the test started a program that crashed: " + why.Message
 		return why
 	case len(printed.fatal) > 0 && (last.Kind != "check" || last == printed.logFatal):
 		// A tester that gives up in another goroutine than the test's leaves the test waiting.
@@ -89,8 +90,8 @@ func (left remains) ending(limits limits) *failure {
 	all := goroutines(left.printed.crash)
 	isStuck := left.trace.Over == timeIsOver && left.trace.Progress <= left.trace.half()
 	if place, found := left.trace.busyLoop(); found && isStuck {
-		const why = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
-			"test makes no progress"
+		const why = "a goroutine runs a busy loop that never sleeps or blocks, and the test " +
+			"makes no progress"
 		return &failure{Kind: "endless-loop", Message: why, Location: place, Details: waits(all)}
 	}
 	if why := left.cannotJudge(all); why != "" {
@@ -100,8 +101,8 @@ func (left remains) ending(limits limits) *failure {
 	ended := left.outcome
 	switch {
 	case ended.Secret == "" && isUndefined(left.printed.unknown):
-		message := "the tests have no option " + left.printed.unknown +
-			", which `flags` under [go] in grader.toml names"
+		message := "the tests do not accept the flag `" + left.printed.unknown +
+			"`. Correct or remove this flag in `flags` under `[go]` in grader.toml"
 		return &failure{Kind: "internal", Message: message}
 	case left.printed.race != nil && !left.state.Success():
 		return left.raced()
@@ -152,7 +153,7 @@ func isUndefined(option string) bool {
 
 // complained returns what the test itself said last, and before.
 func (left remains) complained() *failure {
-	why := &failure{Kind: "check", Message: "the test failed and did not say why"}
+	why := &failure{Kind: "check", Message: "the test failed without an error message"}
 	complaints := left.printed.complaints
 	if len(complaints) == 0 {
 		complaints = left.printed.logged
@@ -205,7 +206,8 @@ func (left remains) late() *failure {
 	if left.order.Clock == simulated {
 		clock = "simulated"
 	}
-	message := fmt.Sprintf("still running after %v s on the %s clock", left.order.Seconds, clock)
+	message := fmt.Sprintf("the test did not finish within %v s on the %s clock",
+		left.order.Seconds, clock)
 	return &failure{Kind: "time-limit", Message: message}
 }
 
@@ -214,20 +216,20 @@ func (left remains) exited() *failure {
 	if left.printed.logFatal != nil {
 		return left.printed.logFatal
 	}
-	message := fmt.Sprintf("the process ended before the test was over (%v)", left.state)
+	message := fmt.Sprintf("the test process exited before the test finished (%v)", left.state)
 	if left.outcome.Secret != "" {
-		message = fmt.Sprintf("the test passed, but then its process failed (%v)", left.state)
+		message = fmt.Sprintf("the test passed, but then the test process failed (%v)", left.state)
 	}
 	last := left.printed.last
 	if printed := left.printed.crash; len(printed) > 0 {
 		// It only looks like the runtime's.
 		last = printed[:min(len(printed), lastLines)]
-		message += "; it last printed: " + last[0]
+		message += ". The last output was: " + last[0]
 	} else if len(left.printed.stamped) > 0 {
 		last = left.printed.stamped
-		message += "; it last logged: " + headline(last)
+		message += ". The last log message was: " + headline(last)
 	} else if len(last) > 0 {
-		message += "; it last printed: " + last[len(last)-1]
+		message += ". The last output was: " + last[len(last)-1]
 	}
 	return &failure{Kind: "exit", Message: message, Details: last}
 }
@@ -334,11 +336,12 @@ func placeOfTest(all []goroutine) string {
 // exceeded returns the first limit that a run went over, as a failure.
 func (l limits) exceeded(took figures) *failure {
 	if l.RPCs != nil && took.RPCs > *l.RPCs {
-		message := fmt.Sprintf("sent %d RPCs, the limit is %d", took.RPCs, *l.RPCs)
+		message := fmt.Sprintf("the run sent %d RPCs, but the limit is %d", took.RPCs, *l.RPCs)
 		return &failure{Kind: "rpc-limit", Message: message}
 	}
 	if l.Bytes != nil && took.Bytes > *l.Bytes {
-		message := fmt.Sprintf("sent and received %d bytes, the limit is %d", took.Bytes, *l.Bytes)
+		message := fmt.Sprintf("the run sent and received %d bytes, but the limit is %d",
+			took.Bytes, *l.Bytes)
 		return &failure{Kind: "byte-limit", Message: message}
 	}
 	return nil

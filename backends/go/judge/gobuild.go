@@ -25,8 +25,9 @@ func refusedGo() *failure {
 	if err != nil || !tested.RunsGo {
 		return nil
 	}
-	message := fmt.Sprintf("the tests call `go %s`, and a run can only `go build` a program that "+
-		"a string in their sources names; name it, or leave this test out", command)
+	message := fmt.Sprintf("the test ran `go %s`, which the grader does not support. Tests can "+
+		"only run a plain `go build`, for a program whose name appears in a string in their "+
+		"source code. Change the test, or exclude it", command)
 	return &failure{Kind: "internal", Message: message}
 }
 

@@ -62,7 +62,8 @@ func (asked *request) carryOut(about string) *record {
 		return told
 	}
 	if order.needsBubble() && tested.StartsPrograms {
-		told.Failure = undecided("only the clock `seeded` holds for several processes", nil)
+		told.Failure = undecided("the tests start other programs, and only the `seeded` clock "+
+			"can simulate several processes", nil)
 		return told
 	}
 	begun := time.Now()
@@ -74,7 +75,7 @@ func (asked *request) carryOut(about string) *record {
 	told.Failure = first
 	order.unpaced = left.mayBlamePacing(first) && asked.failsAgain(order, about, first)
 	if order.Signals || order.unpaced {
-		fmt.Fprintln(os.Stderr, "\nthe test starts again,", order.secondAttempt())
+		fmt.Fprintln(os.Stderr, "\nrunning the test again,", order.secondAttempt())
 		clearTemp()
 		left = order.carryOut(asked.setUp(about), os.Stderr)
 		told.Failure = left.failure(asked.Limits)
@@ -93,7 +94,8 @@ func (asked *request) carryOut(about string) *record {
 	}
 	if told.Failure == nil && order.unpaced {
 		told.Warnings = []string{"the test passed with its clients at full speed, but failed " +
-			"while they were paced, at " + cmp.Or(first.Location, "its time limit")}
+			"at " + cmp.Or(first.Location, "its time limit") +
+			" when the grader paused the clients to speed up the simulation"}
 	}
 	return told
 }
@@ -110,9 +112,9 @@ func (asked *request) failsAgain(other order, about string, first *failure) bool
 // secondAttempt says how it differs from the first.
 func (o order) secondAttempt() string {
 	if o.unpaced {
-		return "with its clients at full speed"
+		return "without pausing the test's clients"
 	}
-	return "with signals"
+	return "with support for `signal.Notify`"
 }
 
 // remains are what the process of a test leaves.

@@ -99,7 +99,7 @@ func Prepare(m *testing.M) {
 	if len(*fuzzTests) > 0 {
 		*fuzzTests = (*fuzzTests)[:1]
 		(*fuzzTests)[0].Fn = observed((*fuzzTests)[0].Fn, func(func(*testing.F)) func(*testing.F) {
-			return func(*testing.F) { NeedsRealClock("synctest has no fuzz tests") }
+			return func(*testing.F) { NeedsRealClock("`synctest` does not support fuzz tests") }
 		})
 		return
 	}

@@ -43,12 +43,12 @@ func explainMissingProgram(failed *failure) *failure {
 		seen, _ := filepath.Rel(tested.Folder, place)
 		places = append(places, seen)
 	}
-	built := "found none"
+	built := "No such program was found"
 	if len(places) > 0 {
-		built = "made " + strings.Join(places, ", ")
+		built = "These programs were built: " + strings.Join(places, ", ")
 	}
-	why := "grader runs no Makefile. It builds each `package main` whose folder or file a string " +
-		"in the tests names, and " + built
+	why := "the grader does not run Makefiles. It builds a `package main` only if the name of " +
+		"its folder or file appears in a string in the tests. " + built
 	failed.Details = append([]string{why}, failed.Details...)
 	return failed
 }

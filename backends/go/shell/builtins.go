@@ -88,7 +88,7 @@ var partial = strings.Fields("go pwd cd return break continue shift export local
 func (sh *shell) number(text string) int {
 	number, err := strconv.Atoi(text)
 	if err != nil {
-		sh.unknown(strconv.Quote(text) + " in place of a number")
+		sh.unknown(strconv.Quote(text) + " as a number")
 	}
 	return number
 }
@@ -200,7 +200,7 @@ func (sh *shell) test(words []string) int {
 		}
 	}
 	if words[0] != "!" {
-		sh.unknown("the test " + strconv.Quote(strings.Join(words, " ")))
+		sh.unknown("the condition " + strconv.Quote(strings.Join(words, " ")))
 	}
 	return []int{1, 0, malformed}[sh.test(words[1:])]
 }

@@ -72,7 +72,7 @@ func (sh *shell) background(n node) {
 func (sh *shell) job(id string) *job {
 	found, isKnown := sh.allJobs.Load(id)
 	if !isKnown {
-		sh.unknown(strconv.Quote(id) + " in place of a job's `$!`")
+		sh.unknown(strconv.Quote(id) + " as the process ID of a background job")
 	}
 	return found.(*job)
 }
@@ -134,10 +134,10 @@ func (sh *shell) kill(ids []string) (status int) {
 			continue
 		case <-j.started:
 		case <-time.After(time.Second):
-			sh.unknown("`kill` of a subshell")
+			sh.unknown("`kill` on a subshell")
 		}
 		if signal == syscall.SIGKILL && j.isTimed.Load() {
-			sh.unknown("`kill -9` of `timeout`")
+			sh.unknown("`kill -9` on a `timeout` command")
 		}
 		select {
 		case <-j.ended:
@@ -159,7 +159,7 @@ func (sh *shell) duration(text string) time.Duration {
 	}
 	duration, err := time.ParseDuration(text)
 	if err != nil || duration < 0 {
-		sh.unknown(strconv.Quote(text) + " in place of a duration")
+		sh.unknown(strconv.Quote(text) + " as a duration")
 	}
 	return duration
 }
@@ -195,7 +195,7 @@ func (sh *shell) program(words []string, limit deadline) int {
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
 		return sh.complain(notFound, words[0]+": command not found")
 	} else if err != nil {
-		sh.giveUp(fmt.Sprintf("%s:%d: %v", sh.script, sh.line, err))
+		sh.giveUp(fmt.Sprintf("%s:%d could not start a program: %v", sh.script, sh.line, err))
 	}
 	var signals chan syscall.Signal
 	if sh.own != nil {

@@ -57,7 +57,8 @@ func catch(to jump, body func()) (caught bool) {
 
 // unknown gives the run to bash, since a guess could change the verdict. It does not return.
 func (sh *shell) unknown(what string) {
-	sh.giveUp(fmt.Sprintf("%s:%d has %s, which only bash runs", sh.script, sh.line, what))
+	sh.giveUp(fmt.Sprintf("%s:%d uses %s, which the simulated shell does not support",
+		sh.script, sh.line, what))
 }
 
 // complain prints an error as bash does, and returns status.
@@ -193,7 +194,7 @@ func (sh *shell) captured(n node) *os.File {
 	sh.streams[1] = file
 	sh.finish(n)
 	if len(sh.jobs) > 0 {
-		sh.unknown("a background job in a pipeline or substitution")
+		sh.unknown("a background job in a pipeline or a command substitution")
 	}
 	_, _ = file.Seek(0, 0)
 	return file

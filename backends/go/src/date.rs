@@ -38,7 +38,7 @@ impl FromStr for StartDate {
         let day = Date::strptime("%F", text).ok().filter(|day| VALID_YEARS.contains(&day.year()));
         day.map(Self).ok_or_else(|| {
             let (first, last) = (VALID_YEARS.start(), VALID_YEARS.end());
-            format!("expected a day from {first} to {last}, such as {}", Self::default())
+            format!("expected a date in the years {first} to {last}, such as {}", Self::default())
         })
     }
 }

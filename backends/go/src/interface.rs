@@ -32,6 +32,10 @@ impl Buildable for GoPackage {
         build::former_hash(self, hash);
     }
 
+    fn is_rejected(&self) -> bool {
+        build::is_rejected(self)
+    }
+
     fn options(&self) -> Vec<OsString> {
         let mut arguments = vec!["-S".into(), (&self.folder).into()];
         arguments.extend(

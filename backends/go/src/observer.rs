@@ -42,13 +42,14 @@ pub(crate) enum RaftDetection {
 /// Maximum number of detail lines to show for a test failure that follows a safety violation.
 const MAX_LATER_DETAILS: usize = 3;
 
-const TEST_PASSES_DETAIL: &str = "the course's test itself passes";
-const REAL_CLOCK_REASON: &str = "runs on the real clock are not recorded";
+const TEST_PASSES_DETAIL: &str =
+    "the course's test passed, but `grader`'s own checks found this violation";
+const REAL_CLOCK_REASON: &str = "`grader` does not record runs on the real clock";
 const NO_HANDLER_REASON: &str =
-    "grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none";
-const NO_PEERS_REASON: &str = "grader follows a Raft only if it is made with its number and a list \
-                        of ends, as in `Make(peers []*ClientEnd, me int, …)`, and not over \
-                        `net/rpc`";
+    "`grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code";
+const NO_PEERS_REASON: &str = "`grader` can check a Raft only if its constructor takes the peers \
+    and the server's ID, like `Make(peers []*ClientEnd, me int, …)`. A Raft that uses `net/rpc` \
+    cannot be checked";
 
 impl Observer for RecordingObserver {
     fn translate(&self, request: &mut Request) -> io::Result<()> {
@@ -149,7 +150,9 @@ impl Violations {
                 record.warnings.clear();
                 with_first_detail(
                     violation,
-                    "the course's test passes only without pacing".to_owned(),
+                    "the course's test passed only in a second run, in which `grader` did not slow \
+                     down the test's clients"
+                    .to_owned(),
                 )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
@@ -243,7 +246,7 @@ fn describe_later_failure(failure: &Failure) -> String {
     let Failure { kind, message, location, details, .. } = failure;
     let location_suffix =
         location.as_ref().map(|location| format!(" (at {location})")).unwrap_or_default();
-    let line = format!("later, {}: {message}{location_suffix}", failure.title());
+    let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
         FailureKind::Check if !message.contains("linearizable") => return line,
         FailureKind::Panic | FailureKind::Crash => (1, ", called by "),

@@ -39,7 +39,11 @@ const MAX_WAIT_PER_EVENT: Duration = Duration::from_millis(500);
 /// Converts `scenario` to the JSON that the Go code in `judge/player` reads. Returns an error
 /// message if the scenario uses a feature that this lab does not support.
 pub fn translate(scenario: &Scenario, has_snapshots: bool) -> Result<Value, String> {
-    let refusal = |part: &str| format!("a lab in Go cannot play `{part}`; leave it out");
+    let refusal = |part: &str| {
+        format!(
+            "labs in Go do not support `{part}` in scenarios. Remove `{part}` from the scenario"
+        )
+    };
     let event = |Event { at, action }: &Event| {
         let mut event = translate_action(action).ok_or_else(|| refusal(&action.to_string()))?;
         event["at"] = ms_to_ns(at.0).into();
@@ -54,7 +58,9 @@ pub fn translate(scenario: &Scenario, has_snapshots: bool) -> Result<Value, Stri
             return Err(refusal(&format!("contract {kind}")));
         }
         Scenario { snapshots: 1.., .. } if !has_snapshots => {
-            return Err("this lab has no `Snapshot(index, data)`; leave `snapshots` out".to_owned());
+            return Err("this lab does not use a method `Snapshot(index, data)`, so a scenario \
+                        cannot take snapshots. Remove `snapshots` from the scenario"
+                .to_owned());
         }
         _ => {}
     }

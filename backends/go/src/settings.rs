@@ -110,8 +110,10 @@ fn deserialize_test_flags<'de, D: Deserializer<'de>>(
     };
     match flags.iter().find(is_reserved) {
         Some(flag) => {
-            let message =
-                format!("{flag} is set by the grader; only -test.v and -test.short are free");
+            let message = format!(
+                "the flag `{flag}` is not allowed, because `grader` sets the `-test.*` flags \
+                 itself. You can set only `-test.v` and `-test.short`"
+            );
             Err(de::Error::custom(message))
         }
         None => Ok(flags),

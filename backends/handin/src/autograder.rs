@@ -56,7 +56,8 @@ impl Metadata {
     pub fn read(file: &Path) -> Result<Self, String> {
         let text = files::text(file, MAX_METADATA_BYTES, Links::Followed)
             .map_err(|error| error.to_string())?;
-        serde_json::from_str(&text).map_err(|error| format!("is not Gradescope's format: {error}"))
+        serde_json::from_str(&text)
+            .map_err(|error| format!("is not a valid Gradescope metadata file: {error}"))
     }
 
     /// Returns the time of the submission.

@@ -30,7 +30,7 @@ impl<S> Found<S> {
 
     /// Creates the result for a `folder` that contains no submission, for the given `reason`.
     pub fn nothing(folder: &Path, reason: &str) -> Self {
-        let package = Err(NoPackage(format!("no submission in {}: {reason}", folder.display())));
+        let package = Err(NoPackage(format!("no submission in `{}`: {reason}", folder.display())));
         Self { path: folder.to_owned(), package }
     }
 }
@@ -39,9 +39,6 @@ impl<S> Found<S> {
 ///
 /// It is a plain string because lists of uploads store it. These lists are cloned and compared,
 /// which an [`anyhow::Error`] does not support.
-///
-/// [`Gradable::digest`] hashes the message. If the message for an invalid package changes, the
-/// instructor is asked again to choose between that package and other packages of its upload.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoPackage(pub String);

@@ -46,9 +46,10 @@ impl Late {
                 penalty_per_day: penalty.unwrap_or(0.0) / 100.0,
             })),
             None if days.is_none() && penalty.is_none() => Ok(None),
-            None => {
-                Err(Error::input("[late] in grader.toml has no `due`: the time when work is due"))
-            }
+            None => Err(Error::input(
+                "the `[late]` table in `grader.toml` sets `days` or `penalty`, but no deadline. \
+                 Add the deadline, for example `due = \"2026-03-01 23:59\"`",
+            )),
         }
     }
 
@@ -82,15 +83,15 @@ impl Late {
     #[doc(hidden)]
     pub fn cost(&self, days: u64) -> Lateness {
         let off = self.off(days);
-        let late_text = format!("handed in {} late", plural(days, "day"));
+        let late_text = format!("submitted {} late", plural(days, "day"));
         let why = match self.max_days {
             _ if days == 0 => None,
             Some(max_days) if days > max_days => Some(format!(
-                "{late_text}, and nothing is accepted after {}",
+                "{late_text}, and work that is more than {} late gets 0 points",
                 plural(max_days, "day")
             )),
             _ if off == 0.0 => Some(late_text),
-            _ => Some(format!("{late_text}, which takes off {}", percent(off))),
+            _ => Some(format!("{late_text}, so the late penalty is {}", percent(off))),
         };
         Lateness { days: Some(days), off, why }
     }

@@ -14,11 +14,11 @@ impl TryFrom<f64> for Points {
 
     fn try_from(points: f64) -> Result<Self, Self::Error> {
         if points > 1e9 {
-            Err("expected at most a billion points")
+            Err("expected a number of points that is at most 1 billion")
         } else if points >= 0.0 {
             Ok(Self(points))
         } else {
-            Err("expected a number of points, 0 or more")
+            Err("expected a number of points that is 0 or greater")
         }
     }
 }

@@ -142,7 +142,10 @@ impl Launcher {
         let start_result = host::stand_still(|| ServerProcess::start(&self.command, &self.lives));
         let program = start_result.unwrap_or_else(|error| {
             let program = self.command.program.display();
-            world::end(Failure::new(FailureKind::Crash, format!("cannot start {program}: {error}")))
+            world::end(Failure::new(
+                FailureKind::Crash,
+                format!("cannot start the server program `{program}`: {error}"),
+            ))
         });
         let saved = config.storage.values();
         let state = Mutex::new(Some(BridgeState {
@@ -263,8 +266,7 @@ impl Bridge {
             self.trace_printed(state.program.take_output().lines());
         }
         let mut actions = response.unwrap_or_else(|error| {
-            let expected =
-                r#"actions, each as JSON on a line of its own, the last one {"type":"done"}"#;
+            let expected = r#"one JSON action per line, followed by the line {"type":"done"}"#;
             self.fail_protocol(
                 &state.program,
                 None,
@@ -294,15 +296,21 @@ impl Bridge {
         match action {
             Action::Reply { id, result } => {
                 let Some(callback) = state.reply_callbacks.remove(&id) else {
-                    let reason = format!("it answers event {id}, which expects no answer");
-                    return protocol_error(reason, "one `reply` to each event that has an `id`");
+                    let reason = format!(
+                        "the program sent a `reply` to event {id}, but that event is not waiting \
+                         for a reply"
+                    );
+                    return protocol_error(
+                        reason,
+                        "exactly one `reply` for each event that has an `id`",
+                    );
                 };
                 callback(result)?;
             }
             Action::Send { id, to, method, args } => {
                 if let Some(id) = id.filter(|id| is_strict && !state.pending_sends.insert(*id)) {
-                    let reason = format!("two of its messages have the `id` {id}");
-                    return protocol_error(reason, "a new `id` for each `send`");
+                    let reason = format!("the program used the `id` {id} in two `send` actions");
+                    return protocol_error(reason, "a different `id` in each `send` action");
                 }
                 self.send_rpc(id, to, method, args)?;
             }
@@ -312,20 +320,34 @@ impl Bridge {
             }
             Action::Timer { name, after: Some(after_ms) } => {
                 let Ok(after) = Duration::try_from_secs_f64(after_ms / 1e3) else {
-                    let reason = format!("it sets the timer `{name}` to {after_ms} ms");
-                    return protocol_error(reason, "`after` in milliseconds, 0 or more");
+                    let reason = format!(
+                        "the program set the timer `{name}` to an invalid duration of {after_ms} ms"
+                    );
+                    return protocol_error(
+                        reason,
+                        "a duration of 0 or more milliseconds in the field `after`",
+                    );
                 };
                 let due = Instant::now() + after.clamp(MIN_TIMER_DURATION, MAX_TIMER_DURATION);
                 state.timers.insert(name, Timer { due, after_ms });
                 self.timers_changed.notify_all();
             }
             Action::Serve { method } if is_strict && !is_init => {
-                let reason = format!("it begins to serve {method} too late");
-                return protocol_error(reason, "`serve` in answer to `init` only");
+                let reason = format!(
+                    "the program sent a `serve` action for the method `{method}` after its \
+                     response to `init`"
+                );
+                return protocol_error(
+                    reason,
+                    "`serve` actions only in the response to the `init` event",
+                );
             }
             Action::Serve { method } if is_strict && !method.contains('.') => {
-                let reason = format!("it serves `{method}`, which no message can reach");
-                return protocol_error(reason, "a name with a dot, such as `Store.Put`");
+                let reason = format!(
+                    "the program sent a `serve` action for `{method}`, but no message can reach a \
+                     method whose name has no dot"
+                );
+                return protocol_error(reason, "a method name with a dot, such as `Store.Put`");
             }
             Action::Serve { method } => {
                 state.served_methods.insert(method);
@@ -337,7 +359,7 @@ impl Bridge {
             // Ignore `todo` in `Mode::Greeting`. That mode only checks that a server starts, and an
             // unfinished starter package must pass the check.
             Action::Todo { text, location } if self.mode != Mode::Greeting => {
-                let message = format!("`todo` was reached: {text}");
+                let message = format!("the program reached a `todo`: {text}");
                 let failure = Failure::new(FailureKind::NotImplemented, message);
                 world::end(Failure { location, ..failure })
             }
@@ -358,8 +380,13 @@ impl Bridge {
         let ProcessConfig { ref peers, rpc_codec, .. } = self.config;
         let peer = peers.get(to).cloned().ok_or_else(|| {
             let servers = peers.len();
-            let reason = format!("it sends to server {to}, but the number of servers is {servers}");
-            ProtocolError::new(reason, "a `to` below that number")
+            let reason = format!(
+                "the program sent a message to server {to}, but the number of servers is {servers}"
+            );
+            ProtocolError::new(
+                reason,
+                "a `send` action in which `to` is less than the number of servers",
+            )
         })?;
         (rpc_codec.validate)(&method, Direction::Request, &args)?;
         let Some(id) = id else {
@@ -402,7 +429,7 @@ impl Bridge {
             return Ok(message::json_body(Value::Null.to_string()));
         }
         let args = (rpc_codec.decode)(method, Direction::Request, body).ok_or_else(|| {
-            RpcError::Codec(format!("the arguments of {method} are of another type"))
+            RpcError::Codec(format!("the arguments of `{method}` do not have the expected type"))
         })?;
         let method = method.to_owned();
         let encode_result = move |result| {
@@ -471,10 +498,10 @@ impl Bridge {
         let ProtocolError { reason, expected } = error;
         let line = line.and_then(|index| program.response.split(|byte| *byte == b'\n').nth(index));
         let mut details = vec![format!("event: {}", display_line(&program.event))];
-        details.extend(line.map(|line| format!("wrong line: {}", display_line(line))));
+        details.extend(line.map(|line| format!("invalid line: {}", display_line(line))));
         details.push(format!("expected: {expected}"));
         let message = match self.mode {
-            Mode::Test(_) => format!("the program of {} failed: {reason}", self.config.name),
+            Mode::Test(_) => format!("{} failed: {reason}", self.config.name),
             Mode::Check | Mode::Greeting => reason,
         };
         world::end(Failure { details, ..Failure::new(FailureKind::Crash, message) })

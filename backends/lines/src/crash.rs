@@ -77,18 +77,18 @@ impl Crash<'_> {
             // Leave the source location out of the message, because the location at which a hanging
             // process is stopped differs between runs.
             (FailureMode::TimedOut(waited), _) => format!(
-                "{name} is in an endless loop, or waits outside the simulation: it did not say \
-                 `done` within {} s",
+                "{name} did not send `done` within {} s of real time. The program is in an endless \
+                 loop, or is waiting for something outside the simulation",
                 waited.as_secs()
             ),
             (FailureMode::Exited(_), Some((exception, wrapper))) => {
                 let headline = truncate_headline(&exception.description);
                 details.extend(
                     (headline != exception.description)
-                        .then(|| format!("it {}", exception.description)),
+                        .then(|| format!("full error: the program {}", exception.description)),
                 );
                 details.extend(
-                    wrapper.map(|outer| format!("because of that, it {}", outer.description)),
+                    wrapper.map(|outer| format!("as a result, the program {}", outer.description)),
                 );
                 let suffix = location.as_ref().map(|location| format!(", at {location}"));
                 format!("{name} {headline}{}", suffix.unwrap_or_default())
@@ -96,8 +96,8 @@ impl Crash<'_> {
             (FailureMode::Exited(status), None) => {
                 details.extend(self.exit_candidates(status));
                 match status.code() {
-                    Some(code) => format!("{name} exited by itself, with status {code}"),
-                    None => format!("{name} was ended by {status}"),
+                    Some(code) => format!("{name} exited unexpectedly with status {code}"),
+                    None => format!("{name} was killed by {status}"),
                 }
             }
         };
@@ -114,7 +114,13 @@ impl Crash<'_> {
         let is_exit = |code: &str| EXIT_CALL_PATTERNS.iter().any(|exit| code.contains(exit));
         let lines = self.sources.search(|code| status.signal().is_none() && is_exit(code));
         let lines = lines.into_iter().take(MAX_EXIT_CANDIDATES);
-        lines.map(|line| format!("{}: `{}` can end the process", line.location, line.code.trim()))
+        lines.map(|line| {
+            format!(
+                "{}: the call `{}` may have exited the process",
+                line.location,
+                line.code.trim()
+            )
+        })
     }
 }
 

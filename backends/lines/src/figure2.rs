@@ -94,10 +94,10 @@ pub(super) fn validate_body(
     direction: Direction,
     value: &Value,
 ) -> Result<(), ProtocolError> {
-    let (body_kind, expected) = match direction {
-        Direction::Request => ("request", "`args` with"),
+    let (body_kind, body_field) = match direction {
+        Direction::Request => ("request", "args"),
         Direction::Reply if method == PRE_VOTE => return Ok(()),
-        Direction::Reply => ("answer", "a `reply` whose `result` has"),
+        Direction::Reply => ("reply", "result"),
     };
     if encode_as_contract(method, direction, value).is_ok() {
         return Ok(());
@@ -115,8 +115,12 @@ pub(super) fn validate_body(
             .copied()
             .filter(|field| *field != HINT_FIELD)
             .collect();
-        let expected = format!("{expected} `{}`", names.join("`, `"));
-        ProtocolError::new(format!("its {body_kind} is wrong: {error}"), expected)
+        let expected =
+            format!("an object in `{body_field}` with the fields `{}`", names.join("`, `"));
+        ProtocolError::new(
+            format!("the program sent an invalid RPC {body_kind}: {error}"),
+            expected,
+        )
     })
 }
 
@@ -167,8 +171,14 @@ pub(super) fn command_from_json(value: &Value) -> Result<Command, serde_json::Er
     match value {
         Value::String(text) => Ok(Command::from(text.as_str())),
         value => value.as_i64().map(Command::Int).ok_or_else(|| {
-            let hint = if value.is_null() { "; give a blank entry the command \"\"" } else { "" };
-            let message = format!("a command is a whole number or a string, not {value}{hint}");
+            let hint = if value.is_null() {
+                ". For a blank (no-op) entry, use the empty string \"\" as the command"
+            } else {
+                ""
+            };
+            let message = format!(
+                "a command must be an integer or a string, but the program sent {value}{hint}"
+            );
             serde_json::Error::custom(message)
         }),
     }
@@ -248,7 +258,7 @@ mod tests {
         let result = validate_body(REQUEST_VOTE, Direction::Reply, &json!({ "term": 1 }));
         assert!(result.expect_err("wrong").reason.ends_with("missing field `vote_granted`"));
         let command = command_from_json(&json!(1.5));
-        let expected = "a command is a whole number or a string, not 1.5";
+        let expected = "a command must be an integer or a string, but the program sent 1.5";
         assert_eq!(command.expect_err("wrong").to_string(), expected);
     }
 }

@@ -14,8 +14,8 @@ use crate::sources::{Language, SourceLine, Sources};
 const MAX_LOCATIONS: usize = 3;
 
 /// Advice on nondeterminism for a server that uses none of the toolkit's server libraries.
-const GENERIC_ADVICE: &str = "an answer may depend on nothing but events: use `now` and timers in \
-                            place of the machine's clock, and draw random numbers from `seed`";
+const GENERIC_ADVICE: &str = "a server's actions must depend only on the events that it receives. \
+    Use `now` and timers instead of the system clock, and generate random numbers from `seed`";
 
 /// A table of problematic code. Each entry has the strings to search for, and the suggested
 /// replacement.
@@ -50,9 +50,9 @@ const LIBRARY_PATTERNS: [LibraryPatterns; 3] = [
             (&["pdb.set_trace("], "`breakpoint()` and `grader replay --debug`"),
         ],
         file_writes: &[", \"w\"", ", 'w'", ", \"wb\"", ", 'wb'", ".write_text(", ".write_bytes("],
-        general_advice: "an answer may depend on nothing but events: use `self.random` and \
-                 `self.now`. The modules `random` and `time` work only with the latest \
-                 lab_server.py",
+        general_advice: "a server's actions must depend only on the events that it receives. Use \
+                         `self.random` and `self.now`. The modules `random` and `time` are \
+                         deterministic only with the latest lab_server.py",
     },
     LibraryPatterns {
         language: Language::Go,
@@ -68,8 +68,9 @@ const LIBRARY_PATTERNS: [LibraryPatterns; 3] = [
             (&["make(chan ", "sync.NewCond(", "sync.WaitGroup"], "`node.Until`"),
         ],
         file_writes: &["os.Create(", ".WriteFile("],
-        general_advice: "an answer may depend on nothing but events: use `node.Random` and \
-                 `node.Now`, and sort the keys of a map before you `range` over it",
+        general_advice: "a server's actions must depend only on the events that it receives. Use \
+                         `node.Random` and `node.Now`, and sort the keys of a map before you \
+                         iterate over the map",
     },
     LibraryPatterns {
         language: Language::Java,
@@ -83,8 +84,9 @@ const LIBRARY_PATTERNS: [LibraryPatterns; 3] = [
             "`setTimer`",
         )],
         file_writes: &["Files.write", "newBufferedWriter(", "FileWriter(", "FileOutputStream("],
-        general_advice: "an answer may depend on nothing but events: use `random()` and `now()`, \
-                 and loop over a `TreeMap` or a list, not over `Map.of`, `Set.of` or hashed enums",
+        general_advice: "a server's actions must depend only on the events that it receives. Use \
+                         `random()` and `now()`. Iterate over a `TreeMap` or a list, and not over \
+                         `Map.of`, `Set.of` or a hash table of enums",
     },
 ];
 
@@ -103,7 +105,7 @@ pub fn advice(folder: &Path, is_nondeterministic: bool) -> Vec<String> {
     let locations = locations.filter_map(|SourceLine { location, code }| {
         let (problem, replacement) = find_problem(&code)?;
         Some(format!(
-            "{location}: `{}` {problem}; use {replacement}",
+            "{location}: `{}` {problem}. Use {replacement} instead",
             harmless::line(&cut(code.trim()))
         ))
     });
@@ -119,14 +121,14 @@ impl LibraryPatterns {
         code: &str,
         is_nondeterministic: bool,
     ) -> Option<(&'static str, &'static str)> {
-        let file_writes = [(self.file_writes, "`save` for state, and print in place of a log")];
+        let file_writes = [(self.file_writes, "`save` (for state) or print statements (for logs)")];
         let kinds = [
             (
                 if is_nondeterministic { self.nondeterministic } else { &[] },
-                "differs from run to run",
+                "may give a different result in each run",
             ),
-            (self.unsimulated, "is not simulated"),
-            (&file_writes, "writes a file, which the sandbox refuses"),
+            (self.unsimulated, "does not work in the simulation"),
+            (&file_writes, "writes a file, which the sandbox does not allow"),
         ];
         kinds.iter().find_map(|(table, problem)| {
             let matches_any =

@@ -50,8 +50,10 @@ pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Subm
 /// loop cannot implement.
 pub(super) fn require_event_loop_support(Launch { kind, gathers_calls, .. }: &Launch) {
     if *gathers_calls {
-        let message =
-            format!("`{kind}` tests threads and locks, which an event loop lacks; use Rust");
+        let message = format!(
+            "the tests of `{kind}` check the use of threads and locks, but a server that runs as \
+             an event loop has neither. Implement `{kind}` in Rust"
+        );
         world::end(Failure::new(FailureKind::Crash, message));
     }
 }
@@ -71,15 +73,24 @@ impl ProcessObject {
             rpc_codec: JSON_RPC_CODEC,
         };
         let on_test_action = move |action| {
-            let emit_error =
-                |reason: &str| type_mismatch(reason, "an `emit` whose `event`", codec.event);
+            let emit_error = |reason: &str| {
+                type_mismatch(reason, "the `event` field of an `emit` action", codec.event)
+            };
             let Action::Emit { event } = action else {
-                return Err(emit_error("only the lab `raft` has that action"));
+                return Err(emit_error(
+                    "the program sent an `apply` or `restore` action, but only the lab `raft` uses \
+                     these actions",
+                ));
             };
             let event = (codec.read_event)(event);
-            let event =
-                event.map_err(|error| emit_error(&format!("its event is wrong: {error}")))?;
-            events(event).then_some(()).ok_or_else(|| emit_error("its event does not decode"))
+            let event = event.map_err(|error| {
+                emit_error(&format!(
+                    "the program sent an `emit` action with an invalid `event`: {error}"
+                ))
+            })?;
+            events(event).then_some(()).ok_or_else(|| {
+                emit_error("the test could not decode the `event` in the program's `emit` action")
+            })
         };
         let bridge =
             thread::with_server(Arc::clone(&name), || launcher.launch(config, on_test_action));
@@ -101,8 +112,9 @@ impl ProcessObject {
             (json!({ "call": test_value_to_json(codec.call, call) }), answer.clone());
         let parse_result = move |result| {
             (codec.read_answer)(result).map_err(|error| {
-                let reason = format!("its answer is wrong: {error}");
-                type_mismatch(&reason, "a `reply` whose `result`", codec.answer)
+                let reason =
+                    format!("the program sent a `reply` with an invalid `result`: {error}");
+                type_mismatch(&reason, "the `result` field of a `reply` action", codec.answer)
             })
         };
         self.spawn("call", move |bridge| {
@@ -142,7 +154,7 @@ impl Process for ProcessObject {
     }
 
     fn broke(&self, reason: &str) -> ! {
-        world::end(Failure::check(format!("{} broke its contract: {reason}", self.name)))
+        world::end(Failure::check(format!("{} violated the lab's API: {reason}", self.name)))
     }
 
     fn end(&self) {
@@ -167,5 +179,5 @@ fn type_mismatch(reason: &str, field: &str, json_type: Type) -> ProtocolError {
         .examples()
         .unwrap_or_else(|error| world::end(Failure::of_suite(&error.to_string(), None)));
     let examples: Vec<String> = examples.iter().map(Value::to_string).collect();
-    ProtocolError::new(reason, format!("{field} is like {}", examples.join(" or ")))
+    ProtocolError::new(reason, format!("a value like {} in {field}", examples.join(" or ")))
 }

@@ -5,7 +5,8 @@ use std::path::Path;
 /// Number of bytes that are kept at the start of overlong output. At least as many bytes are kept
 /// at the end. This is enough for the stack trace of an infinite recursion.
 const RETAINED_BYTES: usize = 1 << 20;
-const TRUNCATION_MARKER: &[u8] = "\n… too much was printed, and a part is left out\n".as_bytes();
+const TRUNCATION_MARKER: &[u8] =
+    "\n… some output is omitted here, because the program printed too much\n".as_bytes();
 
 /// A buffer for printed output. If the output grows too large, its middle part is dropped.
 #[derive(Default)]
@@ -52,6 +53,6 @@ mod tests {
         output.push(b"\n/mine/last.py\n");
         let text = output.take(Path::new("/mine"));
         assert!(text.starts_with("first\n") && text.ends_with("\nlast.py\n"));
-        assert!(text.len() <= 3 * RETAINED_BYTES && text.matches("left out").count() == 1);
+        assert!(text.len() <= 3 * RETAINED_BYTES && text.matches("is omitted here").count() == 1);
     }
 }

@@ -56,9 +56,11 @@ pub(super) enum ResponseError {
 impl fmt::Display for ResponseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unresponsive(FailureMode::Exited(status)) => write!(f, "it ended with {status}"),
+            Self::Unresponsive(FailureMode::Exited(status)) => {
+                write!(f, "the program ended with {status}")
+            }
             Self::Unresponsive(FailureMode::TimedOut(waited)) => {
-                write!(f, "it did not say `done` within {} s", waited.as_secs())
+                write!(f, "the program did not send `done` within {} s", waited.as_secs())
             }
             Self::Other(message) => f.write_str(message),
         }
@@ -182,7 +184,9 @@ impl ServerProcess {
             match self.read_action(&mut time_left)? {
                 Action::Done => break,
                 _ if actions.len() == MAX_ACTIONS => {
-                    let message = format!("it answered one event with over {MAX_ACTIONS} actions");
+                    let message = format!(
+                        "the program sent more than {MAX_ACTIONS} actions in response to one event"
+                    );
                     return Err(ResponseError::Other(message));
                 }
                 action => actions.push(action),
@@ -269,7 +273,10 @@ impl ServerProcess {
                 .take(available.min(remaining_bytes))
                 .read_until(b'\n', &mut self.response);
             if read_result? as u64 == remaining_bytes {
-                let message = format!("it wrote a line of over {} MiB", MAX_LINE_BYTES >> 20);
+                let message = format!(
+                    "the program wrote a line that is longer than {} MiB",
+                    MAX_LINE_BYTES >> 20
+                );
                 return Err(ResponseError::Other(message));
             }
         }
@@ -352,14 +359,23 @@ impl ServerProcess {
             return ResponseError::Unresponsive(FailureMode::TimedOut(RESPONSE_TIMEOUT));
         }
         let (cause, response_error) = match self.spawner.how(self.process) {
-            Ok(order::NEVER_BEGAN) => {
-                (Cause::Refused, ResponseError::Other("the run has no process left for it".into()))
-            }
+            Ok(order::NEVER_BEGAN) => (
+                Cause::Refused,
+                ResponseError::Other(
+                    "the program could not start, because the run cannot create any more processes"
+                        .into(),
+                ),
+            ),
             Ok(status) => {
                 let status = ExitStatus::from_raw(status);
                 (Cause::of_status(status), ResponseError::Unresponsive(FailureMode::Exited(status)))
             }
-            Err(error) => (Cause::Killed, ResponseError::Other(format!("it ended: {error}"))),
+            Err(error) => (
+                Cause::Killed,
+                ResponseError::Other(format!(
+                    "the program ended, and its exit status could not be read: {error}"
+                )),
+            ),
         };
         self.lives.record_failure(cause);
         response_error
@@ -394,10 +410,11 @@ fn action_offset(line: &[u8]) -> usize {
 /// Returns the error message for a `line` of standard output that is not a valid action.
 fn invalid_line_message(line: &[u8], error: &serde_json::Error) -> String {
     if line.trim_ascii_start().starts_with(b"{\"") {
-        return format!("it wrote a wrong action ({error}): {}", display_line(line));
+        return format!("the program wrote an invalid action ({error}): {}", display_line(line));
     }
     format!(
-        "it printed `{}` to standard output, where only JSON lines may go. Print to standard error",
+        "the program printed `{}` to standard output, which is reserved for JSON lines. Print \
+         other text to standard error",
         display_line(line)
     )
 }
@@ -411,7 +428,7 @@ fn has_two_objects(line: &[u8]) -> bool {
 
 fn missing_newline_message(line: &[u8]) -> String {
     format!(
-        "it did not end a line; each JSON object needs a newline after it: {}",
+        "the program must write a newline after each JSON object, but wrote: {}",
         display_line(line)
     )
 }

@@ -88,10 +88,12 @@ pub(super) fn action_to_update(action: Action, has_snapshots: bool) -> Result<Up
         Action::Restore { index, data } if has_snapshots => {
             return Ok(Snapshot { index, data: data.into_bytes().into() }.into());
         }
-        Action::Restore { .. } => "it restores a snapshot, but none was taken".to_owned(),
-        _ => "it emits an event, but this lab has none".to_owned(),
+        Action::Restore { .. } => {
+            "the program sent a `restore` action, but this test does not use snapshots".to_owned()
+        }
+        _ => "the program sent an `emit` action, but this lab does not use `emit`".to_owned(),
     };
-    Err(ProtocolError::new(reason, "an `apply` with a command as a client has given it"))
+    Err(ProtocolError::new(reason, "an `apply` action with a command that a client submitted"))
 }
 
 /// Deserializes the `result` field of a `reply` action. `expected_form` describes a valid result
@@ -99,13 +101,16 @@ pub(super) fn action_to_update(action: Action, has_snapshots: bool) -> Result<Up
 pub(super) fn parse_reply<T: DeserializeOwned>(result: Value, expected_form: &str) -> Result<T> {
     serde_json::from_value(result).map_err(|error| {
         let expected = format!("a `reply` whose `result` is {expected_form}");
-        ProtocolError::new(format!("its answer is wrong: {error}"), expected)
+        ProtocolError::new(
+            format!("the program sent a `reply` with an invalid `result`: {error}"),
+            expected,
+        )
     })
 }
 
 impl Snapshots for Server {
     fn make_with_snapshots(_config: Config<Updates>) -> Arc<Self> {
-        unreachable!("a command makes it")
+        unreachable!("this server is created by `launch`, and never by this constructor")
     }
 
     fn snapshot(&self, Snapshot { index, data }: Snapshot) {
@@ -116,11 +121,12 @@ impl Snapshots for Server {
 
 impl Raft for Server {
     fn make(_config: Config) -> Arc<Self> {
-        unreachable!("a command makes it")
+        unreachable!("this server is created by `launch`, and never by this constructor")
     }
 
     fn start(&self, command: Command) -> Option<Started> {
-        const EXPECTED_FORM: &str = r#"{"index":…,"term":…}, or null if the server does not lead"#;
+        const EXPECTED_FORM: &str =
+            r#"{"index":…,"term":…}, or null if the server is not the leader"#;
         let command = figure2::command_to_json(&command);
         self.0.maybe_delay();
         self.0.request(

@@ -17,9 +17,9 @@ const DENIAL_PATTERNS: [&str; 10] = [
     "cannot run program",
 ];
 
-const SANDBOX_RULES: &str = "a server runs in a sandbox: it can read its own folder, but it cannot \
-                     write files, start processes or use the network. Print in place of a log \
-                     file, and read it with `grader replay --log`. Keep state with `save`";
+const SANDBOX_RULES: &str = "each server runs in a sandbox. The server can read its own folder, \
+    but cannot write files, start processes or use the network. Use `save` to store state. Print \
+    your log messages, and read them with `grader replay --log`";
 
 /// Returns whether the message `error` looks like an operation that the sandbox denied.
 pub(super) fn is_sandbox_denial(error: &str) -> bool {
@@ -31,6 +31,6 @@ pub(super) fn is_sandbox_denial(error: &str) -> bool {
 /// `FILE:LINE` of the call, if known.
 pub(super) fn explain_denial(location: Option<&str>, sources: &Sources) -> Vec<String> {
     let call = location.and_then(|location| sources.line_at(location));
-    let call = call.map(|code| format!("the sandbox refused `{code}`"));
+    let call = call.map(|code| format!("the sandbox blocked the call `{code}`"));
     call.into_iter().chain([SANDBOX_RULES.to_owned()]).collect()
 }

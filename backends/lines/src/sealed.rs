@@ -26,7 +26,7 @@ pub const ROLE: &str = "servers";
 /// This works without support from the server library, so it also works with old starter code.
 /// `--debug` installs a real debugger function.
 const BREAKPOINT_NOTICE: &str =
-    "this breakpoint() is skipped; it stops under `grader replay --debug`";
+    "this breakpoint() is skipped unless you run `grader replay --debug`";
 
 /// Starts the spawner process that forks the servers for `command`.
 ///
@@ -60,7 +60,7 @@ pub fn split_off() -> ExitCode {
     match run_spawner() {
         Ok(code) => code,
         Err(error) => {
-            eprintln!("error: cannot start servers: {error}");
+            eprintln!("error: cannot start the server processes: {error}");
             ExitCode::FAILURE
         }
     }
@@ -75,12 +75,13 @@ fn run_spawner() -> Result<ExitCode, Box<dyn Error>> {
     let seal: Option<(Seal, Vec<PathBuf>)> =
         (!seal.is_empty()).then(|| serde_json::from_str(&seal)).transpose()?;
     let command_line: Vec<_> = env::args_os().skip(1).collect();
-    let (program, arguments) = command_line.split_first().ok_or("there is no command")?;
+    let (program, arguments) =
+        command_line.split_first().ok_or("no command was given to start a server")?;
     let exec_server = |stdin, stdout| {
         let mut server = Command::new(program);
         server.args(arguments).env_remove(ROLE_MARKER).env_remove(SEAL).stdin(stdin).stdout(stdout);
         let error = std::os::unix::process::CommandExt::exec(&mut server);
-        eprintln!("error: cannot start the server: {}: {error}", program.display());
+        eprintln!("error: cannot start the server program `{}`: {error}", program.display());
         exit_now(libc::EXIT_FAILURE);
     };
     let enforce = || match &seal {

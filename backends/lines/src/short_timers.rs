@@ -80,17 +80,19 @@ impl ShortTimer {
     /// Returns a one-line description of the problem with this timer, including a suggested fix.
     pub fn describe(&self) -> String {
         let subject = match self.name.as_str() {
-            SLEEP_TIMER_PREFIX => "a sleep".to_owned(),
+            SLEEP_TIMER_PREFIX => "the timer of a sleep call".to_owned(),
             name => format!("the timer `{}`", harmless::line(&cut(name))),
         };
         let (actual_ms, intended_ms) =
             ((self.after_ms * 1e3).round() / 1e3, (self.after_ms * 1e3).round());
         let remedy = if intended_ms > 0.0 {
-            format!("times are milliseconds, so write {intended_ms} for {actual_ms} s")
+            format!(
+                "Durations are in milliseconds. If you meant {actual_ms} s, write {intended_ms}"
+            )
         } else {
-            "let it wait for some milliseconds".to_owned()
+            "Use a duration of at least a few milliseconds".to_owned()
         };
-        format!("{subject} runs out after only {actual_ms} ms, again and again; {remedy}")
+        format!("{subject} repeatedly expires after only {actual_ms} ms. {remedy}")
     }
 
     /// Returns the `FILE:LINE` of the call that sets this timer. Returns `None` unless the sources
@@ -124,8 +126,8 @@ mod tests {
         assert!(worst.floods());
         assert_eq!(
             worst.describe(),
-            "a sleep runs out after only 0.05 ms, again and again; times are milliseconds, so \
-             write 50 for 0.05 s"
+            "the timer of a sleep call repeatedly expires after only 0.05 ms. Durations are in \
+             milliseconds. If you meant 0.05 s, write 50"
         );
     }
 }

@@ -172,10 +172,13 @@ impl Lives {
         let (event_type, event) = first_unanswered
             .into_iter()
             .find_map(|(event_type, event)| Some((event_type, display_line(event?))))?;
-        let details = vec![format!("event: {event}"), "expected: a `reply` with its `id`".into()];
+        let details = vec![
+            format!("event: {event}"),
+            "expected: a `reply` action with the `id` of this event".into(),
+        ];
         Some(Failure {
             details,
-            ..Failure::check(format!("it has not answered any `{event_type}`"))
+            ..Failure::check(format!("the program never replied to any `{event_type}` event"))
         })
     }
 
@@ -191,8 +194,10 @@ impl Lives {
         let Transcript { incarnations, total_bytes, .. } = std::mem::take(&mut *self.lock());
         if is_required && total_bytes > MAX_TRANSCRIPT_BYTES {
             let max_mib = MAX_TRANSCRIPT_BYTES >> 20;
-            let message =
-                format!("its servers have said over {max_mib} MiB, too much to be checked");
+            let message = format!(
+                "cannot check that the servers are deterministic, because their events and actions \
+                 exceed {max_mib} MiB in total. Send fewer or smaller messages"
+            );
             return Some(Failure::new(FailureKind::Check, message));
         }
         let start = Instant::now();
@@ -252,16 +257,19 @@ impl Incarnation {
             Ok(response) => first_difference(&original.response, response),
             Err(error) => (display_line(&original.response), error.to_string()),
         };
-        let message =
-            format!("server{me} is not deterministic: it answers the same events differently");
+        let message = format!(
+            "server{me} is not deterministic. When the server received the same events a second \
+             time, it responded differently"
+        );
         Failure {
             details: vec![
                 format!(
-                    "the first such event of its process, number {number}: {}",
+                    "the responses first differ at event {number} since the server's process \
+                     started: {}",
                     display_line(&original.event)
                 ),
-                format!("its answer in the run: {before}"),
-                format!("its answer when told the same again, alone: {after}"),
+                format!("response during the test: {before}"),
+                format!("response when the same events were sent again: {after}"),
             ],
             ..Failure::new(FailureKind::Check, message)
         }

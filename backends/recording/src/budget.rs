@@ -8,7 +8,7 @@ const MAX_BYTES: usize = 128 << 20;
 
 /// The reason that is reported when the checks stop because they exceeded the memory limit.
 pub(crate) const BUDGET_EXCEEDED: &str =
-    "the checks would take more than 128 MiB, as they do where calls never return";
+    "the checks would need more than 128 MiB of memory, which can happen if RPC calls never return";
 
 /// Counts the bytes that the checks currently use. All clones share the same counter.
 #[derive(Clone, Debug, Default)]

@@ -113,8 +113,9 @@ impl Dialect {
         if has_plausible_numbers(&request) {
             return (request, unread);
         }
-        let reason = "names a term or an entry that no log can have, such as an entry of term 0: a \
-                   mistake, or a numbering of its own";
+        let reason = "refers to a term or an entry that cannot exist, such as an entry of term 0. \
+                      Either the value is wrong, or the code numbers terms or entries in an \
+                      unusual way";
         (Request::Other(request.method()), Unread::Unreadable(reason.to_owned()))
     }
 

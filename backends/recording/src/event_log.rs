@@ -307,9 +307,10 @@ impl EventLog {
                 self.pending.insert(record.call_id, PendingCall::Start(command));
                 None
             }
-            (Class::Raft, "Snapshot") => {
-                Some(EventKind::Snapshot(format!("taken at {}", format_value(record.field(1)))))
-            }
+            (Class::Raft, "Snapshot") => Some(EventKind::Snapshot(format!(
+                "taken at index {}",
+                format_value(record.field(1))
+            ))),
             (Class::Client, _) => {
                 self.pending.insert(record.call_id, PendingCall::Operation(self.events.len()));
                 Some(EventKind::ClientCall(format!(
@@ -434,7 +435,7 @@ fn event_from_receive(record: &Record<'_>, is_raft: bool) -> EventKind {
     match is_raft.then(|| ApplyMessage::parse(record.field(0))) {
         Some(ApplyMessage::Command(index, command)) => EventKind::CommandApplied(index, command),
         Some(ApplyMessage::Snapshot(Some(index))) => {
-            EventKind::Snapshot(format!("restored at {index}"))
+            EventKind::Snapshot(format!("restored at index {index}"))
         }
         _ => EventKind::ChannelMessage(format!("delivers {}", format_value(record.field(0)))),
     }

@@ -11,7 +11,7 @@ use crate::values::parse_json;
 
 /// The note that informs the user that the displayed terms have been increased by one.
 pub(crate) const TERM_SHIFT_NOTE: &str =
-    "this Raft's first term is 0, so terms are shown one higher";
+    "this Raft's first term is 0, so `grader` adds 1 to every term that it shows";
 
 /// Returns whether the first real vote request of the run has term 0. Pre-votes are skipped,
 /// because they may contain the previous term.

@@ -59,20 +59,23 @@ impl From<Violation> for StopReason {
 
 type CheckResult = Result<(), StopReason>;
 
-const UNKNOWN_PEER: &str = "a Raft calls through an end that is not among its peers";
-const UNKNOWN_SENDER: &str = "a Raft gets a request that no living peer was seen to send, as when \
-                      a test calls a handler, or arguments change while they are sent";
-const NO_RECORDED_CALLS: &str = "a Raft gets a request, but no call was recorded: a test calls a \
-                        handler, or the network is a Go module of its own and not a package of the \
-                        lab's";
-const RESTART_WITHOUT_STATE: &str = "all servers restart with an empty storage, and so look like a \
-                         new cluster; save the Raft's state";
+const UNKNOWN_PEER: &str =
+    "a Raft server sent an RPC through an endpoint that is not in its list of peers";
+const UNKNOWN_SENDER: &str = "a Raft server received a request that no running peer was seen to \
+    send. This can happen if a test calls an RPC handler directly, or if the arguments are \
+    modified while the RPC is being sent";
+const NO_RECORDED_CALLS: &str = "a Raft server received a request, but `grader` recorded no RPC \
+    calls. This can happen if a test calls an RPC handler directly, or if the network code is a \
+    separate Go module outside the lab";
+const RESTART_WITHOUT_STATE: &str = "all servers restarted with empty storage, so they look like a \
+    new cluster. Persist the Raft state before a crash";
 const UNREADABLE_APPLIES: &str =
-    "what the Rafts apply has no fields like `Command` and `CommandIndex`";
-const UNSEEN_SNAPSHOT: &str = "a server skips entries after a leader's snapshot, and has not sent \
-                               that snapshot on its apply channel";
-const DELIVERED_AFTER_CRASH: &str = "the tester delivers a message of a server that has crashed, \
-                           which may explain a later violation; send nothing after `Kill`";
+    "the messages on the apply channel have no fields like `Command` and `CommandIndex`";
+const UNSEEN_SNAPSHOT: &str = "a server skipped log entries after it received a leader's snapshot, \
+    but did not send that snapshot on its apply channel";
+const DELIVERED_AFTER_CRASH: &str = "the course's tester delivered a message from a crashed \
+    server, and that message may have caused a later violation. Do not send RPCs after `Kill` is \
+    called";
 const LOG_TOO_LONG: &str = "the log has more than 500 000 entries";
 
 /// One Raft cluster, with its checkers and its calls in progress.
@@ -236,8 +239,11 @@ impl Group {
         state.incarnations += 1;
         let incarnation = Incarnation { server, number: state.incarnations };
         if has_state && incarnation.number == 1 {
-            self.unobservable
-                .get_or_insert(("a Raft starts with a state that the test has made".to_owned(), 0));
+            self.unobservable.get_or_insert((
+                "a Raft server started with a persistent state that the test itself created"
+                    .to_owned(),
+                0,
+            ));
         }
         self.checkers.set_time(Duration::from_nanos(ns));
         self.checkers.starts(incarnation);
@@ -409,7 +415,7 @@ impl Group {
             let is_about_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
             let shared = (self.shares_apply_channel && is_about_applies)
-                .then(|| "Rafts share a channel".into());
+                .then(|| "several Raft servers share one apply channel".into());
             // Report unreadable apply messages only if no check could be made at all, because a
             // Raft may have additional channels for other purposes.
             let unreadable =
@@ -423,7 +429,7 @@ impl Group {
                 format!(
                     "{} ({})",
                     self.method_names.substitute(&reason),
-                    description.unwrap_or("from the start")
+                    description.unwrap_or("since the start of the run")
                 )
             });
             watched.hidden = hidden
@@ -472,7 +478,7 @@ impl Group {
         }
         if let Some(problem) = &message.invalid_value {
             let text = format!(
-                "a request of {} from server {} {problem}",
+                "server {1} sent a request for `{0}` that {problem}",
                 strip_service(method),
                 from.server
             );
@@ -661,19 +667,19 @@ fn check_log_length(request: &Request<'_>) -> CheckResult {
     }
 }
 
-/// Describes a record of `server` for the user, for example "server 2 gets AppendEntries at 3.210
-/// s". If the record completes a call or a handler, `finished` is the request of that call or
+/// Describes a record of `server` for the user, for example "server 2 receives AppendEntries at
+/// 3.210 s". If the record completes a call or a handler, `finished` is the request of that call or
 /// handler.
 fn describe_record(record: &Record<'_>, server: ServerId, finished: Option<&Message>) -> String {
     let method =
         strip_service(finished.map_or(record.request().0, |message| &message.original_name));
     let action = match record.kind {
         RecordKind::Begin(Hook::Call) => format!("sends {method:.100}"),
-        RecordKind::Begin(Hook::Handler) => format!("gets {method:.100}"),
-        RecordKind::End(Hook::Handler) => format!("answers {method:.100}"),
-        RecordKind::End(Hook::Call) => format!("gets a reply to {method:.100}"),
+        RecordKind::Begin(Hook::Handler) => format!("receives {method:.100}"),
+        RecordKind::End(Hook::Handler) => format!("replies to {method:.100}"),
+        RecordKind::End(Hook::Call) => format!("receives a reply to {method:.100}"),
         RecordKind::Receive => "applies an entry".to_owned(),
-        _ => "is called by the test".to_owned(),
+        _ => "receives a call from the test".to_owned(),
     };
     format!("server {server} {action} at {:.3} s", record.ns as f64 / 1e9)
 }

@@ -181,7 +181,8 @@ impl Groups {
             }
             let total = &mut watched[index];
             total.checks += cluster_result.checks;
-            let incomplete = (!is_complete).then(|| "the run's recording breaks off".to_owned());
+            let incomplete =
+                (!is_complete).then(|| "the recording of the run is incomplete".to_owned());
             let over_budget = self.is_truncated.then(|| BUDGET_EXCEEDED.to_owned());
             total.not_observed =
                 total.not_observed.take().or(cluster_result.hidden).or(incomplete).or(over_budget);

@@ -91,14 +91,17 @@ impl RejectedHistory {
         self.bytes += json.len() + size_of::<Operation>();
         match parse_json::<Operation>(json.as_bytes()) {
             _ if self.bytes > MAX_HISTORY_BYTES => {
-                self.operations = Err("they take more than 128 MiB");
+                self.operations = Err("the recorded operations are larger than 128 MiB in total");
             }
             Some(operation)
                 if operation.input.op <= APPEND_AND_GET && operation.call <= operation.r#return =>
             {
                 operations.push(operation);
             }
-            _ => self.operations = Err("they are not those of MIT's key/value labs"),
+            _ => {
+                self.operations =
+                    Err("the operations do not have the format that MIT's key/value labs use");
+            }
         }
     }
 
@@ -128,7 +131,7 @@ impl RejectedHistory {
             Ok(Explanation { lines, blamed_events: blamed.unwrap_or_default() })
         });
         explained.unwrap_or_else(|reason| Explanation {
-            lines: vec![format!("grader cannot say which operations are wrong: {reason}")],
+            lines: vec![format!("`grader` cannot determine which operations are wrong: {reason}")],
             blamed_events: Vec::new(),
         })
     }
@@ -231,8 +234,10 @@ fn find_violation<M: Model<Answer = Arc<str>>>(
             let blamed = violation.operations.iter().map(|number| indices[*number]).collect();
             Ok(([vec![violation.sentence], violation.lines].concat(), blamed))
         }
-        CheckResult::Linearizable => Err("its own model of the store allows them"),
-        CheckResult::Undetermined(_) => Err("too many of them overlap"),
+        CheckResult::Linearizable => {
+            Err("`grader`'s own model of the key/value store accepts these operations")
+        }
+        CheckResult::Undetermined(_) => Err("too many operations overlap in time"),
     }
 }
 

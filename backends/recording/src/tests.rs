@@ -99,7 +99,7 @@ fn groups_have_checkers_and_lanes_of_their_own() {
     assert_eq!(tape.violation_message(), None);
     tape.vote((200, 220), 0);
     let violation = tape.violation_message().expect("two votes");
-    assert!(violation.contains("(one vote a term): in raft 8, server 2 votes"), "{violation}");
+    assert!(violation.contains("(one vote a term): in raft 8, server 2 voted for"), "{violation}");
     let mut trace = Vec::new();
     read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
     let trace = String::from_utf8(trace).expect("a text");
@@ -185,7 +185,7 @@ fn what_cannot_be_read_is_not_observed() {
         votes
             .not_observed
             .as_ref()
-            .is_some_and(|reason| reason.contains("no field that behaves like"))
+            .is_some_and(|reason| reason.contains("no field that could be identified as"))
     );
     assert!(!votes.avoidable, "it must not cost points");
 }
@@ -214,7 +214,7 @@ fn a_term_below_zero_is_a_violation() {
     tape.add_cluster(100, 1);
     let args = json!({"Term": u64::MAX, "LastLogIndex": 0, "LastLogTerm": 0});
     tape.call((100, 110), "RequestVote", args, json!({"Term": 1, "VoteGranted": false}));
-    assert!(tape.violation_message().expect("no such term").contains("server 0 names term 1844"));
+    assert!(tape.violation_message().expect("no such term").contains("server 0 used term 1844"));
 }
 
 proptest! {

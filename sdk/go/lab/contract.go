@@ -12,7 +12,7 @@ func (n *Node) Init(value any) bool { return decode("init", n.first.Init, value)
 func OnCall[Call, Answer any](n *Node, handle func(call Call) Answer) {
 	n.handlers["call"] = func(event *event) any {
 		var call Call
-		decode("a call", event.Call, &call)
+		decode("OnCall", event.Call, &call)
 		return handle(call)
 	}
 }

@@ -42,7 +42,8 @@ func RegisterKV(server func(node *Node, snapshotEvery int) Server, client func(n
 
 func registeredKV() *service {
 	if kv == nil {
-		panic("lab: the suite kv needs a server and a client; call RegisterKV before Run")
+		panic("lab: the suite `kv` needs a key/value server and a client. " +
+			"Call `lab.RegisterKV` before `lab.Run`")
 	}
 	return kv
 }

@@ -90,7 +90,8 @@ type Node struct {
 // RunNode makes a server of any lab and lets it talk to the grader, until the process is ended.
 func RunNode(begin func(node *Node)) {
 	if in, err := os.Stdin.Stat(); err != nil || in.Mode()&os.ModeCharDevice != 0 {
-		fmt.Fprintln(os.Stderr, "This is a server for the grader: grader run --node PROGRAM")
+		fmt.Fprintln(os.Stderr,
+			"The grader must start this server. Run `grader run --node PROGRAM`")
 		os.Exit(2)
 	}
 	// Standard output belongs to the conversation.
@@ -229,7 +230,7 @@ func (n *Node) Todo(text string) {
 func encode(value any) json.RawMessage {
 	encoded, err := json.Marshal(value)
 	if err != nil {
-		panic(fmt.Sprintf("lab: cannot write %v: %v", value, err))
+		panic(fmt.Sprintf("lab: cannot write the value %v as JSON: %v", value, err))
 	}
 	return encoded
 }
@@ -241,7 +242,8 @@ func decode(what string, data json.RawMessage, value any) bool {
 		return false
 	}
 	if err := json.Unmarshal(data, value); err != nil {
-		panic(fmt.Sprintf("lab: cannot read %s from %s: %v", what, data, err))
+		panic(fmt.Sprintf("lab: cannot decode the JSON for `%s`: %v. The JSON is %s",
+			what, err, data))
 	}
 	return true
 }

@@ -165,7 +165,7 @@ func TestOneWayMessagesHaveASenderAndNoReply(t *testing.T) {
 func TestAConditionMustNotWait(t *testing.T) {
 	defer func() {
 		if recover() == nil {
-			t.Error("nobody was told")
+			t.Error("expected a panic, because the startup function waits")
 		}
 	}()
 	told(t, func(node *Node) { node.Sleep(1) })

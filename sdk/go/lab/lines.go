@@ -98,11 +98,14 @@ func (n *Node) handle(event *event, begin func(node *Node)) {
 		delete(n.timers, event.Name)
 		then()
 	case "message":
-		n.answer(event, n.methods[event.Method], "Serve for "+event.Method)
+		n.answer(event, n.methods[event.Method],
+			"the RPC `"+event.Method+"`. Register a handler with `lab.Serve`")
 	case "call":
-		n.answer(event, n.handlers["call"], "OnCall")
+		n.answer(event, n.handlers["call"],
+			"the test's calls. Register a handler with `lab.OnCall`")
 	default:
-		n.answer(event, n.handlers[event.Type], "Run, which a Raft needs for "+event.Type)
+		n.answer(event, n.handlers[event.Type], "the Raft event `"+event.Type+"`. Start a Raft "+
+			"with `lab.Run`. If this is not a Raft lab, check `implements` in node.toml")
 	}
 }
 
@@ -119,7 +122,7 @@ func seedGlobal(seed int64) {
 // answer runs a handler in a goroutine. If there is none, missing names what would have set one.
 func (n *Node) answer(event *event, handle handler, missing string) {
 	if handle == nil {
-		panic("lab: the server has not called " + missing)
+		panic("lab: the server has no handler for " + missing)
 	}
 	n.Go(func() {
 		if result := handle(event); event.ID != nil {

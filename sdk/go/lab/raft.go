@@ -53,7 +53,8 @@ func (n *Node) serveRaft(server Server) {
 	n.handlers["snapshot"] = func(event *event) any {
 		snapshotter, ok := server.(Snapshotter)
 		if !ok {
-			panic("lab: the server has no method Snapshot(index int, data string)")
+			panic("lab: the server does not support snapshots. " +
+				"Add the method `Snapshot(index int, data string)`")
 		}
 		snapshotter.Snapshot(event.Index, event.Data)
 		return nil

@@ -46,7 +46,8 @@ func (t *turns) wait(until func() bool) {
 	for !until() {
 		g := t.running
 		if g == nil {
-			panic("lab: a condition, and the function that begins, must not wait; use Node.Go")
+			panic("lab: cannot wait inside the server's startup function or an `Until` " +
+				"condition. Move the code that waits into a goroutine started with `Node.Go`")
 		}
 		g.until = until
 		t.waiting = append(t.waiting, g)

@@ -37,7 +37,7 @@ public final class Json {
 
     /** The value of this class that a text in JSON stands for. */
     public static <T> T decode(String text, Class<T> type) {
-        return Shape.as(type, read(text), "a text");
+        return Shape.as(type, read(text), "Json.decode");
     }
 
     /**
@@ -50,14 +50,14 @@ public final class Json {
         var value = json.value(0);
         json.next();
         if (json.at < text.length()) {
-            throw json.wrong("nothing more");
+            throw json.wrong("the end of the text");
         }
         return value;
     }
 
     private Object value(int depth) {
         if (depth > DEEPEST) {
-            throw wrong("at most " + DEEPEST + " values inside each other");
+            throw wrong("at most " + DEEPEST + " levels of nesting");
         }
         return switch (next()) {
             case '{' -> map(depth);
@@ -129,7 +129,7 @@ public final class Json {
             case 'r' -> '\r';
             case 't' -> '\t';
             case 'u' -> (char) (hex() << 12 | hex() << 8 | hex() << 4 | hex());
-            default -> throw wrong("an escape before this");
+            default -> throw wrong("a valid escape sequence after the backslash");
         };
     }
 
@@ -144,14 +144,14 @@ public final class Json {
     /** The next character of a string. */
     private char character() {
         if (chars[at] < ' ') {
-            throw wrong("the rest of a string");
+            throw wrong("a printable character or a closing quote");
         }
         return chars[at++];
     }
 
     private Object word(String word, Object value) {
         if (!text.startsWith(word, at)) {
-            throw wrong(word);
+            throw wrong("`" + word + "`");
         }
         at += word.length();
         return value;
@@ -224,13 +224,13 @@ public final class Json {
 
     private void expect(char character) {
         if (!skip(character)) {
-            throw wrong(String.valueOf(character));
+            throw wrong("`" + character + "`");
         }
     }
 
     private IllegalArgumentException wrong(String expected) {
         return new IllegalArgumentException(
-                "expected " + expected + " at character " + (at + 1) + " of " + text);
+                "invalid JSON: expected " + expected + " at character " + (at + 1) + " of " + text);
     }
 
     /** Appends a value: a record, an enum, or one that {@link #read} returns. */
@@ -241,7 +241,8 @@ public final class Json {
     private static void write(Object value, StringBuilder to, int depth) {
         if (depth > DEEPEST) {
             throw new IllegalArgumentException(
-                    "over " + DEEPEST + " values inside each other: does a list contain itself?");
+                    "cannot write a value with more than " + DEEPEST + " levels of nesting as "
+                            + "JSON. Check whether a list or a map contains itself");
         }
         if (value instanceof String string) {
             quote(string, to);
@@ -279,9 +280,9 @@ public final class Json {
         } else if (value == null || value instanceof Boolean || isFinite(value)) {
             to.append(value);
         } else {
-            throw new IllegalArgumentException("cannot write " + value + ", a "
+            throw new IllegalArgumentException("cannot write the value " + value + " of type `"
                     + value.getClass().getName()
-                    + "; use a record, a list, a map, a string or a number");
+                    + "` as JSON. Use a record, a list, a map, a string or a finite number");
         }
     }
 

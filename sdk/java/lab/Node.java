@@ -196,7 +196,7 @@ public abstract class Node {
      * @param type the class of the lab's calls; {@link Variant} if it has several kinds
      */
     public final <C> void receiveCalls(Class<C> type, Consumer<Request<C>> handle, Void... none) {
-        callHandler = new Handler<>("a call", type, handle);
+        callHandler = new Handler<>("receiveCalls", type, handle);
     }
 
     /** Tells the test of one of the lab's events, such as the delivery of a message. */
@@ -257,7 +257,8 @@ public abstract class Node {
 
     private static <T> T known(T value) {
         if (value == null) {
-            throw new IllegalStateException("nothing is known before onBegin; ask there");
+            throw new IllegalStateException("the server is not initialized yet. Move this call "
+                    + "from the constructor or field initializer to `onBegin`");
         }
         return value;
     }
@@ -310,20 +311,24 @@ public abstract class Node {
             case "message" -> {
                 var method = event.get("method");
                 if (!methods.containsKey(method)) {
-                    throw new IllegalStateException("onBegin does not serve " + method);
+                    throw new IllegalStateException("the server has no handler for the RPC `"
+                            + method + "`. Register a handler with `serve` in `onBegin`");
                 }
                 methods.get(method).run(this, event, event.get("args"));
             }
             case "call" -> {
                 if (callHandler == null) {
-                    throw new IllegalStateException("onBegin does not call receiveCalls");
+                    throw new IllegalStateException("the server has no handler for the test's "
+                            + "calls. Register a handler with `receiveCalls` in `onBegin`");
                 }
                 // A call of the key/value service has its fields in the event itself.
                 callHandler.run(this, event, event.containsKey("call") ? event.get("call") : event);
             }
             case "reply" -> calls.remove(event.get("id")).end(event.get("result"));
             case "timer" -> timers.remove(event.get("name")).run();
-            default -> throw new IllegalArgumentException("unknown event " + event);
+            default -> throw new IllegalArgumentException("the event `" + event.get("type")
+                    + "` needs a Raft. Derive your class from `Server`. "
+                    + "If this is not a Raft lab, check `implements` in node.toml");
         }
     }
 

@@ -41,7 +41,8 @@ public abstract class Server extends Node {
      * and discard the log up to that index. The suites {@code snapshots} and {@code kv} need this.
      */
     protected void onSnapshot(int index, String data) {
-        throw new UnsupportedOperationException("the server does not override onSnapshot");
+        throw new UnsupportedOperationException(
+                "the server does not support snapshots. Override `onSnapshot`");
     }
 
     // What you call.

@@ -79,11 +79,11 @@ final class ServerTest {
             fails("expected ", () -> read(text));
         }
         fails("at character 4 of [1,]", () -> read("[1,]"));
-        fails("cannot write NaN", () -> Json.encode(Double.NaN));
-        fails("cannot write [1], a java.util", () -> Json.encode(Set.of(1)));
+        fails("cannot write the value NaN", () -> Json.encode(Double.NaN));
+        fails("cannot write the value [1] of type `java.util", () -> Json.encode(Set.of(1)));
         var endless = new ArrayList<>();
         endless.add(endless);
-        fails("does a list contain itself?", () -> Json.encode(endless));
+        fails("a list or a map contains itself", () -> Json.encode(endless));
     }
 
     private static void recordsAreObjects() {
@@ -175,14 +175,14 @@ final class ServerTest {
     }
 
     private static void mistakesAreNamed() {
-        fails("nothing is known before onBegin", () -> new Told(it -> {}).me());
-        fails("Pair.rightSide: there is no right_side in {left_side=1}",
+        fails("the server is not initialized yet", () -> new Told(it -> {}).me());
+        fails("`Pair.rightSide`: the key `right_side` is missing from {left_side=1}",
                 () -> Shape.convert(read("{'left_side':1}"), Pair.class, ""));
-        fails("Pair.leftSide: expected int, not null",
+        fails("`Pair.leftSide`: expected a value of type `int`, but found null",
                 () -> Shape.convert(read("{'left_side':null,'right_side':1}"), Pair.class, ""));
-        fails("term: expected java.lang.String, not 4",
+        fails("`term`: expected a value of type `java.lang.String`, but found 4",
                 () -> tell(new Told(it -> it.load("term", String.class)), BEGIN));
-        fails("onBegin does not serve Lab.Add", () -> tell(new Told(it -> {}),
+        fails("no handler for the RPC `Lab.Add`", () -> tell(new Told(it -> {}),
                 "{'now':0,'type':'message','id':0,'method':'Lab.Add','args':null}"));
     }
 
@@ -221,6 +221,6 @@ final class ServerTest {
             expect(error.getMessage().contains(message) ? message : error.getMessage(), message);
             return;
         }
-        throw new AssertionError("nobody was told: " + message);
+        throw new AssertionError("expected an exception with the message: " + message);
     }
 }

@@ -21,7 +21,7 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
             try {
                 return component.getAccessor().invoke(record);
             } catch (ReflectiveOperationException error) {
-                throw new IllegalStateException("cannot read " + this, error);
+                throw new IllegalStateException("cannot read the field `" + this + "`", error);
             }
         }
 
@@ -56,7 +56,7 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
             constructor.setAccessible(true);
             return new Shape(constructor, fields);
         } catch (NoSuchMethodException error) {
-            throw new AssertionError("each record has such a constructor", error);
+            throw new AssertionError("the record has no canonical constructor", error);
         }
     }
 
@@ -123,7 +123,8 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
         };
         if (fitting == null) {
             throw new IllegalArgumentException(
-                    what + ": expected " + type.getTypeName() + ", not " + value);
+                    "cannot decode the JSON for `" + what + "`: expected a value of type `"
+                            + type.getTypeName() + "`, but found " + value);
         }
         return fitting;
     }
@@ -151,14 +152,16 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
             var value = values.get(field.name);
             if (value == null && !values.containsKey(field.name)) {
                 throw new IllegalArgumentException(
-                        field + ": there is no " + field.name + " in " + values);
+                        "cannot decode the JSON for `" + field + "`: the key `" + field.name
+                                + "` is missing from " + values);
             }
             arguments[i] = convert(value, field.type, field);
         }
         try {
             return constructor.newInstance(arguments);
         } catch (ReflectiveOperationException error) {
-            throw new IllegalArgumentException("cannot make a record of " + values, error);
+            throw new IllegalArgumentException(
+                    "the record's constructor failed for the values " + values, error);
         }
     }
 }

@@ -65,7 +65,7 @@ impl Tool {
     pub fn advice(self) -> String {
         match self.language {
             Some(language) => advice(language),
-            None => format!("install `{}` and have it in PATH", self.name),
+            None => format!("install `{}` and add it to PATH", self.name),
         }
     }
 }
@@ -76,10 +76,10 @@ pub fn advice(language: &str) -> String {
         "python" => ("Python 3.8 or later", "`python3`"),
         "go" => ("Go 1.22 or later", "`go`"),
         "java" => ("a JDK for Java 17 or later", "`java` and `javac`"),
-        other => (other, "it"),
+        other => (other, "its programs"),
     };
     let alternative = if language == "go" { ", or run `grader go install`" } else { "" };
-    format!("install {requirement} and have {programs} in PATH{alternative}")
+    format!("install {requirement} and add {programs} to PATH{alternative}")
 }
 
 #[cfg(test)]

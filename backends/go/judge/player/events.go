@@ -56,7 +56,7 @@ func (p *player) submitTo(servers []int, count int) string {
 		}
 	}
 	if len(answers) == 0 {
-		return ": no server accepts it"
+		return ": no server accepts a command"
 	}
 	return ": " + strings.Join(answers, ", ")
 }
@@ -204,7 +204,7 @@ func (p *player) await(word string, times int) []int {
 func (who target) bringBack(away []int, repair func([]int)) string {
 	switch {
 	case len(away) == 0 || who.Word == "server" && !slices.Contains(away, who.Server):
-		return ": no server was away"
+		return ": skipped, because no matching server was down or disconnected"
 	case who.Word == "server":
 		away = []int{who.Server}
 	case who.Word == "longest":
@@ -214,7 +214,7 @@ func (who target) bringBack(away []int, repair func([]int)) string {
 	return who.named(away)
 }
 
-const noLeader = ": there is no leader"
+const noLeader = ": skipped, because there is no leader"
 
 // named says which servers were found, unless the event says so itself.
 func (who target) named(servers []int) string {
@@ -226,11 +226,11 @@ func (who target) named(servers []int) string {
 	case who.Word == "leader":
 		return noLeader
 	case who.Word == "server":
-		return ": it is not running"
+		return ": skipped, because this server is not running"
 	case who.Word == "all" || who.Word == "others":
-		return ": no server is running"
+		return ": skipped, because no matching server is running"
 	default:
-		return ": there was none in time"
+		return ": skipped, because no server matched this event before the timeout"
 	}
 }
 

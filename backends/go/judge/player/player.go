@@ -66,7 +66,7 @@ func (p *player) sleepUntil(at time.Duration) {
 func (p *player) recovers() bool {
 	p.locked(func() {
 		p.pace = 0
-		p.tell("begins", "the network heals; committed so far: %d", len(p.commands))
+		p.tell("begins", "the network heals. Commands committed so far: %d", len(p.commands))
 	})
 	p.setNetwork(conditions{Latency: min(given.Network.Latency, calmLatency)})
 	p.mend()
@@ -74,22 +74,24 @@ func (p *player) recovers() bool {
 	all := target{Word: "all"}
 	present := without(p.find(all), p.disconnected...)
 	if len(present) < given.Servers && 2*len(present) > given.Servers {
-		p.tell("step", "While a minority is away")
-		if !p.agree(present, nameServers(present), "while a minority is away") {
+		const when = "while a minority of the servers is down or disconnected"
+		p.tell("step", "Commit a command "+when)
+		if !p.agree(present, nameServers(present), when) {
 			return false
 		}
 	}
-	p.tell("step", "After everything has healed")
-	p.tell("begins", "every server comes back")
+	const when = "after all servers are running and connected again"
+	p.tell("step", "Commit a command "+when)
+	p.tell("begins", "crashed servers restart, and disconnected servers reconnect")
 	p.restart(p.crashed)
 	p.connect(p.disconnected)
-	return p.agree(p.find(all), "all servers", "after everything has healed")
+	return p.agree(p.find(all), "all servers", when)
 }
 
 // agree tells whether all of servers apply a new command in time. It waits for each call of Start,
 // so that the judge finds the goroutines of a deadlock.
 func (p *player) agree(servers []int, who, when string) bool {
-	p.tell("begins", "%s are to agree on a new command", who)
+	p.tell("begins", "%s must now commit a new command", who)
 	var accepted []int
 	var retry time.Time
 	behind := servers
@@ -143,9 +145,9 @@ func (p *player) submit(to *life, count int) (answer string) {
 		case !isLeader:
 		case first == 0:
 			first, firstIndex = command, index
-			answer = fmt.Sprintf("accepts %d at index %d in term %d", command, index, term)
+			answer = fmt.Sprintf("accepts command %d at index %d in term %d", command, index, term)
 		default:
-			const many = "accepts %d to %d at indices %d to %d in term %d"
+			const many = "accepts commands %d to %d at indices %d to %d in term %d"
 			answer = fmt.Sprintf(many, first, command, firstIndex, index, term)
 		}
 	}

@@ -55,8 +55,8 @@ impl GoBuilder<'_> {
             lab.go_mod.local_folders.iter().find(|folder| !folder.starts_with(&course.folder))
         {
             return Err(Stop::usage(format!(
-                "`replace` in the course's go.mod names {}, which Gradescope does not have; move \
-                 it into {}",
+                "a `replace` directive in the course's go.mod refers to the folder `{}`, which \
+                 will not exist on Gradescope. Move that folder into `{}`",
                 folder.display(),
                 course.folder.display()
             )));

@@ -60,8 +60,9 @@ impl CgoPackages {
     /// needs cgo. Returns `None` if all packages work without cgo.
     pub(super) fn needs_cgo_message(&self) -> Option<String> {
         Some(format!(
-            "`{}` needs cgo, which grader leaves out, so a failure is not held against you; run \
-             such tests with `go test`, or use a package in pure Go",
+            "the package `{}` needs cgo, but `grader` builds without cgo. A failed test therefore \
+             does not count against you. Run such tests with `go test`, or use a package written \
+             in pure Go",
             self.without_fallback().next()?
         ))
     }
@@ -69,8 +70,12 @@ impl CgoPackages {
     /// Returns a note for the report, or `None` if no package uses cgo.
     pub(super) fn note(&self) -> Option<String> {
         let package = self.0.keys().next()?;
-        let fallback =
-            || format!("`{package}` is built without cgo, and uses its code in Go instead");
+        let fallback = || {
+            format!(
+                "`grader` builds without cgo, so the package `{package}` uses its pure Go \
+                 implementation"
+            )
+        };
         Some(self.needs_cgo_message().unwrap_or_else(fallback))
     }
 

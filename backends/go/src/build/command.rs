@@ -79,7 +79,7 @@ impl<'a> GoCommand<'a> {
 
     /// Runs `go` with `arguments` in the sandbox, and waits for it to exit.
     pub(super) fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> Result<GoOutcome> {
-        let run_error = |reason: String| machine::fault("cannot run go", reason);
+        let run_error = |reason: String| machine::fault("cannot run `go`", reason);
         let GoBuilder { toolchain, base, interrupt, .. } = self.builder;
         let job = base.sandbox.own_job().map_err(|error| run_error(error.to_string()))?;
         let mut command = job.command(&toolchain.program(), &self.sandbox_rules()?);

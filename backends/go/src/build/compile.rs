@@ -222,7 +222,7 @@ fn check_c_compiler(go: &GoCommand<'_>) -> Result<()> {
     let output = go.stage.join("c").into();
     let outcome = go.run(["build".into(), "-trimpath".into(), "-o".into(), output, file.into()])?;
     let message =
-        format!("the lab's plugins need a C compiler that works ({})", judge::C_COMPILER_ADVICE);
+        format!("the lab's Go plugins need a working C compiler. {}", judge::C_COMPILER_ADVICE);
     if outcome.is_ok { Ok(()) } else { Err(Stop::new(MACHINE, message)) }
 }
 

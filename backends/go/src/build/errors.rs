@@ -72,7 +72,11 @@ pub(super) fn find_course_error(lines: &[String], lab: &Lab, course: &Course) ->
     let mut package = "";
     for line in lines {
         if MODULE_ERRORS.iter().any(|phrase| line.contains(phrase)) {
-            return Some(format!("need `go mod tidy`, or their go.sum: {}", line.trim()));
+            return Some(format!(
+                "`go` reported a module error ({}). Run `go mod tidy` in the folder with the \
+                 tests, or add the course's go.sum to that folder",
+                line.trim()
+            ));
         }
         if let Some(heading) = line.strip_prefix("# ") {
             package = heading.split(' ').next().unwrap_or_default();
@@ -80,8 +84,10 @@ pub(super) fn find_course_error(lines: &[String], lab: &Lab, course: &Course) ->
         let missing = line.split_once("cannot find package \"");
         let missing = missing.and_then(|(_, name)| name.split_once('"'));
         if let Some((name, _)) = missing.filter(|_| is_lone_package) {
-            let advice = "which is not there; name the folder above, which has both";
-            return Some(format!("import `{name}`, {advice}"));
+            return Some(format!(
+                "the tests import the package `{name}`, which is not in their folder. Use --tests \
+                 with the parent folder that contains both packages"
+            ));
         }
         let Some((_, name)) = line.split_once(": undefined: ") else { continue };
         // A qualified name such as `raft.Make` is missing from the package `raft`, not from the
@@ -95,8 +101,8 @@ pub(super) fn find_course_error(lines: &[String], lab: &Lab, course: &Course) ->
         if let Some(folder) = folder.filter(|folder| !is_student_package(folder)) {
             let folder = folder.display();
             return Some(format!(
-                "have no `{name}` in the package `{folder}`; if students write that one, too, add \
-                 `written = [\"{folder}\"]` to [go] in grader.toml"
+                "`{name}` is missing from the package `{folder}`. If students also write this \
+                 package, add `written = [\"{folder}\"]` under [go] in grader.toml"
             ));
         }
     }
@@ -130,8 +136,8 @@ fn missing_package_advice(package: &str, has_course: bool) -> &'static str {
         host.rsplit_once('.').is_some_and(|(_, end)| end.starts_with(char::is_alphabetic));
     match (is_host, has_course) {
         (false, _) => "",
-        (true, true) => "; only modules that the course's go.mod requires can be used",
-        (true, false) => "; `go get` adds its module to go.mod",
+        (true, true) => ". You can import only the modules that the course's go.mod requires",
+        (true, false) => ". Run `go get` with this package to add its module to go.mod",
     }
 }
 
@@ -161,7 +167,8 @@ mod tests {
         assert_eq!(locations, [(Some("/me/raft.go"), Some(12)), (Some("/me/net/a.go"), Some(1))]);
         let missing = "a.go:5:2: no required module provides package a.org/lock; to add it:";
         let missing_diagnosis = parse(&normalize(&[missing.to_owned()], false));
-        let expected = "cannot find package \"a.org/lock\"; `go get` adds its module to go.mod";
+        let expected = "cannot find package \"a.org/lock\". Run `go get` with this package to add \
+                        its module to go.mod";
         assert_eq!(missing_diagnosis.first(), Some(expected));
     }
 }

@@ -65,7 +65,9 @@ impl GoBuilder<'_> {
         if is_missing()? {
             let errors = list(true)?;
             if let Some(line) = errors.iter().find(|line| line.contains(CHECKSUM_ERROR)) {
-                let errors = vec![format!("{line}: go.sum does not fit the module")];
+                let errors = vec![format!(
+                    "{line}: the checksum in go.sum does not match the downloaded module"
+                )];
                 return Ok(FetchOutcome::ChecksumMismatch(GoOutcome { is_ok: false, errors }));
             }
             if is_missing()? {
@@ -106,7 +108,7 @@ impl GoBuilder<'_> {
                 ControlFlow::Continue(())
             },
         );
-        match end.map_err(|error| machine::fault("cannot run go", error))? {
+        match end.map_err(|error| machine::fault("cannot run `go`", error))? {
             End::Interrupted => Err(self.interrupt.stop()),
             _ => Ok(lines),
         }
@@ -116,8 +118,10 @@ impl GoBuilder<'_> {
 /// Returns the error for a failed download of the modules of `lab`. `errors` is the output of `go`.
 pub(super) fn download_error(errors: &[String], lab: &Lab) -> Stop {
     let reason = errors.iter().find(|line| !line.starts_with(DOWNLOADING_PREFIX));
-    let reason = cut(&harmless::line(reason.map_or("no answer", String::as_str)));
+    let reason =
+        cut(&harmless::line(reason.map_or("`go` printed no error message", String::as_str)));
     let folder = lab.module_folder.display();
-    let remedy = format!("with a network, run `go mod download` in {folder}, or set GOPROXY");
-    Stop::new(MACHINE, format!("cannot download the lab's Go modules ({reason}); {remedy}"))
+    let remedy =
+        format!("Connect to a network and run `go mod download` in `{folder}`, or set GOPROXY");
+    Stop::new(MACHINE, format!("cannot download the lab's Go modules ({reason}). {remedy}"))
 }

@@ -70,7 +70,8 @@ const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The `go` flag that enables the race detector.
 pub(super) const RACE_FLAG: &str = "-race";
 /// Advice on how to install the C compiler that the race detector and plugins need.
-pub(super) const C_COMPILER_ADVICE: &str = "`apt-get install gcc libc6-dev` brings one";
+pub(super) const C_COMPILER_ADVICE: &str =
+    "On Debian or Ubuntu, install a C compiler with `apt-get install gcc libc6-dev`";
 
 impl GoBuilder<'_> {
     /// Builds the judge unless it is cached, and returns its folder. The folder contains the
@@ -83,7 +84,7 @@ impl GoBuilder<'_> {
             let _lock = self.acquire_build_lock("go.lock", activity)?;
             if !is_built() {
                 self.prefill_cache(&self.shared_cache(), activity)?;
-                activity.at("compiling Go's own library (once, up to 2 minutes)");
+                activity.at("compiling Go's standard library (first time only, up to 2 minutes)");
                 keep(self.build_judge()?, &folder)
                     .map_err(|error| self.build_folder_error(&error))?;
             }
@@ -139,7 +140,10 @@ impl GoBuilder<'_> {
                 return Ok(());
             }
             let reason = CompileError::Errors(errors::parse(&outcome.errors)).told().0;
-            Err(machine::fault("the judge of labs in Go does not build", reason))
+            Err(machine::fault(
+                "cannot build the program that `grader` uses to run Go tests",
+                reason,
+            ))
         };
         let is_tested = Release::from_name(&self.toolchain.version).is_some();
         let add_remedy = |stop: Stop| {
@@ -157,7 +161,7 @@ impl GoBuilder<'_> {
             build([RACE_FLAG.into()].into_iter().chain(output()).collect(), "./judge").map_err(
                 |stop| Stop {
                     message: format!(
-                        "{}; --race needs a C compiler ({C_COMPILER_ADVICE})",
+                        "{}. The option --race needs a C compiler. {C_COMPILER_ADVICE}",
                         stop.message
                     ),
                     ..stop

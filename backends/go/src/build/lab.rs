@@ -175,8 +175,8 @@ impl Lab {
             written.find(|(package, _)| !is_broken(package) && is_compiled(package))?;
         let (remedy, folder) = (course.starter_removal_advice(folder), folder.display());
         Some(format!(
-            "have the whole package `{folder}`, which `written` in [go] of grader.toml names; \
-             {remedy}"
+            "the setting `written` under [go] in grader.toml lists the package `{folder}` as \
+             written by students, but the course's folder contains the complete package. {remedy}"
         ))
     }
 

@@ -105,7 +105,7 @@ impl GoBuilder<'_> {
         if !folder.is_dir() {
             let _lock = self.acquire_build_lock("go-library.lock", activity)?;
             if !folder.is_dir() {
-                activity.at("compiling Go's own library (once, up to 2 minutes)");
+                activity.at("compiling Go's standard library (first time only, up to 2 minutes)");
                 self.compile_library(&folder)?;
             }
         }
@@ -129,7 +129,10 @@ impl GoBuilder<'_> {
             ["build"].into_iter().chain(PRECOMPILED_PACKAGES.split(' ')).map(OsString::from),
         )?;
         if !outcome.is_ok {
-            return Err(machine::fault("Go's library does not build", outcome.errors.join("; ")));
+            return Err(machine::fault(
+                "cannot compile Go's standard library",
+                outcome.errors.join("; "),
+            ));
         }
         // Ignore errors. On a system without file locks, another grader process may have created
         // the folder first.

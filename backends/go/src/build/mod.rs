@@ -151,8 +151,8 @@ pub struct GoBuilder<'a> {
 }
 
 /// The note that is added to reports if the race detector is enabled.
-const RACE_DETECTOR_NOTE: &str = "built with the race detector: the simulated clock is synctest, \
-                     and a seed does not fix a run";
+const RACE_DETECTOR_NOTE: &str = "the tests were built with Go's race detector, so simulated runs \
+    use the `synctest` clock. The same seed may give different runs";
 
 impl<'a> GoBuilder<'a> {
     /// Creates a builder for the Go toolchain that the settings in `base` select. The race detector
@@ -265,8 +265,9 @@ impl<'a> GoBuilder<'a> {
             return Err(no_tests_error(
                 package,
                 format!(
-                    "there are no tests in {folder}: a test is a function `TestName` in a file \
-                 `name_test.go`, or a script with `go build` that prints `--- NAME test: PASS`"
+                    "there are no tests in `{folder}`. A test is a function like `TestName` in a \
+                     `*_test.go` file, or a script that runs `go build` and prints `--- NAME test: \
+                     PASS`"
                 ),
             ));
         }
@@ -387,20 +388,23 @@ impl<'a> GoBuilder<'a> {
             course_error.or_else(|| lab.complete_package_error(&outcome.errors, course))
         {
             let folder = course.folder.display();
-            return Err(Stop::usage(format!("the course's tests in {folder} {reason}")));
+            return Err(Stop::usage(format!(
+                "cannot use the course's tests in `{folder}`: {reason}"
+            )));
         }
         if outcome.is_ok || errors::are_starter_errors(&outcome.errors) {
             return Err(Stop::usage(format!(
-                "the folder with the course's tests, {}, also has what students write, and that \
-                 would replace their work; {}",
+                "the folder with the course's tests, `{}`, also contains the code that students \
+                 must write. That code would replace each student's work. {}",
                 course.folder.display(),
                 course.starter_removal_advice(&course.package)
             )));
         }
         for file in course.skeletons().keys() {
             terminal::warn(&format!(
-                "{} asks for code, but replaces each student's file of that name; if students \
-                 write it, take it out of that folder",
+                "the course's file `{}` looks like starter code, but it replaces each student's \
+                 file with the same name. If students write this file, remove it from the course's \
+                 folder",
                 course.folder.join(file).display()
             ));
         }
@@ -472,7 +476,10 @@ impl<'a> GoBuilder<'a> {
 
     /// Converts an I/O error in the build folder to an error that blames the machine.
     fn build_folder_error(&self, error: &io::Error) -> Stop {
-        machine::fault(format_args!("cannot build in {}", self.target_folder.display()), error)
+        machine::fault(
+            format_args!("cannot use the build folder `{}`", self.target_folder.display()),
+            error,
+        )
     }
 
     /// Compiles `lab`, and returns the temporary folder that contains its executables. Error
@@ -496,7 +503,7 @@ impl<'a> GoBuilder<'a> {
         if let Some(note) =
             newer_go_note.as_ref().filter(|_| errors::need_newer_go(&outcome.errors, lab))
         {
-            return Err(machine::fault("the lab's modules need a newer Go", note));
+            return Err(machine::fault("the lab's modules need a newer Go version", note));
         }
         let lines = errors::normalize(&outcome.errors, lab.has_course);
         let diagnosis =
@@ -538,10 +545,16 @@ pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
     }
 }
 
+/// Returns whether any lab of `package` cannot be read.
+pub(crate) fn is_rejected(package: &GoPackage) -> bool {
+    let mut labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
+    labs.any(|lab| Lab::read_with_v1_1_paths(lab).is_err())
+}
+
 /// Returns the error for a `package` without tests. The error blames the submission only if the
 /// submission's own tests are used.
 fn no_tests_error(package: &GoPackage, message: String) -> Stop {
-    let message = [vec![message], package.ungraded_test_notes()].concat().join("; ");
+    let message = [vec![message], package.ungraded_test_notes()].concat().join(". Note: ");
     match package.course {
         Some(_) => Stop::new(NO_TESTS, message),
         None => Stop::of_submission(Defect::NoTests, message),
@@ -560,6 +573,6 @@ fn build_error(folder: &Path, compile_error: CompileError) -> Stop {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),
     };
-    let stop = Stop::unbuilt(format_args!("the Go package in {}", folder.display()), &reason);
+    let stop = Stop::unbuilt(format_args!("the Go package in `{}`", folder.display()), &reason);
     stop.with_details(details).with_mistakes(mistakes)
 }

@@ -48,7 +48,10 @@ impl GoBuilder<'_> {
                 match Lab::read(package) {
                     Ok(lab) => labs.push((lab_folder, lab, package.is_further)),
                     Err(error) => {
-                        notes.push(format!("`{}` is not graded: {error:#}", lab_folder.display()));
+                        notes.push(format!(
+                            "the lab `{}` is not graded: {error:#}",
+                            lab_folder.display()
+                        ));
                     }
                 }
             }
@@ -60,20 +63,24 @@ impl GoBuilder<'_> {
         for LabCatalogue { folder, .. } in
             parts.iter().filter(|part| part.catalogue.suites.is_empty())
         {
-            notes.push(format!("`{}` is not graded: its files have no test", folder.display()));
+            notes.push(format!(
+                "the lab `{}` is not graded, because its files contain no tests",
+                folder.display()
+            ));
         }
         let catalogue = merge_catalogues(&parts, &base_name(&submission.folder).to_string_lossy());
         if catalogue.suites.is_empty() {
-            let message = format!("there are no tests in {}", submission.folder.display());
+            let message = format!("there are no tests in `{}`", submission.folder.display());
             return Err(super::no_tests_error(
                 submission,
-                [vec![message], notes].concat().join("; "),
+                [vec![message], notes].concat().join(". Note: "),
             ));
         }
         let start = Instant::now();
         let judge = self.ensure_judge(&mut self.start_activity(&catalogue.submission, ""))?;
         let toolkit_time = start.elapsed();
-        let unbuilt_failure = Failure::new(FailureKind::Internal, "its lab was not built");
+        let unbuilt_failure =
+            Failure::new(FailureKind::Internal, "the lab that contains this test was not built");
         let mut harness =
             Harness { toolkit_time, ..self.failing_harness(&unbuilt_failure, &judge)? };
         let wanted = wanted(&catalogue);
@@ -82,31 +89,33 @@ impl GoBuilder<'_> {
         };
         let (mut build_errors, mut has_built) = (Vec::new(), false);
         for LabCatalogue { folder, catalogue } in parts.into_iter().filter(is_wanted) {
-            let lab_harness = match submission
-                .labs
-                .iter()
-                .find(|package| submission.lab_path(package) == folder)
-            {
-                None => {
-                    let message = format!("the submission has no package `{}`", folder.display());
-                    self.failing_harness(
-                        &Failure::new(FailureKind::NotImplemented, message),
-                        &judge,
-                    )?
-                }
-                Some(package) => match self.build_lab_with_retry(package, &catalogue) {
-                    Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
-                        let failure = build_failure(&folder, &stop);
-                        let notes = [&failure.message].into_iter().chain(&stop.on_files);
-                        let subjects = notes.map(|note| Note::new(note, Subject::Files)).collect();
-                        let lab_harness =
-                            Harness { subjects, ..self.failing_harness(&failure, &judge)? };
-                        build_errors.push(stop);
-                        lab_harness
+            let lab_harness =
+                match submission.labs.iter().find(|package| submission.lab_path(package) == folder)
+                {
+                    None => {
+                        let message = format!(
+                            "the submission does not contain the package `{}`",
+                            folder.display()
+                        );
+                        self.failing_harness(
+                            &Failure::new(FailureKind::NotImplemented, message),
+                            &judge,
+                        )?
                     }
-                    result => result.inspect(|_| has_built = true)?,
-                },
-            };
+                    Some(package) => match self.build_lab_with_retry(package, &catalogue) {
+                        Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
+                            let failure = build_failure(&folder, &stop);
+                            let notes = [&failure.message].into_iter().chain(&stop.on_files);
+                            let subjects =
+                                notes.map(|note| Note::new(note, Subject::Files)).collect();
+                            let lab_harness =
+                                Harness { subjects, ..self.failing_harness(&failure, &judge)? };
+                            build_errors.push(stop);
+                            lab_harness
+                        }
+                        result => result.inspect(|_| has_built = true)?,
+                    },
+                };
             let new_notes: Vec<_> =
                 lab_harness.notes.iter().filter(|note| !notes.contains(note)).cloned().collect();
             notes.extend(new_notes);

@@ -26,8 +26,9 @@ const TCP_UDP_PATTERN: &str = r#"(?x)
 
 /// The note that is added to a report if a submission seems to need a network but does not get
 /// access.
-const NO_NETWORK_NOTE: &str = "the submission seems to use TCP or UDP, and the course's files do \
-                        not; this machine gives a run no network of its own, so it got none";
+const NO_NETWORK_NOTE: &str = "the tests ran without a network, although the submission seems to \
+    use TCP or UDP. The course's files do not use TCP or UDP, and this machine cannot create a \
+    private network for each run";
 
 /// The decision about network access for the runs of a lab.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -61,8 +62,9 @@ impl NetworkAccess {
             }
             Mode::Auto => Ok(allowed),
             Mode::Require => Err(machine::fault(
-                "cannot confine a lab that uses TCP or UDP as required",
-                format!("{reason}; use another machine, or --sandbox auto"),
+                "cannot run a lab that uses TCP or UDP in the sandbox that `--sandbox require` \
+                 demands",
+                format!("{reason}. Use another machine, or pass `--sandbox auto`"),
             )),
         }
     }

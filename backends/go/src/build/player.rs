@@ -40,25 +40,34 @@ impl GoBuilder<'_> {
             Ok(Harness { catalogue: tests.clone(), unbuilt: vec![stop], ..harness })
         };
         let refused = |kind, reason: &str| {
-            let message = format!("scenarios cannot be played: {reason}");
+            let message = format!("cannot run scenarios: {reason}");
             unplayable(Failure::new(kind, &message), Stop::usage(&message))
         };
         let packages =
             submission.labs.iter().chain(submission.labs.is_empty().then_some(submission));
         let mut labs = packages.filter_map(|package| Some((package, Lab::read(package).ok()?)));
         let Some((package, lab)) = labs.find(|(_, lab)| is_raft(lab)) else {
-            return refused(FailureKind::NotImplemented, "the submission has no Raft");
+            return refused(
+                FailureKind::NotImplemented,
+                "the submission does not contain a Raft implementation",
+            );
         };
         if self.patched_runtime.is_none() {
             let reason = runtime::unrecorded_reason(&self.toolchain, self.detects_races);
             return refused(FailureKind::Undetermined, &reason);
         }
         let reason = match RaftInterface::find(&lab) {
-            Err(part) => format!("grader knows Rafts in MIT's layout, and this one lacks {part}"),
+            Err(part) => format!(
+                "`grader` needs a Raft with the same interface as in MIT's lab, but could not find \
+                 {part}"
+            ),
             Ok(interface) => match self.build_with_player(lab, interface, package, tests) {
                 Err(stop) if stop.defect().is_some() => {
                     let error = stop.reason.as_deref().unwrap_or(&stop.message);
-                    format!("this Raft does not build with grader's own tester ({error})")
+                    format!(
+                        "this Raft does not build with the test code that `grader` uses for \
+                         scenarios ({error})"
+                    )
                 }
                 result => return result,
             },
@@ -74,9 +83,10 @@ impl GoBuilder<'_> {
                 unplayable(multi_lab::build_failure(&submission.lab_path(package), &stop), stop)
             }
             Err(stop) => Err(stop),
-            Ok(_) => {
-                refused(FailureKind::Undetermined, &format!("{reason}; use the course's tests"))
-            }
+            Ok(_) => refused(
+                FailureKind::Undetermined,
+                &format!("{reason}. Run the course's tests instead"),
+            ),
         }
     }
 

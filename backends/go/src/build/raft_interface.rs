@@ -31,8 +31,8 @@ pub(super) struct RaftInterface {
 
 const NO_CONSTRUCTOR: &str = "a function like `Make(peers []*ClientEnd, me int, persister \
                               *Persister, applyCh chan ApplyMsg)`";
-const UNSUPPORTED_SNAPSHOTS_NOTE: &str = "scenarios take no snapshots, since `Snapshot` or \
-                               `CondInstallSnapshot` has other parameters than in MIT's lab";
+const UNSUPPORTED_SNAPSHOTS_NOTE: &str = "scenarios do not test snapshots, because `Snapshot` or \
+    `CondInstallSnapshot` does not have the same parameters as in MIT's lab";
 
 /// Returns whether the graded package of `lab` is meant to be a Raft. Only the package name and the
 /// tester's files are checked, so the result is the same with and without a submission.
@@ -84,14 +84,17 @@ impl RaftInterface {
         if !all_functions.iter().any(|function| {
             is_rpc_call(function) && function.receiver_type() == Some(endpoint_type)
         }) {
-            return Err("a network among its packages, with `Call(method, args, reply) bool`");
+            return Err(
+                "a network package inside the lab with the method `Call(method, args, reply) bool`",
+            );
         }
         let copy_method = all_functions.iter().find(|method| {
             method.receiver_type() == Some(storage_type)
                 && method.is_exported()
                 && is_storage_copy(method, &all_functions)
         });
-        let copy_method = copy_method.ok_or("a persister with methods like `Save` and `Copy`")?;
+        let copy_method =
+            copy_method.ok_or("a persister type with methods like `Save` and `Copy`")?;
 
         // Prefer the type that also has a vote handler, because a tester may define a proxy with
         // the same `Start` method.
@@ -106,7 +109,7 @@ impl RaftInterface {
         };
         let raft_type = start_methods
             .max_by_key(has_vote_method)
-            .ok_or("`Start(command) (int, int, bool)`")?
+            .ok_or("the method `Start(command) (int, int, bool)`")?
             .receiver_type();
         let has_method = |wanted: &str| {
             package_functions.iter().any(|method| {
@@ -114,7 +117,7 @@ impl RaftInterface {
             })
         };
         if !has_method("GetState()int,bool") {
-            return Err("`GetState() (int, bool)`");
+            return Err("the method `GetState() (int, bool)`");
         }
         let kill_method =
             ["Kill", "Stop"].into_iter().find(|name| has_method(&format!("{name}()")));

@@ -111,7 +111,10 @@ impl Lab {
         let package = reader.package;
         let (mut notes, unused_file_notes) = (reader.notes(), reader.unused_file_notes());
         let left_out = [&*data.left_out, &reader.skipped_embeds].concat();
-        notes.extend(file_list_note(&left_out, "files are too large for the tests to get them"));
+        notes.extend(file_list_note(
+            &left_out,
+            "the tests cannot read these files, because the files exceed the size limit",
+        ));
         let is_written = |folder: &Path| {
             let course = package.course.as_ref();
             folder == reader.tested_folder || course.is_some_and(|course| course.is_written(folder))
@@ -178,8 +181,8 @@ struct LabReader<'a> {
 impl<'a> LabReader<'a> {
     fn new(package: &'a GoPackage) -> Result<Self> {
         let course_sources = package.course.as_ref().map(Course::sources).transpose();
-        let course_sources = course_sources
-            .map_err(|error| anyhow!("the course's tests cannot be read: {error}"))?;
+        let course_sources =
+            course_sources.map_err(|error| anyhow!("cannot read the course's tests: {error}"))?;
         let tested_folder = package.inside();
         let mut reader = Self {
             package,
@@ -314,7 +317,7 @@ impl<'a> LabReader<'a> {
                 self.files.insert(Path::new(&path).join(file), source);
                 ensure!(
                     self.files.len() <= MAX_FILES && self.source_bytes <= MAX_BYTES,
-                    "more than {MAX_FILES} files, or {} MiB of sources",
+                    "the lab has more than {MAX_FILES} files, or more than {} MiB of source code",
                     MAX_BYTES >> 20
                 );
             }
@@ -381,8 +384,9 @@ impl<'a> LabReader<'a> {
             .map(|path| base_name(path).display().to_string());
         let course_files = course_files.collect::<Vec<_>>().join(", ");
         bail!(
-            "the course's files replace all of the package; of {course_files}, take those that \
-             students write out of the folder with the tests"
+            "the course's files replace every file of the package, so no student code would be \
+             tested. The course's test folder contains {course_files}. Remove the files that \
+             students write from that folder"
         )
     }
 
@@ -521,8 +525,11 @@ impl<'a> LabReader<'a> {
         let excluded: Vec<_> = excluded
             .map(|(path, _)| self.tested_folder.join(base_name(path)).display().to_string())
             .collect();
-        let excluded =
-            file_list_note(&excluded, "build constraints exclude these tests, as with `go test`");
+        let excluded = file_list_note(
+            &excluded,
+            "these test files are skipped because of their build constraints, as they are by `go \
+             test`",
+        );
         self.unused_file_notes().into_iter().chain(excluded).collect()
     }
 }
@@ -661,7 +668,7 @@ mod tests {
         // Reading must fail if the course provides all files of the package, because the course's
         // own code would be graded.
         let error = read(&[("raft/raft_test.go", "package raft")]).expect_err("nothing is left");
-        assert!(error.to_string().contains("replace all of the package"), "{error}");
+        assert!(error.to_string().contains("replace every file of the package"), "{error}");
     }
 
     #[test]

@@ -16,8 +16,8 @@ use crate::refusal::Refusal;
 
 /// The advice that is shown after a submission is rejected for forbidden code. It mentions
 /// `allow-unsafe`, because the course's starter may contain that code.
-pub(super) const ALLOW_UNSAFE_ADVICE: &str =
-    "a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml";
+pub(super) const ALLOW_UNSAFE_ADVICE: &str = "If the lab needs such code, the instructor can set \
+    `allow-unsafe = true` under [build] in grader.toml";
 
 /// Packages that a submission may not import, because they bypass Go's memory safety or give access
 /// to the grader.
@@ -83,9 +83,10 @@ pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
         let is_vendored =
             path.to_str().is_some_and(|path| strip_vendor_prefix(lab, path).is_some());
         let reason = if lab.assembly.files[path].is_from_course {
-            "changes the course's assembly; restore the file that was handed out"
+            "this assembly file differs from the course's version. Restore the course's original \
+             file"
         } else if lab.has_course || !is_vendored {
-            "is assembly that the course did not hand out; delete it, and write that in Go"
+            "submissions may not add assembly files. Delete this file, and write the code in Go"
         } else {
             return None;
         };
@@ -118,7 +119,7 @@ fn check_files<'a>(
             // Also reject import paths with escape sequences, because they can disguise a forbidden
             // package.
             if FORBIDDEN_PACKAGES.contains(&package) || package.contains('\\') {
-                refuse(*line, format!("imports `{package}`, which a submission may not use"));
+                refuse(*line, format!("submissions may not import the package `{package}`"));
             }
         }
         for name in file.functions.iter().chain(&file.other_declarations) {
@@ -126,13 +127,16 @@ fn check_files<'a>(
                 let word = &name.text;
                 refuse(
                     name.line,
-                    format!("gives `{word}` another meaning; call it something else"),
+                    format!(
+                        "this declaration redefines Go's built-in name `{word}`. Choose a \
+                         different name"
+                    ),
                 );
             }
         }
         for word in FORBIDDEN_FUNCTIONS {
             if let Some(line) = find_word_line(text, word) {
-                refuse(line, format!("uses `{word}`, which a submission may not use"));
+                refuse(line, format!("submissions may not use the function `{word}`"));
             }
         }
         for (number, line) in text.lines().enumerate() {
@@ -141,7 +145,8 @@ fn check_files<'a>(
                 .split_whitespace()
                 .any(|pattern| may_embed_course_source(lab, path, pattern))
             {
-                let reason = "embeds what may be the course's sources; name the data files instead";
+                let reason = "this `//go:embed` pattern may match the course's source files. List \
+                              only your data files in the pattern";
                 refuse(number + 1, reason.to_owned());
             }
         }
@@ -169,15 +174,16 @@ pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
             && !import.is_some_and(|import_path| lab.go_mod.requires(import_path))
     };
     refusals.extend(lab.assembly.submitted_paths.iter().filter(is_added).map(|path| {
-        let reason = "is assembly of a module that go.mod does not require".to_owned();
+        let reason =
+            "this assembly file does not belong to any module that go.mod requires".to_owned();
         Refusal { file: lab.display_path(path), line: None, why: reason }
     }));
     let (first, others) = refusals.split_first()?;
     let more =
         if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
     Some(format!(
-        "if you added this, a course's tests may give you no points; if it was handed out, keep \
-         it: {first}{more}"
+        "this submission contains code that may get 0 points in grading: {first}{more}. If you \
+         added the code, change it. If the code came from the course, keep it"
     ))
 }
 
@@ -250,9 +256,9 @@ mod tests {
     fn what_leads_to_the_tests_is_refused_by_its_line() {
         let text = "package raft\nimport \"\\x75nsafe\"\nfunc len() {}\nvar a = reflect.NewAt\n";
         let lines = [
-            r"a.go:2: imports `\x75nsafe`, which a submission may not use",
-            "a.go:3: gives `len` another meaning; call it something else",
-            "a.go:4: uses `NewAt`, which a submission may not use",
+            r"a.go:2: submissions may not import the package `\x75nsafe`",
+            "a.go:3: this declaration redefines Go's built-in name `len`. Choose a different name",
+            "a.go:4: submissions may not use the function `NewAt`",
         ];
         assert_eq!(refusal_messages(text, false), lines);
         assert_eq!(refusal_messages(text, true), Vec::<String>::new());

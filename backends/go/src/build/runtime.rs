@@ -112,9 +112,10 @@ impl PatchedRuntime {
         match clock {
             Some(GoClock::Synctest) => Ok(None),
             None if !is_patchable => Ok(None),
-            Some(GoClock::Seeded) if !is_patchable => {
-                Err(incompatible_error(toolchain, "which it was not made for"))
-            }
+            Some(GoClock::Seeded) if !is_patchable => Err(incompatible_error(
+                toolchain,
+                "`grader`'s patches to the Go runtime do not support this Go version or platform",
+            )),
             _ => Self::patch(toolchain, ARCH)
                 .map(Some)
                 .map_err(|error| incompatible_error(toolchain, error)),
@@ -211,24 +212,38 @@ pub(super) fn is_compatible(toolchain: &Toolchain) -> bool {
 /// runs are not recorded and, if possible, how to fix this.
 pub(super) fn unrecorded_reason(toolchain: &Toolchain, race: bool) -> String {
     if race {
-        "runs with --race are not recorded; also run without it".to_owned()
+        "`grader` does not record runs that use --race. Run the command again without --race"
+            .to_owned()
     } else if can_patch(toolchain) {
-        "runs on `clock = \"synctest\"` are not recorded; take that out of [go]".to_owned()
+        "`grader` does not record runs on the `synctest` clock. Remove `clock = \"synctest\"` from \
+         [go] in grader.toml"
+            .to_owned()
     } else if IS_PLATFORM_SUPPORTED {
-        format!("runs with {} are not recorded; {}", toolchain.version, toolchain.install_advice())
+        format!(
+            "`grader` cannot record runs with the Go version {}. {}",
+            toolchain.version,
+            toolchain.install_advice()
+        )
     } else {
-        "runs are recorded only on Linux, on x86-64 and ARM64".to_owned()
+        "`grader` can record runs only on Linux with an x86-64 or ARM64 processor".to_owned()
     }
 }
 
 /// Returns a note for reports if `grader` is not tested with the Go version of `toolchain`.
 /// `is_seeded` specifies whether runs use the patched runtime.
 pub(super) fn untested_version_note(toolchain: &Toolchain, is_seeded: bool) -> Option<String> {
-    let clock = if is_seeded { "" } else { ", so the clock is synctest and no seed fixes a run" };
+    let clock = if is_seeded {
+        ""
+    } else {
+        ". Runs therefore use the `synctest` clock, and the same seed may give different runs"
+    };
     (!is_supported(toolchain)).then(|| {
         let (version, tested_versions, remedy) =
             (&toolchain.version, supported_range(), toolchain.install_advice());
-        format!("this grader is tested with {tested_versions}, not {version}{clock}; {remedy}")
+        format!(
+            "`grader` is tested with {tested_versions}, but you are using {version}{clock}. \
+             {remedy}"
+        )
     })
 }
 
@@ -236,8 +251,8 @@ pub(super) fn untested_version_note(toolchain: &Toolchain, is_seeded: bool) -> O
 fn incompatible_error(toolchain: &Toolchain, reason: impl Display) -> Stop {
     let (version, remedy) = (&toolchain.version, toolchain.install_advice());
     let message = format!(
-        "the clock with seeds does not fit {version}: {reason:#}; {remedy}, or set \
-         `clock = \"synctest\"` in [go]"
+        "the seeded simulated clock does not work with {version}: {reason:#}. {remedy}, or set \
+         `clock = \"synctest\"` under [go] in grader.toml"
     );
     Stop::new(MACHINE, message)
 }
@@ -260,7 +275,11 @@ fn apply_patches(
             None => read(&file)?,
         };
         let is_unique = text.matches(&old).count() == 1;
-        ensure!(is_unique, "{file} has no place for a change ({why})");
+        ensure!(
+            is_unique,
+            "cannot patch Go's source file `{file}`, because the text to replace does not occur \
+             exactly once (purpose of the patch: {why})"
+        );
         files.insert(file, text.replace(&old, &new));
     }
     let (file, text) = CLOCK_FILE;
@@ -297,7 +316,13 @@ mod tests {
         for text in ["z", "xzxz", "x"] {
             let message =
                 apply_patches(TWO_PATCHES, |_| Ok(text.to_owned())).expect_err(text).to_string();
-            assert!(message.starts_with("a.go has no place for a change ("), "{message}");
+            assert!(
+                message.starts_with(
+                    "cannot patch Go's source file `a.go`, because the text to replace does not \
+                     occur exactly once ("
+                ),
+                "{message}"
+            );
         }
         let missing_file = apply_patches(TWO_PATCHES, |file| bail!("no {file}"));
         assert_eq!(missing_file.expect_err("not there").to_string(), "no a.go");
@@ -321,7 +346,7 @@ mod tests {
         assert_eq!(untested_version_note(&toolchain("go1.27.3"), true), None);
         assert!(untested_version_note(&toolchain("go1.27rc1"), true).is_some());
         let remark = untested_version_note(&toolchain("go1.28.1"), false).expect("a remark");
-        assert!(remark.contains("go1.28.1, so the clock is synctest"), "{remark}");
+        assert!(remark.contains("go1.28.1. Runs therefore use the `synctest` clock"), "{remark}");
     }
 
     #[test]

@@ -71,14 +71,14 @@ impl GoBuilder<'_> {
         let root = trial::write(&[&SAMPLE_FILES, child.as_slice()].concat())?;
         let folder = root.path().join("sample");
         let package = GoPackage::new(folder, None, None);
-        let lab =
-            Lab::read(&package).map_err(|error| machine::fault("cannot read the sample", error))?;
+        let lab = Lab::read(&package)
+            .map_err(|error| machine::fault("cannot read the sample lab", error))?;
         let catalogue =
             suites::create_catalogue(&lab.package, &lab.test_names(), &BTreeMap::new())?;
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let requests = tests.map(|test| Ok(Request { clock, ..request(&test.id)? }));
         let requests = requests.collect::<Result<Vec<_>>>()?;
-        let label = "trying a known-good lab in Go".to_owned();
+        let label = "checking this machine with a known-good lab in Go".to_owned();
         let mut activity =
             if self.shows_progress { Activity::new(label) } else { Activity::unseen() };
         let judge = self.ensure_judge(&mut activity)?;
@@ -104,7 +104,7 @@ impl GoBuilder<'_> {
                     Ending::Passed => Ok(()),
                     Ending::Cancelled => Err(self.interrupt.stop()),
                     Ending::Failed(failure) => {
-                        Err(machine::fault("its test fails", failure.message))
+                        Err(machine::fault("a test of the sample lab failed", failure.message))
                     }
                 }
             })

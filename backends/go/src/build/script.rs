@@ -61,7 +61,7 @@ pub(super) fn generate_tests(
     let mut used_names = BTreeSet::new();
     for test_script @ Script { file, content, .. } in &scripts {
         let (programs, tests) = content.as_ref().map_err(|(line, reason)| {
-            anyhow!("the script {} cannot be run: line {line}: {reason}", file.display())
+            anyhow!("cannot run the test script `{}`: line {line}: {reason}", file.display())
         })?;
         let mut program_literals = Vec::new();
         for program in programs {

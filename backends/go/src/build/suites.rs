@@ -86,15 +86,19 @@ pub(super) fn compile_patterns<'a>(
 ) -> Result<Vec<(&'a String, Regex)>> {
     let compile = |(id, pattern): (&'a String, &String)| {
         let usage_error = |reason: String| {
-            Stop::usage(format!("suites in [go] of grader.toml: `{id}` = {pattern:?} {reason}"))
+            Stop::usage(format!(
+                "the suite `{id}` = {pattern:?} in `suites` under [go] in grader.toml is invalid: \
+                 {reason}"
+            ))
         };
-        let regex = Regex::new(pattern)
-            .map_err(|error| usage_error(format!("is not a regular expression: {error}")))?;
+        let regex = Regex::new(pattern).map_err(|error| {
+            usage_error(format!("the pattern is not a valid regular expression: {error}"))
+        })?;
         let has_test = functions.iter().any(|function| regex.is_match(function));
         if has_test {
             Ok((id, regex))
         } else {
-            Err(usage_error("matches the name of no test".into()))
+            Err(usage_error("the pattern does not match the name of any test function".into()))
         }
     };
     custom_suites.iter().map(compile).collect()
@@ -165,10 +169,13 @@ mod tests {
         assert_eq!(found, ["all/election", "unit/unit-vote", "go/other"]);
         let error_for = |pattern| test_ids(&["TestA"], &[("x", pattern)]).expect_err("wrong");
         assert!(
-            error_for("B$").ends_with("`x` = \"B$\" matches the name of no test"),
+            error_for("B$").ends_with(
+                "`x` = \"B$\" in `suites` under [go] in grader.toml is invalid: the pattern does \
+                 not match the name of any test function"
+            ),
             "{}",
             error_for("B$")
         );
-        assert!(error_for("(").contains("is not a regular expression"), "{}", error_for("("));
+        assert!(error_for("(").contains("is not a valid regular expression"), "{}", error_for("("));
     }
 }

@@ -54,12 +54,12 @@ impl Toolchain {
     /// old for labs.
     fn query(program: &Path, is_configured: bool) -> Result<Self> {
         let advice = format!(
-            "labs in Go need Go 1.{MIN_MINOR_VERSION} or later: {}",
+            "Labs in Go need Go 1.{MIN_MINOR_VERSION} or later. {}",
             install_advice(is_configured)
         );
         let output = Self::run_go_env(program).map_err(|stop| stop.with_remedy(&advice))?;
         let toolchain = Self::parse_and_validate(&output).map_err(|reason| {
-            Stop::new(MACHINE, format!("{} {reason:#}; {advice}", program.display()))
+            Stop::new(MACHINE, format!("cannot use `{}`: {reason:#}. {advice}", program.display()))
         });
         Ok(Self { is_configured, ..toolchain? })
     }
@@ -81,7 +81,7 @@ impl Toolchain {
             .current_dir("/")
             .output();
         let run_error = |reason: String| {
-            Stop::new(MACHINE, format!("cannot run {}: {reason}", program.display()))
+            Stop::new(MACHINE, format!("cannot run `{}`: {reason}", program.display()))
         };
         let output = output.map_err(|error| run_error(error.to_string()))?;
         if !output.status.success() {
@@ -101,8 +101,8 @@ impl Toolchain {
         let toolchain = Self::from_go_env(output);
         match toolchain.minor_version() {
             Some(MIN_MINOR_VERSION..) => Ok(toolchain),
-            Some(_) => bail!("is {}, which is too old", toolchain.version),
-            None => bail!("does not say which version it is"),
+            Some(_) => bail!("the Go version {} is too old", toolchain.version),
+            None => bail!("`go env` did not print a Go version"),
         }
     }
 
@@ -135,12 +135,13 @@ impl Toolchain {
             newer_release.filter(|release| parse_version(release.version) > self.version_numbers());
         let remedy = newer_release.map_or_else(String::new, |release| {
             format!(
-                "; `export {TOOLCHAIN_VARIABLE}=$(grader go install {})` uses a newer one",
+                ". To use a newer Go version, run `export {TOOLCHAIN_VARIABLE}=$(grader go install \
+                 {})`",
                 release.version
             )
         });
         let (wanted, version) = (format_version(wanted), &self.version);
-        Some(format!("go.mod asks for Go {wanted}, but this is built with {version}{remedy}"))
+        Some(format!("go.mod requires Go {wanted}, but the lab is built with {version}{remedy}"))
     }
 }
 
@@ -161,9 +162,9 @@ pub(super) fn configured_go(setting: Option<&Path>) -> Option<PathBuf> {
 /// `GRADER_GO`.
 fn install_advice(is_preferred: bool) -> &'static str {
     if is_preferred {
-        "`export GRADER_GO=$(grader go install)` gets a known Go used"
+        "Run `export GRADER_GO=$(grader go install)` to install and use a supported Go version"
     } else {
-        "`grader go install` gets a known Go used"
+        "Run `grader go install` to install a supported Go version"
     }
 }
 
@@ -217,7 +218,7 @@ mod tests {
             assert_eq!(Toolchain::parse_and_validate(&output).expect(version), toolchain);
         }
         let old = Toolchain::parse_and_validate("go1.24.9\n/usr/lib/go\n");
-        assert_eq!(old.expect_err("old").to_string(), "is go1.24.9, which is too old");
+        assert_eq!(old.expect_err("old").to_string(), "the Go version go1.24.9 is too old");
         assert!(Toolchain::parse_and_validate("").is_err());
     }
 

@@ -18,8 +18,8 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// The reason that is reported for tests in the course's folder that belong to none of the course's
 /// labs.
-const OUTSIDE_MODULE_REASON: &str =
-    "these tests lie outside of the course's module or `src`; name their folder with --tests";
+const OUTSIDE_MODULE_REASON: &str = "these tests are outside the course's Go module or `src` \
+    folder. To use these tests, pass their folder with --tests";
 
 /// The course's files. They replace the submitted files with the same paths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,9 +55,11 @@ impl Course {
     pub fn read(folder: &Path, settings: &GoSettings, submission: Option<&Path>) -> Result<Self> {
         let (configured, written) = (settings.package.as_deref(), settings.written.clone());
         let folder_display = folder.display();
-        let usage_error =
-            |reason: &str| Stop::usage(format!("the course's tests in {folder_display} {reason}"));
-        let read_error = |error: io::Error| usage_error(&format!("cannot be read: {error}"));
+        let usage_error = |reason: &str| {
+            Stop::usage(format!("cannot use the course's tests in `{folder_display}`: {reason}"))
+        };
+        let read_error =
+            |error: io::Error| usage_error(&format!("the folder cannot be read: {error}"));
         let mut folder = folder.canonicalize().map_err(read_error)?;
         let mut survey = TestSurvey::search(&folder);
         let src_folder = folder.join("src");
@@ -65,7 +67,7 @@ impl Course {
             folder = src_folder;
         }
         let sources = read_sources(&folder)
-            .map_err(|reason| usage_error(&format!("cannot be read: {reason}")))?;
+            .map_err(|reason| usage_error(&format!("the Go files cannot be read: {reason}")))?;
         let tested = tested_folders(&folder);
         let packages: BTreeSet<&Path> = tested.iter().map(PathBuf::as_path).collect();
         let incomplete = missing::incomplete_packages(&sources);
@@ -83,8 +85,9 @@ impl Course {
             // Reject a package with only tests. Students' code is searched for in the tested
             // package, so every submission would appear to be empty.
             (Some(package), _) if course.has_only_tests(package) => Err(usage_error(&format!(
-                "are in `{}`, where students write nothing, and only tests beside their code can \
-                 replace theirs; copy yours into each submission, and run it without --tests",
+                "the tests are in the package `{}`, which contains no student code. --tests works \
+                 only if the tests are in the same package as the students' code. Copy your tests \
+                 into each submission, and run `grader` without --tests",
                 package.display()
             ))),
             (Some(package), _) => {
@@ -95,7 +98,8 @@ impl Course {
                 };
                 for other in &tested {
                     if is_skipped(&other) {
-                        let reason = "only the package above them is graded; see `package` in [go]";
+                        let reason = "only the package in the parent folder is graded. To grade \
+                                      another package, set `package` under [go] in grader.toml";
                         survey.mark_skipped(&course.folder.join(other), reason);
                     } else {
                         survey.mark_graded(&course.folder, other);
@@ -105,14 +109,18 @@ impl Course {
                 Ok(Self { package: package.to_path_buf(), left_out, ..course })
             }
             (None, _) if packages.is_empty() => Err(usage_error(
-                &[vec![format!("have no *{TEST}")], survey.into_notes(OUTSIDE_MODULE_REASON)]
-                    .concat()
-                    .join("; "),
+                &[
+                    vec![format!("no package in the folder contains a `*{TEST}` file")],
+                    survey.into_notes(OUTSIDE_MODULE_REASON),
+                ]
+                .concat()
+                .join(". Note: "),
             )),
             (None, Some(configured)) => {
                 let configured = configured.display();
                 Err(usage_error(&format!(
-                    "have no {configured}/*{TEST}, but those of {}",
+                    "`package` under [go] in grader.toml is `{configured}`, but that package \
+                     contains no `*{TEST}` file. These packages contain tests: {}",
                     package_list()
                 )))
             }
@@ -125,15 +133,18 @@ impl Course {
                     tested.iter().cloned().partition(is_lab);
                 let package = labs.first().cloned().ok_or_else(|| {
                     let remedy = skeleton::removal_advice(&sources, &packages);
-                    usage_error(&format!("have all of each package, as a hand-out does; {remedy}"))
+                    usage_error(&format!(
+                        "every package in the folder is already complete, as in the starter code \
+                         for students. {remedy}"
+                    ))
                 })?;
                 for folder in &tested {
                     survey.mark_graded(&course.folder, folder);
                 }
                 let names: Vec<_> =
                     complete.iter().map(|folder| folder.display().to_string()).collect();
-                let reason =
-                    "the course's folder has all of these packages, so their tests are not graded";
+                let reason = "the course's folder contains the complete code of these packages, so \
+                              their tests are not graded";
                 let mut left_out = survey.into_notes(OUTSIDE_MODULE_REASON);
                 left_out
                     .extend((!names.is_empty()).then(|| format!("{reason}: {}", names.join(", "))));
@@ -315,16 +326,20 @@ mod tests {
         let error_for = |files: &[&str], configured| {
             selected_package(files, configured, None).expect_err("wrong")
         };
-        assert!(error_for(&["a.go"], None).ends_with("have no *_test.go"));
+        assert!(
+            error_for(&["a.go"], None)
+                .ends_with("no package in the folder contains a `*_test.go` file")
+        );
         let two_packages = ["raft/a_test.go", "kv/b_test.go"];
         let complete_packages = [&two_packages[..], &["raft/a.go", "kv/b.go"]].concat();
         assert!(
-            error_for(&complete_packages, None).ends_with("which are among kv/b.go, raft/a.go")
+            error_for(&complete_packages, None)
+                .ends_with("The files to remove are among the following: kv/b.go, raft/a.go")
         );
-        assert!(
-            error_for(&two_packages, Some("x"))
-                .ends_with("have no x/*_test.go, but those of kv, raft")
-        );
+        assert!(error_for(&two_packages, Some("x")).ends_with(
+            "is `x`, but that package contains no `*_test.go` file. These packages contain tests: \
+             kv, raft"
+        ));
     }
 
     #[test]

@@ -40,7 +40,11 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
     let not_found =
         |reason: String| vec![Found { path: folder.to_owned(), package: Err(NoPackage(reason)) }];
     if is_outside(folder) {
-        return not_found("is a symbolic link out of the folder of the submissions".into());
+        return not_found(
+            "the submission's folder is a symbolic link that points outside the searched folder. \
+             Replace the link with the real files"
+                .into(),
+        );
     }
     let is_searched = |subfolder: &PathBuf| {
         let mut parts = subfolder.strip_prefix(folder).unwrap_or(subfolder).iter();
@@ -63,7 +67,7 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
     if packages.is_empty() {
         let folder = folder.display();
         let names = labs.iter().map(tested_package_name).collect::<Vec<_>>().join("` or `");
-        return not_found(format!("no submission in {folder}: there is no Go package `{names}`"));
+        return not_found(format!("no submission in `{folder}`: there is no Go package `{names}`"));
     }
     let to_found = |package: GoPackage| {
         let notes = ungraded_test_notes(&package, folder, course);
@@ -94,10 +98,11 @@ fn ungraded_test_notes(package: &GoPackage, folder: &Path, course: &Course) -> V
     survey.packages.retain(|tested| {
         !is_graded(tested) && !course_paths(tested).iter().any(|course_path| has_tests(course_path))
     });
-    let reason = "only the course's tests count, and it has none for them";
+    let reason =
+        "only the course's tests are graded, and the course has no tests for these packages";
     for script in std::mem::take(&mut survey.scripts) {
         if !course_paths(&script).iter().any(|course_path| course_path.exists()) {
-            survey.mark_skipped(&script, "only the course's scripts count");
+            survey.mark_skipped(&script, "`grader` runs only the course's test scripts");
         }
     }
     survey.into_notes(reason)

@@ -68,8 +68,8 @@ impl GoPackage {
         let is_tested = || has_tests(&top) || (has_go && top_package.has_scripts());
         if labs.iter().any(|lab| lab.folder == top) || (labs.is_empty() && is_tested()) {
             Self::mark_graded(std::slice::from_ref(&top_package), &mut survey);
-            let reason =
-                "a folder with tests of its own stands for these alone; name another with -S";
+            let reason = "the selected folder contains tests itself, so its subfolders are \
+                          skipped. To grade a subfolder, pass the subfolder with -S";
             return Some(Self { left_out: survey.into_notes(reason), ..top_package });
         }
         Self::mark_graded(&labs, &mut survey);
@@ -78,8 +78,10 @@ impl GoPackage {
             Self::mark_graded(&extra_labs, &mut survey);
             labs.extend(extra_labs);
         }
-        let left_out =
-            survey.into_notes("the folder is more than one course; name a part of it with -S");
+        let left_out = survey.into_notes(
+            "the selected folder seems to contain more than one course. To grade a subfolder, pass \
+             the subfolder with -S",
+        );
         let found = match labs.len() {
             0 => has_go.then_some(top_package)?,
             1 => labs.remove(0),
@@ -113,7 +115,11 @@ impl GoPackage {
             };
             let relative_paths = [lab.inside(), folder.strip_prefix(top).unwrap_or(folder).into()];
             if main_labs.iter().any(|main_lab| relative_paths.contains(&main_lab.inside())) {
-                survey.mark_skipped(folder, "a graded lab has the same path; name a copy with -S");
+                survey.mark_skipped(
+                    folder,
+                    "a folder looks like a copy of a lab that is already graded. To grade the copy \
+                     instead, pass the copy with -S",
+                );
             } else {
                 labs.push(lab);
             }

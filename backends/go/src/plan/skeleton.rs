@@ -88,11 +88,14 @@ pub(super) fn removal_advice(
     });
     let files = match (&*starter_files, &*others) {
         ("", "") => String::new(),
-        ("", others) => format!(", which are among {others}"),
-        (starter_files, "") => format!(". These ask for code: {starter_files}"),
+        ("", others) => format!(". The files to remove are among the following: {others}"),
+        (starter_files, "") => format!(". These files ask students to add code: {starter_files}"),
         (starter_files, others) => {
-            format!(". These ask for code: {starter_files}. Students may also change {others}")
+            format!(
+                ". These files ask students to add code: {starter_files}. Students may also change \
+                 these files: {others}"
+            )
         }
     };
-    format!("take out the files that students write{files}")
+    format!("Remove the files that students write from the course's folder{files}")
 }

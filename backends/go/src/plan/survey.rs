@@ -36,12 +36,19 @@ impl TestSurvey {
             let relative = folder.strip_prefix(top).unwrap_or(&folder);
             searched_count += 1;
             if searched_count > MAX_FOLDERS {
-                survey.mark_skipped(&folder, &format!("only {MAX_FOLDERS} folders are searched"));
+                survey.mark_skipped(
+                    &folder,
+                    &format!("`grader` searches at most {MAX_FOLDERS} folders for tests"),
+                );
             } else if !folder.is_symlink() {
                 pending.extend(folders(&folder).unwrap_or_default());
                 survey.scan_folder(relative);
             } else if !folder.canonicalize().is_ok_and(|real| real.starts_with(top)) {
-                survey.mark_skipped(&folder, "no link out of the folder is followed");
+                survey.mark_skipped(
+                    &folder,
+                    "`grader` does not follow symbolic links that point outside the searched \
+                     folder",
+                );
             }
         }
         survey
@@ -57,7 +64,7 @@ impl TestSurvey {
             if has_tests(&folder) {
                 self.mark_skipped(
                     &self.root.join(skipped_folder),
-                    "`go test ./...` passes over such folders",
+                    "`grader` skips the folders that `go test ./...` also skips",
                 );
             }
             return;
@@ -105,16 +112,17 @@ impl TestSurvey {
                     && folder.join(word).is_file()
             };
             let reason = if script::prints_verdicts(&text) && has_tests(folder) {
-                "a test script needs a folder without tests in Go"
+                "`grader` runs a test script only if the script's folder contains no Go tests"
             } else if script::prints_verdicts(&text) {
-                "these scripts test no package that is graded here"
+                "these test scripts do not test any of the graded packages"
             } else if text.contains("go test")
                 || text.contains(r#""go", "test""#)
                 || words.any(is_other_script)
             {
-                "scripts that start other tests are not run"
+                "`grader` does not run scripts that start other tests"
             } else {
-                "a test script must be in bash, use `go build` and print `--- NAME test: PASS`"
+                "a test script must be written in bash, run `go build`, and print `--- NAME test: \
+                 PASS`"
             };
             self.mark_skipped(&file, reason);
         }
@@ -124,7 +132,7 @@ impl TestSurvey {
                 let more = names.split_off(MAX_LISTED_PATHS).len();
                 names.push(format!("and {more} more"));
             }
-            format!("left out, because {reason}: {}", names.join(", "))
+            format!("some tests are not graded: {reason}. Skipped: {}", names.join(", "))
         };
         self.skipped.into_iter().map(remark).collect()
     }

@@ -90,8 +90,9 @@ impl Calendar {
             | (ParsedDate::Ambiguous(date, _), Some(DateOrder::MonthFirst))
             | (ParsedDate::Ambiguous(_, date), Some(DateOrder::DayFirst)) => date,
             (ParsedDate::Ambiguous(month_first, day_first), None) => bail!(
-                "it may be {month_first} or {day_first}; write it that way, or set `date-order` \
-                 below [late] in grader.toml to \"month-first\" or \"day-first\""
+                "the date could mean {month_first} or {day_first}. Write the date as YYYY-MM-DD, \
+                 or set `date-order` to \"month-first\" or \"day-first\" in the `[late]` table of \
+                 `grader.toml`"
             ),
         };
         let default_time = match meaning {
@@ -103,8 +104,9 @@ impl Calendar {
         match &moment.zone {
             ParsedZone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => {
                 Err(anyhow!(
-                    "{name} is not the time zone of the class; write an offset such as -05:00, or \
-                 set `time-zone` below [late] in grader.toml"
+                    "the abbreviation `{name}` does not match the time zone of the class. Use an \
+                     offset such as `-05:00` instead, or set `time-zone` in the `[late]` table of \
+                     `grader.toml`"
                 ))
             }
             _ => Ok(time),
@@ -115,8 +117,10 @@ impl Calendar {
 /// Parses a time zone such as `America/New_York` or `-05:00`, or the output of [`zone_name`].
 pub fn zone(text: &str) -> Result<TimeZone> {
     let zone = DateTimeParser::new().parse_time_zone(text.trim()).ok();
-    zone.or_else(|| parsing::zone_from_abbreviation(&text.trim().to_uppercase()))
-        .context("expected a time zone that this machine knows: `America/New_York`, or `-05:00`")
+    zone.or_else(|| parsing::zone_from_abbreviation(&text.trim().to_uppercase())).context(
+        "expected a time zone name that is known on this machine, such as `America/New_York`, or \
+         an offset such as `-05:00`",
+    )
 }
 
 /// Formats a time zone as a string that [`zone`] can parse. A zone without a name, such as a copied

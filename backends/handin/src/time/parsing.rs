@@ -79,8 +79,8 @@ impl FromStr for Moment {
             }
         };
         moment.filter(is_plausible).context(
-            "expected a date and a time: `2026-03-01 23:59`, or with a time zone \
-             `2026-03-01T23:59-05:00`",
+            "expected a date and time such as `2026-03-01 23:59`, or `2026-03-01T23:59-05:00` with \
+             a time zone",
         )
     }
 }

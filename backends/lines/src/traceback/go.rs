@@ -10,7 +10,7 @@ use crate::sources::{Language, Sources};
 /// message.
 const HEADINGS: [(&str, &str); 3] = [
     ("panic: ", "panicked: "),
-    ("fatal error: ", "had a fatal error: "),
+    ("fatal error: ", "crashed with a fatal error: "),
     ("SIGQUIT: ", "was stopped: "),
 ];
 

@@ -74,8 +74,11 @@ impl Group {
     pub(crate) fn violation_from_note(&mut self, note: &Record<'_>) -> Option<Failure> {
         let (kind, text) = note.note();
         let (property, hint) = match kind {
-            "gap" => (Property::NoGaps, "the order in which entries and snapshots reach applyCh"),
-            "snapshot" => (Property::StateMachineSafety, "how snapshots are saved and sent"),
+            "gap" => (
+                Property::NoGaps,
+                "the order in which your code sends entries and snapshots on `applyCh`",
+            ),
+            "snapshot" => (Property::StateMachineSafety, "the code that saves and sends snapshots"),
             _ => return None,
         };
         let server = parse_json(note.field(1)).filter(|server| *server < self.size());
@@ -83,6 +86,6 @@ impl Group {
         let violation =
             Violation::new(property, String::new()).index(parse_json(note.field(2)).unwrap_or(0));
         let failure = self.checkers.failure(&violation.servers(server));
-        Some(Failure { message: format!("{text}; look at {hint}"), ..failure })
+        Some(Failure { message: format!("{text}. Look at {hint}"), ..failure })
     }
 }

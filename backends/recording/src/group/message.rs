@@ -98,10 +98,15 @@ impl Group {
             (Some((index, term)), _) if (index == 0) != (*term == 0) => {
                 let sent_term =
                     std::mem::replace(term, self.checkers.committed_term_at(index).unwrap_or(0));
-                format!("gives index {index} the term {sent_term}, which no log can have")
+                format!(
+                    "specifies term {sent_term} for log index {index}, which is impossible in a \
+                     Raft log"
+                )
             }
             (Some(_), _) => {
-                "has a term or an entry that no log can have, such as one of term 0".to_owned()
+                "contains a term or an entry that is impossible in a Raft log, such as an entry \
+                 with term 0"
+                    .to_owned()
             }
             (None, Unread::Unreadable(reason)) if unread.is_out_of_range() => reason.clone(),
             (None, _) => return None,

@@ -92,7 +92,8 @@ fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
             tape.assert_violation("(election restriction)");
         } else {
             assert!(
-                tape.unobserved_reasons()[0].contains("`Kill` (server 1 gets AppendEntries at 1.")
+                tape.unobserved_reasons()[0]
+                    .contains("`Kill` is called (server 1 receives AppendEntries at 1.")
             );
         }
     }
@@ -117,7 +118,7 @@ fn the_first_term_may_be_zero() {
         );
         request_vote(&mut tape, 120, 1);
         tape.assert_violation("(election restriction)");
-        tape.assert_violation("terms are shown one higher");
+        tape.assert_violation("`grader` adds 1 to every term that it shows");
     }
 }
 
@@ -135,7 +136,9 @@ fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
         );
     }
     assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
-    assert!(tape.warnings().contains("AppendEntries from server 0 gives index 2 the term 0"));
+    assert!(tape.warnings().contains(
+        "server 0 sent a request for `AppendEntries` that specifies term 0 for log index 2"
+    ));
     tape.append_entries(1, [3, 1], &json!([]), 4);
     tape.assert_violation("(commit rule)");
 }
@@ -275,7 +278,7 @@ fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
         tape.begin(b'D', (0, storage), "Copy", &[]);
     }
     tape.add_cluster(200, 1);
-    assert!(tape.unobserved_reasons()[0].starts_with("all servers restart with an empty storage"));
+    assert!(tape.unobserved_reasons()[0].starts_with("all servers restarted with empty storage"));
 }
 
 #[test]
@@ -285,8 +288,8 @@ fn a_network_that_is_not_recorded_is_named() {
     tape.begin(b'H', (0, 120), "RequestVote", &[ballot]);
     tape.calls += 1;
     tape.begin(b'X', (0, 110), "GetState", &[]);
-    assert!(tape.unobserved_reasons()[0].contains("the network is a Go module of its own"));
-    assert!(tape.unobserved_reasons()[0].ends_with("(server 2 gets RequestVote at 0.537 s)"));
+    assert!(tape.unobserved_reasons()[0].contains("the network code is a separate Go module"));
+    assert!(tape.unobserved_reasons()[0].ends_with("(server 2 receives RequestVote at 0.537 s)"));
 }
 
 #[test]

@@ -198,7 +198,7 @@ impl LabReader<'_> {
         let package = self.import_path_of(&folder.join(format!("{PROGRAM_FOLDER_PREFIX}{hash}")));
         let mut files = if is_file { self.main_files(folder) } else { self.select_files(folder) };
         files.retain(|file, _| if is_file { *file == base_name(&source) } else { !is_test(file) });
-        ensure!(!files.is_empty(), "there is no program {}", source.display());
+        ensure!(!files.is_empty(), "cannot find the Go program `{}`", source.display());
         if is_file {
             let submitted_text = self.submitted_sources(folder).remove(&base_name(&source));
             for file in files.values_mut() {

@@ -12,7 +12,7 @@ use crate::build::stage::{HARNESS_PACKAGE, SOURCES_FOLDER};
 use crate::build::{install, judge, library};
 
 #[test]
-#[ignore = "needs each supported Go: .ci/go-versions"]
+#[ignore = "needs every supported Go version, so run it with `.ci/go-versions`"]
 fn the_runtime_and_the_judge_compile() {
     let mut errors = Vec::new();
     for (index, release) in RELEASES.iter().enumerate() {

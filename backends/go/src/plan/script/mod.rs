@@ -194,13 +194,16 @@ fn normalize_path(path: &Path) -> Option<PathBuf> {
 /// Determines the source and output paths of the program that the command `build` creates. `folder`
 /// is the script's folder.
 fn resolve_program(root: &Path, folder: &Path, build: &BuildCommand) -> ParseResult<Program> {
-    let build_error = |reason: &str| (build.line, format!("`go build` {reason}"));
+    let build_error = |reason: &str| (build.line, reason.to_owned());
     if build
         .arguments
         .iter()
         .any(|word| word.contains([UNKNOWN_VALUE, '*']) || word.ends_with("..."))
     {
-        return Err(build_error("has computed arguments; name each program"));
+        return Err(build_error(
+            "an argument of `go build` is a pattern, or is computed when the script runs. Write \
+             the path of each program explicitly",
+        ));
     }
     let (mut output, mut sources, mut is_plugin) = (None, Vec::new(), false);
     let mut arguments = build.arguments.iter().map(String::as_str);
@@ -212,17 +215,28 @@ fn resolve_program(root: &Path, folder: &Path, build: &BuildCommand) -> ParseRes
             _ if word.starts_with("-o=") => output = word.strip_prefix("-o="),
             _ if IGNORED_FLAGS.contains(&word) => {}
             _ if word.starts_with('-') => {
-                return Err(build_error(&format!("cannot have {word} here")));
+                return Err(build_error(&format!(
+                    "`grader` does not support the option `{word}` of `go build` in a test script. \
+                     Remove the option"
+                )));
             }
             _ => sources.push(word),
         }
     }
     if sources.len() > 1 {
-        return Err(build_error("names several sources; name one file, or the package's folder"));
+        return Err(build_error(
+            "`go build` is given more than one source. Specify a single file, or the package's \
+             folder",
+        ));
     }
     let resolve_path = |name: &Path| {
         let path = normalize_path(&folder.join(&build.folder).join(name));
-        path.ok_or_else(|| build_error("leaves the lab's folder; use a path inside of it"))
+        path.ok_or_else(|| {
+            build_error(
+                "`go build` uses a path outside the lab's folder. Use a path inside the lab's \
+                 folder",
+            )
+        })
     };
     let source = resolve_path(sources.first().unwrap_or(&".").as_ref())?;
     let name = if is_source(&source) { source.file_stem() } else { source.file_name() };

@@ -86,7 +86,12 @@ impl<'a> ScriptAnalyzer<'a> {
     fn visit(&mut self, node: &'a Node) -> ParseResult<()> {
         self.steps += 1;
         if self.steps > MAX_STEPS || self.depth > MAX_DEPTH {
-            return Err((node.line, "its loops or recursive functions are too deep".into()));
+            return Err((
+                node.line,
+                "the script is too complex to analyze. Use fewer nested loops and recursive \
+                 functions"
+                    .into(),
+            ));
         }
         self.depth += 1;
         let (parts, verdict_count) = (&node.parts, self.effects.test_names.len());
@@ -221,7 +226,9 @@ impl<'a> ScriptAnalyzer<'a> {
         if name != "echo" && words.windows(2).enumerate().any(needs_compiler) {
             return Err((
                 line,
-                "a run has no compiler; make programs with a plain `go build`".into(),
+                "the Go compiler is not available while a test runs. Build each program with a \
+                 plain `go build` command, and then run the built program"
+                    .into(),
             ));
         }
         Ok(())
@@ -255,7 +262,12 @@ impl<'a> ScriptAnalyzer<'a> {
             verdict if verdict.starts_with("PASS") => "pass",
             verdict if verdict.starts_with("FAIL") => "fail",
             verdict if verdict.starts_with([UNKNOWN_VALUE, '%']) => {
-                return Err((line, "its verdict is computed; write PASS or FAIL itself".into()));
+                return Err((
+                    line,
+                    "the test's result comes from a variable or a format string. Write PASS or \
+                     FAIL literally in the `echo` or `printf` command"
+                        .into(),
+                ));
             }
             _ => "remark",
         };

@@ -225,7 +225,7 @@ impl<'a> Parser<'a> {
         parse: impl Fn(&mut Self) -> ParseResult<Node>,
     ) -> ParseResult<Node> {
         if self.depth == MAX_DEPTH {
-            return self.expected("less nesting");
+            return self.expected("fewer levels of nested commands");
         }
         self.depth += 1;
         let node = parse(self);
@@ -245,7 +245,7 @@ impl<'a> Parser<'a> {
             let parts = vec![left, self.parse_pipeline()?];
             left = self.make_node(kind, start, "", parts);
         }
-        self.expected("a shorter chain of commands")
+        self.expected("fewer commands in one chain of `&&` and `||`")
     }
 
     fn parse_pipeline(&mut self) -> ParseResult<Node> {
