@@ -21,7 +21,7 @@
     const chosen = flags.filter(Boolean);
     const [all, left] = [questions.length, questions.length - chosen.length];
     open.textContent = `${spaced(left)} of ${spaced(all)} question${all === 1 ? "" : "s"} `
-      + `still open${chosen.length ? "" : ". Choose answers to get the command."}`;
+      + `not answered${chosen.length ? "" : ". Choose an answer to see the command to run."}`;
     command.hidden = !chosen.length;
     command.querySelector("code").textContent = [review.dataset.command, ...chosen].join(" ");
   };

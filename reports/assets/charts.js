@@ -2,9 +2,9 @@
 // opened.
 const drawCharts = (test, runs) => {
   const figures = {
-    virtual_s: { title: "time of a run, s", limit: runs.limits.time_s, scale: 1 },
-    rpcs: { title: "RPCs of a run", limit: runs.limits.rpcs, scale: 1 },
-    bytes: { title: "KiB of a run", limit: runs.limits.bytes, scale: 1 / 1024 },
+    virtual_s: { title: "Time per run (s)", limit: runs.limits.time_s, scale: 1 },
+    rpcs: { title: "RPCs per run", limit: runs.limits.rpcs, scale: 1 },
+    bytes: { title: "RPC data per run (KiB)", limit: runs.limits.bytes, scale: 1 / 1024 },
   };
   // A limit that is further away than the runs are high would press them to the ground.
   const FAR = 2;
@@ -102,7 +102,7 @@ const drawCharts = (test, runs) => {
     );
     if (reach !== null && !isNear) {
       const note = document.createElement("p");
-      note.textContent = `The limit, ${spaced(reach)}, is off the chart.`;
+      note.textContent = `The test's limit (${spaced(reach)}) is too high to show in this chart.`;
       box.append(note);
     }
     new ResizeObserver(() => chart.setSize({ width: width(), height: 190 })).observe(box);

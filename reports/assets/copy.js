@@ -7,11 +7,11 @@
       try {
         await navigator.clipboard.writeText(code.textContent);
         button.textContent = "Copied";
-        say("The command is copied.");
+        say("The command was copied to the clipboard.");
       } catch {
         getSelection().selectAllChildren(code);
-        button.textContent = "Selected: press Ctrl-C";
-        say("The command is selected.");
+        button.textContent = "Press Ctrl-C to copy";
+        say("The command is selected. Press Ctrl-C to copy it.");
       }
       setTimeout(() => { button.textContent = "Copy the command"; }, 3000);
     });

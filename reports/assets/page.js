@@ -45,11 +45,11 @@
   const words = (of, i) => {
     const outcome = of.passed[i]
       ? of.slow[i]
-        ? "passed, close to a limit"
+        ? "passed, but close to the limit on time, RPCs or bytes"
         : "passed"
       : of.failure[i] === null
         ? "failed"
-        : `failed (failure ${of.failure[i] + 1} above)`;
+        : `failed (see failure ${of.failure[i] + 1} above)`;
     return [
       `run ${of.iteration[i] + 1}`,
       outcome,

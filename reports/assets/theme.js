@@ -10,7 +10,7 @@
     const theme = order[now];
     if (theme === "system") delete document.documentElement.dataset.theme;
     else document.documentElement.dataset.theme = theme;
-    button.textContent = `Colours: ${theme}`;
+    button.textContent = `Theme: ${theme}`;
     tell();
   });
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", tell);

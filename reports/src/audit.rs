@@ -129,11 +129,13 @@ pub(crate) fn few_iterations_note<'a>(
 ) -> Option<String> {
     let detections = bugs.flat_map(|bug| &bug.by_suite).filter_map(|result| result.detection);
     let fewest = detections.map(|detection| detection.iterations).min()?;
-    let reason = "a bug that is certain to be caught is not run again, a test that hangs is given \
-               up, and suites on the real clock run less often";
     (fewest < planned).then(|| {
         let iterations = plural(fewest, "iteration");
-        format!("Some of these figures are based on only {iterations}: {reason}.")
+        format!(
+            "Some of these numbers are based on only {iterations}. The audit stops early if a bug \
+             is clearly caught, or if a test keeps hanging. Suites on the real clock also run \
+             fewer iterations."
+        )
     })
 }
 

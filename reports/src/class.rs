@@ -335,7 +335,10 @@ impl Class {
         let class: Self = harmless::from_json(&text, &["path", "reports", "line"])
             .map_err(|error| file.invalid(error))?;
         if class.schema != SCHEMA {
-            return Err(file.invalid(format!("its schema is {:?}, not {SCHEMA:?}", class.schema)));
+            return Err(file.invalid(format!(
+                "the file has the schema {:?}, but this grader expects {SCHEMA:?}",
+                class.schema
+            )));
         }
         Ok(class)
     }

@@ -15,7 +15,7 @@ use crate::visible::{HIDDEN_ROW, remark_rows};
 /// The output format that the flag `--classroom50` selects.
 pub const FORMAT: Format = Format {
     name: "classroom50",
-    help: "Write a result for Classroom 50; if the submission does not build, it says why",
+    help: "Write a result for Classroom 50, even if the build fails",
     render: |report, options| {
         let rows = all_rows(report, options.points.scheme, &|id| options.is_hidden(id));
         serialize_results(options.assignment.expect(MISSING_ASSIGNMENT), Timestamp::now(), rows)
@@ -26,7 +26,8 @@ pub const FORMAT: Format = Format {
     }),
 };
 
-const MISSING_ASSIGNMENT: &str = "a result for Classroom 50 needs the assignment";
+const MISSING_ASSIGNMENT: &str =
+    "the assignment's details are required to write a Classroom 50 result";
 
 /// Name and version of the result schema of Classroom 50.
 pub const SCHEMA: &str = "classroom50/result/v1";
@@ -147,7 +148,7 @@ fn suite_rows(suite: &SuiteReport, scheme: &Scheme) -> Vec<TestRow> {
     let mut rows: Vec<TestRow> = suite.tests.iter().map(row).collect();
     if !all_integers {
         let all_passed = suite.tests.iter().all(TestReport::is_passed);
-        let output = "The points for all tests of this suite together.".to_owned();
+        let output = "This row shows the total points for all tests of this suite.".to_owned();
         let score = scheme.suite(&suite.into());
         rows.push(TestRow::new(
             format!("{} (points)", sanitize_line(&suite.id)),

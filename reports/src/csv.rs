@@ -7,7 +7,7 @@ use crate::plain_text::sanitize_and_truncate;
 /// The output format that the flag `--csv` selects.
 pub const FORMAT: Format = Format {
     name: "csv",
-    help: "Write one line per test, for a spreadsheet",
+    help: "Write CSV for a spreadsheet, with one row per test",
     render: |report, _| render(report),
     render_ungraded: None,
 };

@@ -11,8 +11,10 @@ use crate::units::plural;
 /// If the run is marked as [`is_disturbed`](protocol::RunOutcome::is_disturbed), the test's verdict
 /// is undetermined unless all other runs fail. An exploration still fails if any other run fails.
 pub fn undetermined(failure: &Failure) -> Failure {
-    let message =
-        protocol::cut(&format!("the machine may have disturbed the run: {}", failure.message));
+    let message = protocol::cut(&format!(
+        "a problem with the grading machine may have caused this failure: {}",
+        failure.message
+    ));
     let details = failure.details.clone();
     Failure { details, ..Failure::new(FailureKind::Undetermined, message) }
 }
@@ -24,6 +26,9 @@ impl Report {
         let tests = || self.tests().filter(|test| test.disturbed_runs > 0);
         let names = listed(&tests().map(|test| test.id.as_str()).collect::<Vec<_>>())?;
         let runs = plural(tests().map(|test| test.disturbed_runs).sum(), "failure");
-        Some(format!("{runs} did not repeat with the same seed, so the new result counts: {names}"))
+        Some(format!(
+            "{runs} did not repeat with the same seed, so the result of the retry is used. \
+             Affected tests: {names}"
+        ))
     }
 }

@@ -210,8 +210,8 @@ impl Violation {
 
     /// Describes the result of shrinking, for use as the heading of the run's history.
     ///
-    /// Example: "Shrunk from 61 events to 4, from 7 servers to 3, from 8.2 s to 1.5 s, in 512
-    /// attempts:"
+    /// Example: "Shrunk the failing scenario from 61 events to 4, from 7 servers to 3, and from
+    /// 8.2 s to 1.5 s, in 512 attempts:"
     pub fn shrinking(&self) -> String {
         let FailedRun { servers, events, until_s, .. } = &self.found;
         let size = |case: &FailedRun| {
@@ -220,23 +220,26 @@ impl Violation {
         };
         match (&self.shrunk, self.reproduced) {
             (Some(shrunk), _) => format!(
-                "Shrunk from {events} events to {}, from {servers} servers to {}, from {until_s} s \
-                 to {} s, in {}:",
+                "Shrunk the failing scenario from {events} events to {}, from {servers} servers to \
+                 {}, and from {until_s} s to {} s, in {}:",
                 shrunk.events,
                 shrunk.servers,
                 shrunk.until_s,
                 plural(self.tries, "attempt"),
             ),
             (None, Some(false)) => format!(
-                "When run again, it did not fail in the same way: the submission is not \
-                 deterministic, so the case could not be shrunk ({}):",
+                "The failure did not repeat in a second run, so the submission is not \
+                 deterministic and the scenario could not be shrunk. The original scenario ({}):",
                 size(&self.found)
             ),
             (None, Some(true)) => {
                 let tries = plural(self.tries, "attempt");
-                format!("Nothing smaller was found in {tries} ({}):", size(&self.found))
+                format!(
+                    "No smaller failing scenario was found in {tries}. The original scenario ({}):",
+                    size(&self.found)
+                )
             }
-            (None, None) => format!("As it was found ({}):", size(&self.found)),
+            (None, None) => format!("The failing scenario ({}):", size(&self.found)),
         }
     }
 }

@@ -52,9 +52,10 @@ pub fn annotations(report: &Report, root: &Path) -> String {
     errors.extend(failed.map(|(suite, test)| test_annotation("error", suite, test, root)));
     let mut warnings: Vec<String> = not_run_warning(report).into_iter().collect();
     let unobserved = report.unobserved();
-    warnings.extend(
-        unobserved.map(|message| annotation("warning", &[("title", "not checked")], &message)),
-    );
+    warnings
+        .extend(unobserved.map(|message| {
+            annotation("warning", &[("title", "properties not checked")], &message)
+        }));
     warnings.extend(uncertain.map(|(suite, test)| test_annotation("warning", suite, test, root)));
     limit_annotations("error", errors) + &limit_annotations("warning", warnings)
 }
@@ -63,7 +64,7 @@ pub fn annotations(report: &Report, root: &Path) -> String {
 /// tests. One warning is enough, because the cause concerns the whole session.
 fn not_run_warning(report: &Report) -> Option<String> {
     let tests = report.totals.not_run;
-    let message = format!("No run finished for {}.", plural(tests, "test"));
+    let message = format!("{} had no finished run.", plural(tests, "test"));
     (tests > 0).then(|| annotation("warning", &[("title", NOT_RUN)], &message))
 }
 
@@ -106,8 +107,11 @@ fn limit_annotations(kind: &str, mut lines: Vec<String>) -> String {
     let excess = lines.len().saturating_sub(MAX_ANNOTATIONS);
     if excess > 0 {
         lines.truncate(MAX_ANNOTATIONS - 1);
-        let message = format!("{}: see the summary", plural(excess as u64 + 1, "more test"));
-        lines.push(annotation(kind, &[("title", "and more")], &message));
+        let message = format!(
+            "{} not shown here. See the job summary for the full list.",
+            plural(excess as u64 + 1, "more test")
+        );
+        lines.push(annotation(kind, &[("title", "more results")], &message));
     }
     lines.concat()
 }
@@ -171,7 +175,10 @@ mod tests {
         let text = limit_annotations("error", lines);
         assert_eq!(text.lines().count(), MAX_ANNOTATIONS);
         assert!(
-            text.ends_with("::error title=and more::3 more tests: see the summary\n"),
+            text.ends_with(
+                "::error title=more results::3 more tests not shown here. See the job summary for \
+                 the full list.\n"
+            ),
             "{text}"
         );
     }

@@ -17,7 +17,7 @@ use crate::visible::{HIDDEN_ROW, remark_rows};
 /// The output format that the flag `--github-classroom` selects.
 pub const FORMAT: Format = Format {
     name: "github-classroom",
-    help: "Write a result for the reporter of the retired GitHub Classroom",
+    help: "Write a result for GitHub Classroom (a retired service)",
     render: |report, options| {
         render_with_hidden(report, options.points.scheme, &|id| options.is_hidden(id))
     },

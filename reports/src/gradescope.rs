@@ -24,7 +24,7 @@ use crate::visible::without;
 /// The output format that the flag `--gradescope` selects.
 pub const FORMAT: Format = Format {
     name: "gradescope",
-    help: "Write results.json for Gradescope; if the submission does not build, it says why",
+    help: "Write results.json for Gradescope, even if the build fails",
     render: |report, options| render(report, options.points),
     render_ungraded: Some(|ungraded| render_failure(ungraded.reason, ungraded.details)),
 };
@@ -316,12 +316,20 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
         report.tests().any(|test| (options.visibility)(&test.id) != Visibility::Visible);
     let mut lines = if has_hidden_tests {
         let note = score_adjustment(report).map(|adjusted| format!("note: {}", adjusted.why));
-        [format!("Some tests are hidden. Seed {}.", report.seed)].into_iter().chain(note).collect()
+        [format!(
+            "Some tests are hidden, so their results are not shown. The random seed was {}.",
+            report.seed
+        )]
+        .into_iter()
+        .chain(note)
+        .collect()
     } else {
         totals_lines(report, score)
     };
     if report.interrupted {
-        lines.push("Not all runs were made: the grader was interrupted.".to_owned());
+        lines.push(
+            "The grader was interrupted, so some planned runs were not completed.".to_owned(),
+        );
     }
     let hidden = |id: &str| (options.visibility)(id) != Visibility::Visible;
     lines.extend(without(report, hidden).labelled_remarks());
@@ -344,8 +352,8 @@ fn totals_lines(report: &Report, score: Score) -> Vec<String> {
     ];
     lines.extend(score::story(report).into_iter().skip(1));
     if totals.flaky > 0 {
-        let hint = "A flaky test failed in only some of its runs. That is a bug, \
-                     too: it shows only with certain timing.";
+        let hint = "A flaky test passed in some runs and failed in others. This means that the \
+                    code has a bug that appears only with certain timing.";
         lines.push(hint.to_owned());
     }
     lines

@@ -40,7 +40,10 @@ impl Rate {
     ///
     /// Panics if `failed` is greater than `runs`.
     pub fn of(failed: u64, runs: u64) -> Option<Self> {
-        assert!(failed <= runs, "{failed} failed runs of {runs}");
+        assert!(
+            failed <= runs,
+            "the number of failed runs ({failed}) exceeds the number of runs ({runs})"
+        );
         if runs == 0 {
             return None;
         }

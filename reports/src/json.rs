@@ -24,8 +24,7 @@ use crate::verdict::PropertyVerdict;
 /// The output format that the flag `--json` selects.
 pub const FORMAT: Format = Format {
     name: "json",
-    help: "Write the report as JSON to this file. For this and the following options, - means \
-           standard output, and messages then go to standard error",
+    help: "Write the full report as JSON",
     render: |report, _| render(report),
     render_ungraded: None,
 };
@@ -82,20 +81,25 @@ impl Report {
         let file = StoredFile { kind: "report", path };
         let text = read_report_bytes(path).map_err(|error| file.unreadable(error))?;
         let mut json: serde_json::Value = serde_json::from_slice(&text)
-            .map_err(|error| file.invalid(format!("it is not JSON ({error})")))?;
+            .map_err(|error| file.invalid(format!("the file is not valid JSON ({error})")))?;
         let Some(schema) = json.get("schema").and_then(|schema| schema.as_str()) else {
-            return Err(file.invalid(format!("it has no \"schema\": \"{}\"", schema_id())));
+            return Err(file.invalid(format!(
+                "the file does not contain the field `\"schema\": \"{}\"`",
+                schema_id()
+            )));
         };
         match file.parse_version(schema, SCHEMA_NAME, SCHEMA_VERSION)? {
             Some(SCHEMA_VERSION) => {}
             None if schema == exploration::SCHEMA => {
-                let hint = "it is an exploration; run one of the replay commands in it";
+                let hint = "the file contains the results of `grader explore`. To reproduce a \
+                            failure, run one of the replay commands in the file";
                 return Err(file.invalid(hint));
             }
             _ => {
-                return Err(
-                    file.invalid(format!("its schema is {schema:?}, not {:?}", schema_id()))
-                );
+                return Err(file.invalid(format!(
+                    "the file has the schema {schema:?}, but this grader expects {:?}",
+                    schema_id()
+                )));
             }
         }
         harmless::clean_json(&mut json, &PATH_FIELDS);
@@ -110,20 +114,27 @@ impl Report {
 fn find_inconsistency(test: &TestReport) -> Option<String> {
     let TestReport { id, runs, failed, failures, properties, .. } = test;
     if failed > runs {
-        return Some(format!("{id} has {failed} failed runs of {runs}"));
+        return Some(format!(
+            "test `{id}` has {failed} failed runs, but only {runs} runs in total"
+        ));
     }
     for PropertyReport { property, standing, held, not_observed, violated, .. } in properties {
         if *standing != PropertyVerdict::of(*held, *not_observed, *violated) {
             return Some(format!(
-                "{id} has {property:?} as {standing}, but of its runs {held} held, {not_observed} \
-                 did not observe, {violated} violated it"
+                "in test `{id}`, the property {property:?} has the result `{standing}`, which does \
+                 not match its run counts ({held} held, {not_observed} not observed, {violated} \
+                 violated)"
             ));
         }
     }
     let last = test.sampled_runs.iter().filter_map(|run| run.failure).max()?;
     let groups = failures.len();
-    (last >= groups)
-        .then(|| format!("{id} has a run of failure {last}, but only {groups} failures"))
+    (last >= groups).then(|| {
+        format!(
+            "a run of test `{id}` refers to the failure at index {last}, but the test has only \
+             {groups} failures"
+        )
+    })
 }
 
 /// A JSON formatter that indents by two spaces per level, but writes each deeply nested object (a

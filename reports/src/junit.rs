@@ -23,7 +23,7 @@ use crate::verdict::TestVerdict;
 /// The output format that the flag `--junit` selects.
 pub const FORMAT: Format = Format {
     name: "junit",
-    help: "Write JUnit XML, for Jenkins, GitLab and others",
+    help: "Write JUnit XML for CI services such as Jenkins and GitLab",
     render: |report, options| render(report, options.flaky),
     render_ungraded: None,
 };

@@ -17,7 +17,7 @@ use crate::verdict::TestVerdict;
 /// The output format that the flag `--markdown` selects.
 pub const FORMAT: Format = Format {
     name: "markdown",
-    help: "Write Markdown, for a comment or a wiki",
+    help: "Write the report as Markdown, for a comment or a wiki page",
     render: |report, _| render(report, MAX_FILE_BYTES),
     render_ungraded: None,
 };
@@ -67,7 +67,7 @@ pub fn render(report: &Report, max_bytes: usize) -> String {
     }
     if left_out > 0 {
         let _ =
-            write!(page, "\n{} left out to keep this page short.\n", plural(left_out, "failure"));
+            write!(page, "\n{} omitted to keep this page short.\n", plural(left_out, "failure"));
     }
     page
 }
@@ -94,7 +94,7 @@ fn heading(report: &Report) -> String {
         let _ = write!(text, "\n{}\n", escape_markdown(&line));
     }
     if report.interrupted {
-        text += "\n**Stopped early:** not all planned runs were made.\n";
+        text += "\n**Stopped early:** some planned runs were not completed.\n";
     }
     for (name, message) in plain_text::describe_overruns(report) {
         let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
@@ -118,7 +118,8 @@ fn verdict_symbol(verdict: TestVerdict) -> &'static str {
 
 fn suite_table(suite: &SuiteReport) -> String {
     let mut text = format!("\n### {} {}\n\n", code_span(&suite.id), escape_markdown(&suite.title));
-    text += "| test | verdict | passed | failure rate | time of a run |\n|---|---|---:|---|---:|\n";
+    text +=
+        "| test | verdict | runs passed | failure rate | time per run |\n|---|---|---:|---|---:|\n";
     for test in &suite.tests {
         let passed = match suite.evidence {
             Evidence::Runs if !test.is_unbuilt() => {
@@ -199,7 +200,9 @@ fn render_failure(
     lines.extend(plain_text::output_lines(failure));
     text += &code_block(&lines, "text");
     if let Some(replay) = plain_text::replay_command(suite, failure) {
+        let note = crate::replay::options_note(&replay);
         text += &code_block(&[replay], "console");
+        text.extend(note.map(|note| format!("\n{note}\n")));
     }
     text
 }

@@ -56,7 +56,10 @@ impl Parts {
                 let other = part.plan(&other_line)?;
                 terms::check(path, &plan_terms(&other), &plan_terms(&plan))?;
                 if other != plan {
-                    return Err(PartError::mismatch(path, "its tests or limits differ"));
+                    return Err(PartError::mismatch(
+                        path,
+                        "this file and the first shard file have different tests or limits",
+                    ));
                 }
             }
             origins.add_shard(part.shard, path)?;
@@ -92,7 +95,10 @@ impl Parts {
                 match aggregate_next_part(&mut aggregate, lines)? {
                     Some(mut end) => {
                         if end.interrupted {
-                            let note = format!("shard {} ended early", part.shard);
+                            let note = format!(
+                                "shard {} stopped before all its runs were completed",
+                                part.shard
+                            );
                             end.subjects.push(Note::new(&note, Subject::Session));
                             end.notes.push(note);
                         }
@@ -205,9 +211,10 @@ impl PlannedRuns {
             let runs = |test| seen.range((test, 0)..=(test, u64::MAX)).count() as u64;
             let mut planned = end.planned.iter().filter(|(test, _)| !end.given_up.contains(test));
             planned.find_map(|(test, planned)| match self.tests.get(test) {
-                Some((SuiteKind::Runs, _, number)) if runs(*number) < *planned => {
-                    Some(format!("has {} of the {planned} runs of `{test}`", runs(*number)))
-                }
+                Some((SuiteKind::Runs, _, number)) if runs(*number) < *planned => Some(format!(
+                    "the file contains only {} of the {planned} planned runs of test `{test}`",
+                    runs(*number)
+                )),
                 _ => None,
             })
         };
@@ -227,7 +234,7 @@ impl PlannedRuns {
                     problem.map_or(Ok(line), |reason| Err(lines.damaged(&reason)))
                 }
                 Some(Line::End(end)) if !end.interrupted => match missing_runs(&seen, end) {
-                    Some(reason) => Err(part.error(&format!("is damaged: it {reason}"))),
+                    Some(reason) => Err(part.error(&format!("is damaged: {reason}"))),
                     None => Ok(line),
                 },
                 Some(Line::End(_)) | None => Ok(line),
@@ -252,23 +259,23 @@ impl PlannedRuns {
     ) -> Option<String> {
         let run = iteration.unwrap_or(0);
         let reason = match self.tests.get(test) {
-            None => "is not in the plan",
+            None => "belongs to a test that was not selected for this session",
             Some((SuiteKind::Runs, position, _))
                 if !shard.has(*position, run) || run >= self.count =>
             {
-                "belongs to another shard"
+                "does not belong to this shard"
             }
             Some((kind, ..)) if (*kind == SuiteKind::Reads) != iteration.is_none() => {
-                "is of the wrong kind"
+                "has the wrong kind of result (test run or source code check)"
             }
             Some((kind, _, number))
                 if !seen.insert((*number, run)) && *kind != SuiteKind::Explores =>
             {
-                "was there before"
+                "appears twice in the file"
             }
             Some(_) => return None,
         };
-        Some(format!("run {run} of `{test}` {reason}"))
+        Some(format!("run {run} of test `{test}` {reason}"))
     }
 
     /// Copies the planned number of scenarios of each exploration test into `aggregate`. A single

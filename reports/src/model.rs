@@ -207,7 +207,7 @@ impl<'de> Deserialize<'de> for Seed {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let digits = String::deserialize(deserializer)?;
         let seed = digits.parse().map_err(|_| {
-            D::Error::custom(format!("seed {digits:?} is not a number from 0 to 2^64-1"))
+            D::Error::custom(format!("the seed {digits:?} is not an integer from 0 to 2^64-1"))
         })?;
         Ok(Self(seed))
     }

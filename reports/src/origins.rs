@@ -18,7 +18,13 @@ impl<K: Ord> Origins<K> {
     /// Returns an error if the item was already recorded.
     pub fn add(&mut self, key: K, name: &str, file: &Path) -> Result<(), PartError> {
         let Some(first) = self.0.insert(key, file.to_owned()) else { return Ok(()) };
-        Err(PartError::new(file, format!("has {name}, which {} has already", first.display())))
+        Err(PartError::new(
+            file,
+            format!(
+                "contains {name}, but `{}` also contains {name}. Pass only one of these two files",
+                first.display()
+            ),
+        ))
     }
 }
 
@@ -30,7 +36,10 @@ impl Origins<Shard> {
     /// from the recorded shards.
     pub fn add_shard(&mut self, shard: Shard, file: &Path) -> Result<(), PartError> {
         if let Some(other) = self.0.keys().next().filter(|other| other.of() != shard.of()) {
-            let reason = format!("it is shard {shard}, and there is one of {}", other.of());
+            let reason = format!(
+                "the file contains shard {shard}, but another file is from a split into {} shards",
+                other.of()
+            );
             return Err(PartError::mismatch(file, &reason));
         }
         self.add(shard, &format!("shard {shard}"), file)

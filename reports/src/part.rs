@@ -256,7 +256,7 @@ pub struct Lines {
 /// The error for a file that cannot be read as a part file, or that is incompatible with the other
 /// merged files.
 #[derive(Debug, Error)]
-#[error("{} {why}", path.display())]
+#[error("`{}` {why}", path.display())]
 pub struct PartError {
     /// Path of the file that caused the error.
     pub path: PathBuf,
@@ -274,7 +274,14 @@ impl PartError {
 
     /// Creates the error for a file that is incompatible with the other files of a merge.
     pub(crate) fn mismatch(file: &Path, reason: &str) -> Self {
-        Self::new(file, format!("was made in another way: {reason}"))
+        Self::new(
+            file,
+            format!(
+                "cannot be merged, because it was created with different inputs: {reason}. Use the \
+                 same seed, options, code and grader version for every shard. For an audit or an \
+                 exploration, also pass the same options when you merge"
+            ),
+        )
     }
 }
 
@@ -295,10 +302,17 @@ impl Part {
         let mut reader = BufReader::new(File::open(path).map_err(read_error)?);
         let head = read_line(&mut reader).map_err(read_error)?.unwrap_or_default();
         let Head { schema, shard, session } = from_json(&head).map_err(|_| {
-            error("is no part of a session: `grader run --shard` writes them".to_owned())
+            error(
+                "is not a shard file. Pass the files that `grader run --shard` writes, such as \
+                 `part-1-of-2.jsonl`"
+                    .to_owned(),
+            )
         })?;
         if schema != SCHEMA {
-            return Err(error(format!("has the schema {schema}, and this version reads {SCHEMA}")));
+            return Err(error(format!(
+                "has the schema `{schema}`, but this grader can only read `{SCHEMA}`. Use the same \
+                 grader version for the shards and for the merge"
+            )));
         }
         let plan = read_line(&mut reader).map_err(read_error)?.unwrap_or_default();
         let body_offset = (head.len() + plan.len()) as u64 + 2;
@@ -310,7 +324,7 @@ impl Part {
     /// # Errors
     /// Returns an error if the line is not a valid plan.
     pub fn plan(&self, line: &[u8]) -> Result<Plan, PartError> {
-        from_json(line).map_err(|reason| self.error(&format!("is damaged in line 2: {reason}")))
+        from_json(line).map_err(|reason| self.error(&format!("is damaged at line 2: {reason}")))
     }
 
     /// Reopens the file, and returns a reader for the lines after the head and the plan.
@@ -366,7 +380,7 @@ impl Lines {
 
     /// Creates an error that reports the most recently read line as damaged.
     pub fn damaged(&self, why: &str) -> PartError {
-        self.error(format!("is damaged in line {}: {why}", self.line_count))
+        self.error(format!("is damaged at line {}: {why}", self.line_count))
     }
 
     fn error(&self, why: String) -> PartError {
@@ -392,7 +406,7 @@ fn read_line(reader: &mut BufReader<File>) -> io::Result<Option<Vec<u8>>> {
     match line.pop() {
         Some(b'\n') => Ok(Some(line)),
         Some(_) if line.len() as u64 + 1 == MAX_LINE_BYTES => {
-            Err(io::Error::other("it has a line that is too long"))
+            Err(io::Error::other("a line in the file is too long"))
         }
         _ => Ok(None),
     }

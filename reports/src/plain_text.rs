@@ -26,7 +26,7 @@ pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: u
     let omitted = test.failures.len().saturating_sub(MAX_FAILURES_SHOWN) as u64;
     if omitted > 0 || test.unlisted_failures > 0 {
         lines.push(String::new());
-        lines.push("It also failed in other ways.".to_owned());
+        lines.push("This test also had other failures, which are not shown here.".to_owned());
     }
     for warning in &test.warnings {
         let runs = plural(warning.runs, "run");
@@ -42,13 +42,16 @@ pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: u
 /// Returns the "not checked" line, which names the properties that could not be observed in `test`
 /// and gives the reason. Returns `None` if there are no such properties.
 pub(crate) fn unobserved_line(test: &TestReport) -> Option<String> {
-    crate::unobserved::describe(test.properties.iter()).map(|text| format!("not checked: {text}"))
+    crate::unobserved::describe(test.properties.iter())
+        .map(|text| format!("properties not checked: {text}"))
 }
 
 /// Describes the outcome of a test in a sentence, such as "Passed in 50 runs."
 pub(crate) fn describe_outcome(suite: &SuiteReport, test: &TestReport) -> String {
     match suite.evidence {
-        Evidence::Runs if test.is_unbuilt() => "Failed: its lab does not build.".to_owned(),
+        Evidence::Runs if test.is_unbuilt() => {
+            "Failed: the code for this lab does not build.".to_owned()
+        }
         Evidence::Runs => describe_runs(test),
         Evidence::Sources => describe_source_check(test),
     }
@@ -59,7 +62,7 @@ fn describe_source_check(test: &TestReport) -> String {
     match test.verdict {
         TestVerdict::Pass => "Passed.".to_owned(),
         _ if test.is_not_run() => "Not checked.".to_owned(),
-        TestVerdict::Undetermined => "Not checked: the grader itself failed.".to_owned(),
+        TestVerdict::Undetermined => "Not checked: the grader had an internal error.".to_owned(),
         _ => "Failed.".to_owned(),
     }
 }
@@ -68,9 +71,9 @@ fn describe_runs(test: &TestReport) -> String {
     let outcome = describe_verdict(test);
     let outcome = match test.not_made() {
         0 => outcome,
-        _ if test.is_not_run() => "Not run: no run finished.".to_owned(),
-        1 => format!("{outcome} 1 planned run was not made."),
-        missing => format!("{outcome} {} planned runs were not made.", count(missing)),
+        _ if test.is_not_run() => "Not run: no run of this test finished.".to_owned(),
+        1 => format!("{outcome} 1 planned run was not completed."),
+        missing => format!("{outcome} {} planned runs were not completed.", count(missing)),
     };
     [outcome].into_iter().chain(test.describe_second_opinion()).collect::<Vec<_>>().join(" ")
 }
@@ -85,14 +88,17 @@ fn describe_verdict(test: &TestReport) -> String {
         }
         TestVerdict::Fail => format!("Failed in {runs}."),
         TestVerdict::NotImplemented if test.runs == 0 => {
-            "Not implemented: the submission leaves this out.".to_owned()
+            "Not implemented: the submission does not provide the API that this test needs."
+                .to_owned()
         }
         TestVerdict::NotImplemented => "Not implemented yet.".to_owned(),
         TestVerdict::Undetermined if test.lacks_verdicts() => {
-            "Undetermined: its runs could not be judged. Tell your instructor.".to_owned()
+            "Undetermined: the grader could not decide whether this test passed. Tell your \
+             instructor."
+                .to_owned()
         }
         TestVerdict::Undetermined => {
-            "Undetermined: the grader itself failed. Tell your instructor.".to_owned()
+            "Undetermined: the grader had an internal error. Tell your instructor.".to_owned()
         }
     }
 }
@@ -118,6 +124,8 @@ fn append_failure(
     // Put the replay command before the details, because long details may be truncated.
     let line = self::replay_command(suite, failure);
     lines.extend(line.iter().map(|line| format!("  replay  {line}")));
+    let note = line.as_deref().and_then(replay::options_note);
+    lines.extend(note.map(|note| format!("          {note}")));
     let shrink = line.as_deref().and_then(replay::shrink_command);
     lines.extend(shrink.map(|line| format!("  shrink  {line}")));
     let details = failure.details.iter().take(MAX_DETAIL_LINES);
@@ -128,7 +136,7 @@ fn append_failure(
 /// Returns a heading, followed by the last lines that the failed run printed. Returns no lines if
 /// the run printed nothing.
 pub(crate) fn output_lines(failure: &FailureGroup) -> impl Iterator<Item = String> {
-    let heading = (!failure.output.is_empty()).then(|| "its last output:".to_owned());
+    let heading = (!failure.output.is_empty()).then(|| "last lines of output:".to_owned());
     heading.into_iter().chain(failure.output.iter().map(|line| format!("> {line}")))
 }
 
@@ -147,8 +155,11 @@ pub(crate) fn describe_overruns(report: &Report) -> Vec<(String, String)> {
         let IterationReport { name, suites, limit_s, ended, over, .. } = group;
         let iterations = plural(*ended, "iteration");
         let (over, limit, suites) = (count(*over), duration(*limit_s), suites.join(", "));
-        let message = format!("{over} of {iterations} of {suites} took longer than {limit}.");
-        (plain(&format!("time limit of {name} as a whole")), plain(&message))
+        let message = format!(
+            "Running all tests of {suites} once took longer than the limit of {limit} in {over} of \
+             {iterations}."
+        );
+        (plain(&format!("total time limit of {name}")), plain(&message))
     };
     exceeded.map(describe).collect()
 }
@@ -175,5 +186,5 @@ pub(crate) fn sanitize_and_truncate(text: &str, max_chars: usize) -> String {
         Some((end, _)) => end,
     };
     let end = sanitized[..end].rfind('\n').unwrap_or(end);
-    format!("{}\n… (cut)", &sanitized[..end])
+    format!("{}\n… (truncated)", &sanitized[..end])
 }

@@ -47,17 +47,21 @@ pub enum Subject {
 }
 
 /// Prefix of the note that lists the submitted files that were replaced by the course's versions.
-pub const REPLACED: &str = "the course's files are used in place of changed ones";
+pub const REPLACED: &str =
+    "changes to these files were ignored, because the grader uses the course's versions";
 /// Prefix of the note that lists the submitted files that were ignored. See also [`REPLACED`].
-pub const LEFT_OUT: &str = "files that are not the course's are left out";
+pub const LEFT_OUT: &str =
+    "these submitted files were ignored, because they are not among the course's files";
 
 /// Prefix of the warning about a lock that bypasses the runtime.
 #[doc(hidden)]
-pub const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
+pub const UNSEEN_LOCK: &str = "the tests cannot search for race conditions around this lock, \
+    because the simulator cannot see the lock";
 
 /// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
 /// prefix `note: `, which a note has when it follows compiler errors.
-#[deprecated = "it reads the wording of old releases; use `Report::subjects`"]
+#[deprecated = "this function only recognizes the note texts of old releases. Use \
+                `Report::subjects` instead"]
 pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     legacy::file_notes(lines)
 }
@@ -148,11 +152,17 @@ impl Report {
             listed(&tests.iter().map(|test| test.id.as_str()).collect::<Vec<_>>())
         };
         let hung = names(&hung).map(|tests| {
-            let reason = "several runs hung and none passed, so fewer runs were made";
-            format!("given up, because {reason}: {tests}")
+            format!(
+                "these tests were stopped early, because several runs hung and no run passed: \
+                 {tests}"
+            )
         });
-        let not_run = names(&not_run)
-            .map(|tests| format!("not run, because many runs hung and none passed: {tests}"));
+        let not_run = names(&not_run).map(|tests| {
+            format!(
+                "these tests were not run, because many runs of other tests hung and no run \
+                 passed: {tests}"
+            )
+        });
         let parts: Vec<String> = [hung, not_run].into_iter().flatten().collect();
         (!parts.is_empty()).then(|| parts.join("; "))
     }

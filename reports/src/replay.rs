@@ -25,6 +25,9 @@ pub const COMMAND: &str = "grader";
 #[doc(hidden)]
 pub const WAS: &str = "--was";
 
+/// Explains the options of a replay command to a reader who sees the command for the first time.
+const OPTIONS_NOTE: &str = "(--was identifies this failure; the other options select the run)";
+
 /// Relative path of the course's settings file in the starter code. The path is the same in every
 /// student's folder.
 #[doc(hidden)]
@@ -86,6 +89,11 @@ pub fn within(line: &str, folder: &std::path::Path) -> String {
         words.drain(index..index + 2);
     }
     self::line(words)
+}
+
+/// Returns the note to print below the command `line`, or `None` if `line` has no `--was` option.
+pub(crate) fn options_note(line: &str) -> Option<&'static str> {
+    line.split(' ').any(|word| word == WAS).then_some(OPTIONS_NOTE)
 }
 
 /// Records in the command's `--was` value that `failed` of `runs` runs had this failure. Does

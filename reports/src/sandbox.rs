@@ -49,26 +49,31 @@ impl Sandbox {
         self.mode != "off" && self.missing().next().is_none()
     }
 
-    /// Describes the sandbox in one line, such as `confined: 8 protections, all in force`.
+    /// Describes the sandbox in one line, such as `sandbox on: 8 protections, all active`.
     pub fn words(&self) -> String {
         let missing: Vec<String> = self.missing().map(Protection::describe_absence).collect();
         let protections = plural(self.protections.len() as u64, "protection");
         let confined = match missing[..] {
             _ if self.mode == "off" => {
-                "not confined: the submission had all rights of the user who started this"
+                "sandbox off: the submission ran with all permissions of the user who started the \
+                 grader"
                     .to_owned()
             }
-            [] => format!("confined: {protections}, all in force"),
-            _ => format!("confined only in part: {}", missing.join("; ")),
+            [] => format!("sandbox on: {protections}, all active"),
+            _ => format!("sandbox incomplete, missing protections: {}", missing.join("; ")),
         };
-        self.isolation.map_or(confined.clone(), |mode| format!("{confined}; runs {}", mode.words()))
+        self.isolation
+            .map_or(confined.clone(), |mode| format!("{confined}; the tests ran {}", mode.words()))
     }
 
     /// Returns a remark if servers shared a process in some runs, which would allow a submission to
     /// forge a pass. Returns `None` if the isolation was full or is not recorded.
     pub fn shared_process(&self) -> Option<String> {
         let isolation = self.isolation.filter(|mode| *mode != Isolation::Full)?;
-        Some(format!("runs were made {}; a grade needs --isolation full", isolation.words()))
+        Some(format!(
+            "the tests ran {}. For grading, add `--isolation full` (one process per server)",
+            isolation.words()
+        ))
     }
 }
 
@@ -83,10 +88,10 @@ impl Protection {
         Self { name: name.into(), in_force: by.is_some(), by, why_not }
     }
 
-    /// Describes an inactive protection in the form `no network (reason)`.
+    /// Describes an inactive protection in the form `network (reason)`.
     fn describe_absence(&self) -> String {
         let reason =
             self.why_not.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
-        format!("no {}{reason}", self.name)
+        format!("{}{reason}", self.name)
     }
 }

@@ -27,9 +27,9 @@ pub(crate) const FLAKY_RULE_PATTERN: &str = "^(all-or-nothing|proportional|at-le
 pub(crate) const UTC_TIMESTAMP_PATTERN: &str = r"^-?\d{4,6}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$";
 
 /// Description of the `schema` field, which every JSON format contains.
-const SCHEMA_FIELD_DESCRIPTION: &str = "Name and version of this schema. Within a version fields \
-                       may be added, so a reader should ignore those that it does not know. None \
-                       is removed, renamed or changes its meaning.";
+const SCHEMA_FIELD_DESCRIPTION: &str = "Name and version of this schema. New fields may be added \
+    within a version, so programs should ignore unknown fields. Existing fields are never removed \
+    or renamed, and keep their meaning.";
 
 #[test]
 fn the_files_follow_from_the_types() {

@@ -40,7 +40,10 @@ impl fmt::Display for Flaky {
 
 /// The error for a string that is not a valid scoring rule for flaky tests.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("expected `all-or-nothing`, `proportional` or `at-least N` (runs), not {0:?}")]
+#[error(
+    "expected `all-or-nothing`, `proportional` or `at-least N` (N is the number of runs that must \
+     pass), but found {0:?}"
+)]
 pub struct UnknownRule(String);
 
 impl FromStr for Flaky {
@@ -152,7 +155,7 @@ pub struct Adjusted {
 impl fmt::Display for Adjusted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.points {
-            Some(points) => write!(f, "{points} points count: {}", self.why),
+            Some(points) => write!(f, "adjusted to {points} points: {}", self.why),
             None => f.write_str(&self.why),
         }
     }
@@ -243,9 +246,13 @@ impl Flaky {
     /// Describes the condition under which a flaky test earns its points.
     fn describe_condition(self) -> String {
         match self {
-            Self::AllOrNothing => "every run must pass".to_owned(),
-            Self::Proportional => "points are in proportion to the runs that passed".to_owned(),
-            Self::AtLeast(runs) => format!("{} must pass", plural(runs, "run")),
+            Self::AllOrNothing => "a test earns points only if every run passes".to_owned(),
+            Self::Proportional => {
+                "a test earns points in proportion to the runs that passed".to_owned()
+            }
+            Self::AtLeast(runs) => {
+                format!("a test earns points only if it passes in at least {}", plural(runs, "run"))
+            }
         }
     }
 }
@@ -259,7 +266,11 @@ pub fn story(report: &Report) -> Vec<String> {
     else {
         return Vec::new();
     };
-    let suffix = if *partial { " for the tests shown; others give points, too" } else { "" };
+    let suffix = if *partial {
+        " for the tests shown (other tests also count toward the grade)"
+    } else {
+        ""
+    };
     let mut lines = vec![format!("{points} of {max_points} points{suffix}")];
     lines.extend(adjusted.as_ref().map(Adjusted::to_string));
     lines.extend(explain_lost_points(report, *flaky));
@@ -275,8 +286,11 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
         test.verdict == TestVerdict::Flaky && score.points < score.of
     };
     if let n_tests @ 1.. = scored.iter().filter(lost_points).count() as u64 {
-        let effect =
-            if flaky == Flaky::Proportional { "gave fewer points" } else { "gave no points" };
+        let effect = if flaky == Flaky::Proportional {
+            "earned only partial points"
+        } else {
+            "earned no points"
+        };
         let tests = plural(n_tests, "flaky test");
         lines.push(format!("{tests} {effect}: {}", flaky.describe_condition()));
     }
@@ -285,7 +299,10 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
         && (1..required).contains(&planned)
     {
         let planned = plural(planned, "run");
-        lines.push(format!("{flaky}, but no test has more than {planned}, so all runs must pass"));
+        lines.push(format!(
+            "the rule for flaky tests is `{flaky}`, but no test has more than {planned}, so every \
+             run must pass"
+        ));
     }
     lines
 }
@@ -300,10 +317,9 @@ fn explain_passed_tests(scored: &[(TestCounts, Score)]) -> Vec<String> {
         reduced.partition(|(test, _)| test.unobserved && test.runs + test.errors >= test.planned);
     if let n_tests @ 1.. = withheld.len() as u64 {
         lines.push(format!(
-            "{} passed and {} no points, because the submission's own messages hide properties \
-             from the checkers",
+            "{} passed but earned no points, because the grader could not check some properties in \
+             the submission's custom messages",
             plural(n_tests, "test"),
-            if n_tests == 1 { "gives" } else { "give" },
         ));
     }
     let mut incomplete = incomplete.into_iter();
@@ -312,10 +328,9 @@ fn explain_passed_tests(scored: &[(TestCounts, Score)]) -> Vec<String> {
         let (id, finished, planned) =
             (&first.test, count(first.runs), plural(first.planned, "run"));
         lines.push(format!(
-            "{} passed and {} fewer points or none, because not all runs were made ({id}: \
-             {finished} of {planned})",
+            "{} passed but did not earn full points, because some planned runs were not completed \
+             (`{id}` completed {finished} of {planned})",
             plural(tests, "test"),
-            if tests == 1 { "gives" } else { "give" },
         ));
     }
     let has_points = scored.iter().any(|(_, score)| score.points > 0.0);
@@ -323,7 +338,7 @@ fn explain_passed_tests(scored: &[(TestCounts, Score)]) -> Vec<String> {
         && !has_points
     {
         let are = if n_tests == 1 { "is" } else { "are" };
-        lines.push(format!("{} passed and {are} worth no points", plural(n_tests, "test")));
+        lines.push(format!("{} passed but {are} worth 0 points", plural(n_tests, "test")));
     }
     lines
 }

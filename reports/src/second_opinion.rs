@@ -95,24 +95,36 @@ impl TestReport {
     pub(crate) fn describe_second_opinion(&self) -> Option<String> {
         let SecondOpinion { passed, failure, is_overruled } = self.second_opinion.as_ref()?;
         let runs = plural(*passed, "run");
-        let replaced =
-            format!("Only a second attempt passed in {}", plural(self.replaced_runs, "run"));
+        let replaced = format!(
+            "In {}, the first attempt failed and a second attempt passed",
+            plural(self.replaced_runs, "run")
+        );
         Some(match failure {
-            Some(message) => format!("On the real clock it fails, too: {}", sanitize_line(message)),
+            Some(message) => {
+                format!("The test also failed on the real clock: {}", sanitize_line(message))
+            }
             None if self.replaced_runs > 0 && *is_overruled => {
-                format!("{replaced}, and the first attempts count.")
+                format!("{replaced}. The grade uses the failed first attempts.")
             }
             None if self.replaced_runs > 0 && *passed == 0 => {
-                format!("{replaced}, and that result counts.")
+                format!("{replaced}. The grade uses the second attempts.")
             }
             None if self.replaced_runs > 0 => format!(
-                "{replaced}. On the real clock it passed in {runs} more, and that result counts."
+                "{replaced}. The test also passed {runs} on the real clock, so it is graded as \
+                 passed."
             ),
-            None if *passed == 0 => "No run on the real clock gave a verdict.".to_owned(),
-            None if *is_overruled => {
-                format!("On the real clock it passed in {runs}, but the simulated runs count.")
+            None if *passed == 0 => {
+                "The failure could not be confirmed, because no run on the real clock gave a \
+                 verdict."
+                    .to_owned()
             }
-            None => format!("On the real clock it passed in {runs}, and that result counts."),
+            None if *is_overruled => {
+                format!(
+                    "The test passed {runs} on the real clock, but the grade uses the simulated \
+                     runs."
+                )
+            }
+            None => format!("The test passed {runs} on the real clock, so it is graded as passed."),
         })
     }
 }
@@ -126,10 +138,13 @@ impl Report {
             Some(format!("{label}: {}", listed(&tests.collect::<Vec<_>>())?))
         };
         let remarks = [
-            remark(TestReport::is_disputed, "disputed, since only the simulated runs fail"),
+            remark(
+                TestReport::is_disputed,
+                "disputed, because these tests failed only in simulated runs",
+            ),
             remark(
                 TestReport::is_unconfirmed,
-                "not confirmed on the real clock, for lack of a run",
+                "not confirmed, because these tests have no result on the real clock",
             ),
         ];
         let remarks: Vec<String> = remarks.into_iter().flatten().collect();

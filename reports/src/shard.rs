@@ -112,7 +112,11 @@ impl From<Shard> for String {
 
 /// The error for a string that is not a valid shard, such as `9/8`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("expected a shard such as 2/8, the second of eight; {} at most", Shard::MOST)]
+#[error(
+    "expected a shard such as `2/8`, which means the second of 8 shards. The maximum number of \
+     shards is {}",
+    Shard::MOST
+)]
 pub struct NoShard;
 
 impl FromStr for Shard {

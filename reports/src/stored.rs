@@ -22,12 +22,12 @@ pub(crate) struct StoredFile<'a> {
 impl StoredFile<'_> {
     /// Creates the error for a file that cannot be read.
     pub(crate) fn unreadable(&self, reason: Unreadable) -> ReadError {
-        ReadError(format!("the {} {} {reason}", self.kind, self.path.display()))
+        ReadError(format!("the {} `{}` {reason}", self.kind, self.path.display()))
     }
 
     /// Creates the error for a file that is damaged or is not of the expected kind.
     pub(crate) fn invalid(&self, reason: impl Display) -> ReadError {
-        ReadError(format!("{} is not a {}: {reason}", self.path.display(), self.kind))
+        ReadError(format!("`{}` is not a valid {}: {reason}", self.path.display(), self.kind))
     }
 
     /// Parses the version number from a `schema` ID such as `lab-report/1`. Returns `None` if the
@@ -48,8 +48,8 @@ impl StoredFile<'_> {
         }
         let (path, kind) = (self.path.display(), self.kind);
         Err(ReadError(format!(
-            "{path} is a {kind} of schema {schema}, and this version reads up to {name}/{newest}: \
-             use a newer version"
+            "the {kind} `{path}` has the schema `{schema}`, but this grader can only read schemas \
+             up to `{name}/{newest}`. Use a newer version of the grader"
         )))
     }
 }

@@ -64,7 +64,11 @@ impl Table {
 
     /// Appends a row. Panics unless `cells` contains exactly one cell for each column.
     pub(crate) fn push_row(&mut self, cells: Vec<Cell>) {
-        assert_eq!(cells.len(), self.columns.len(), "one cell for each column");
+        assert_eq!(
+            cells.len(),
+            self.columns.len(),
+            "a table row must have exactly one cell for each column"
+        );
         self.rows.push(Row::Cells(cells));
     }
 

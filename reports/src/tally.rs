@@ -129,8 +129,11 @@ impl Aggregate {
     pub fn record_check(&mut self, check: SourceCheck) {
         match self.checks.get_mut(&check.test) {
             Some(result @ None) => *result = Some(check),
-            Some(Some(_)) => panic!("a second check of {:?}", check.test),
-            None => panic!("a check of {:?}, which is no selected test of the sources", check.test),
+            Some(Some(_)) => panic!("the source code check {:?} already has a result", check.test),
+            None => panic!(
+                "received a result for {:?}, which is not a selected source code check",
+                check.test
+            ),
         }
     }
 
@@ -259,7 +262,7 @@ impl Aggregate {
 fn tally_mut<'a>(tests: &'a mut BTreeMap<String, TestTally>, test: &str) -> &'a mut TestTally {
     match tests.get_mut(test) {
         Some(tally) => tally,
-        None => panic!("a run of {test:?}, which is not among the tests to run"),
+        None => panic!("received a run of test {test:?}, which is not a selected test"),
     }
 }
 

@@ -14,7 +14,7 @@ use crate::verdict::TestVerdict;
 /// The output format that the flag `--tap` selects.
 pub const FORMAT: Format = Format {
     name: "tap",
-    help: "Write the Test Anything Protocol, version 13",
+    help: "Write the results as TAP 13 (Test Anything Protocol)",
     render: |report, _| render(report),
     render_ungraded: None,
 };

@@ -49,9 +49,13 @@ pub fn render(report: &Report, options: Options) -> String {
     if has_measurements {
         page.blank_line();
         let has_rates = tests_with_runs(report).any(|test| test.measured_rate().is_some());
-        let rates = if has_rates { "Failure rates come with their 95 % interval. " } else { "" };
-        let costs =
-            "Costs are those of one run: min/median/max, or one figure where all runs agree.";
+        let rates = if has_rates {
+            "Failure rates are shown with their 95 % confidence interval. "
+        } else {
+            ""
+        };
+        let costs = "Costs are per run, shown as min/median/max. A single number means that all \
+                     runs had the same cost.";
         page.styled(TextStyle::Dim, &format!("{rates}{costs}"));
     }
     if has_measurements || report.iterations.iter().any(|group| group.over > 0) {
@@ -101,12 +105,19 @@ pub(crate) struct Page {
     width: usize,
     painter: Painter,
     text: String,
+    /// Whether the page already explains the options of a replay command.
+    has_replay_note: bool,
 }
 
 impl Page {
     pub(crate) fn new(options: Options) -> Self {
         let Options { width, color } = options;
-        Self { width: width.max(20), painter: Painter { color }, text: String::new() }
+        Self {
+            width: width.max(20),
+            painter: Painter { color },
+            text: String::new(),
+            has_replay_note: false,
+        }
     }
 
     /// Returns the `Painter` that applies text styles for this page.
@@ -187,7 +198,10 @@ fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     }
     if suite.tests.iter().all(TestReport::is_unbuilt) {
         let tests = plural(suite.tests.len() as u64, "test");
-        page.wrapped(2, &format!("its lab does not build: {tests}"));
+        page.wrapped(
+            2,
+            &format!("the code for this lab does not build, so {tests} failed without running"),
+        );
         return;
     }
     for table in tables::suite_tables(suite, clock, page.width - 2) {
@@ -207,7 +221,8 @@ fn slow_suite_warning(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     let kind = if clock == Clock::Sim { " of simulated time" } else { "" };
     let (id, actual, budget) = (&suite.id, duration(iteration_s), duration(suite.budget_s));
     let slow = format!(
-        "{id} is slow: one run of each test takes {actual}{kind}, more than the {budget} expected"
+        "suite {id} is slow: running all its tests once takes {actual}{kind}, but should take at \
+         most {budget}"
     );
     page.styled(TextStyle::Doubtful, &slow);
 }
@@ -222,7 +237,10 @@ fn absent_suites_section(page: &mut Page, report: &Report) {
         .collect();
     if !suites.is_empty() {
         page.blank_line();
-        page.wrapped(0, &format!("not in this package: {}", suites.join(", ")));
+        page.wrapped(
+            0,
+            &format!("suites that this submission does not implement: {}", suites.join(", ")),
+        );
     }
 }
 
@@ -244,7 +262,7 @@ fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
             && test.failures.iter().any(|failure| failure.log.is_some())
     });
     if let Some(logs) = report.logs.as_ref().filter(|_| has_logs && with_figures) {
-        page.line(&format!("logs of failing runs: {}", plain(logs)));
+        page.line(&format!("logs of failed runs: {}", plain(logs)));
     }
     for line in score::story(report) {
         page.wrapped(0, &line);
@@ -311,10 +329,12 @@ pub(crate) fn run_statistics(report: &Report) -> String {
         ..report.totals
     };
     if unbuilt > 0 && totals.runs + totals.errors == 0 {
-        return "nothing was run, since no lab builds".to_owned();
+        return "no tests were run, because no lab of the submission builds".to_owned();
     }
     if totals.runs + totals.errors == 0 {
-        return "nothing was run; `grader run` runs what this package has".to_owned();
+        return "no tests were run. To test every lab that the submission implements, run `grader \
+                run` without suite or test names"
+            .to_owned();
     }
     let if_nonzero = |number: u64, text: String| if number > 0 { text } else { String::new() };
     let unwritten = report.tests().filter(|test| unwritten::hit_unimplemented_code(test));

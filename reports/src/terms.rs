@@ -31,7 +31,7 @@ pub fn difference(old: &Terms, new: &Terms) -> Option<String> {
     if COURSE_HASH_KEYS.contains(&key.as_str()) {
         return Some("the course's tests have changed".to_owned());
     }
-    Some(format!("{} was {:?} and is {:?}", label(key), value(old, key), value(new, key)))
+    Some(format!("{} was {:?}, but is now {:?}", label(key), value(old, key), value(new, key)))
 }
 
 /// Returns the words that messages use for the entry with the stored name `key`.

@@ -19,11 +19,11 @@ pub struct Unbuilt<'a> {
 }
 
 impl Unbuilt<'_> {
-    /// Describes the effect of the build failure, such as `its 29 tests fail without a run`.
+    /// Describes the effect of the build failure, such as `all 29 tests of this lab fail …`.
     pub(crate) fn consequence(&self) -> String {
         match self.tests.len() as u64 {
-            1 => "its test fails without a run".to_owned(),
-            tests => format!("its {} fail without a run", plural(tests, "test")),
+            1 => "the test of this lab fails without being run".to_owned(),
+            tests => format!("all {} of this lab fail without being run", plural(tests, "test")),
         }
     }
 }

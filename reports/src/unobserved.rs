@@ -105,7 +105,7 @@ impl Report {
             test.properties.iter().any(|entry| unobserved_reason(entry).is_some())
         };
         let tests = self.tests().filter(has_hidden).count() as u64;
-        Some(format!("not checked in {}: {description}", plural(tests, "test")))
+        Some(format!("properties not checked in {}: {description}", plural(tests, "test")))
     }
 }
 

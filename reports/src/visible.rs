@@ -51,7 +51,7 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
 /// The name and the text of the single row that replaces all hidden tests, on course platforms that
 /// cannot hide rows.
 pub(crate) const HIDDEN_ROW: (&str, &str) =
-    ("hidden tests", "The points for all hidden tests together.");
+    ("hidden tests", "This row shows the total points for all hidden tests.");
 
 /// Returns the name and the text of each extra row, for course platforms that cannot hide rows.
 /// These rows are worth no points. They report exceeded time limits and tests whose results the
@@ -61,7 +61,7 @@ pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec
     let disputes = dispute_row(report).map(|(name, full_text)| {
         let mut text = dispute_row(&visible_report).map(|(_, text)| text).unwrap_or_default();
         if text != full_text {
-            text.insert_str(0, "A hidden test needs a review. ");
+            text.insert_str(0, "The course staff must review the result of a hidden test. ");
         }
         (name, text)
     });

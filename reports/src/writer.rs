@@ -38,7 +38,7 @@ const PIPE_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The error for a report that cannot be written.
 #[derive(Debug, Error)]
-#[error("cannot write the report {}: {reason}", path.display())]
+#[error("cannot write the report `{}`: {reason}", path.display())]
 pub struct WriteError {
     /// The destination path, as the caller specified it.
     pub path: PathBuf,
@@ -181,11 +181,14 @@ fn canonicalize_new_file(path: &Path) -> PathBuf {
 /// file.
 fn create_temp_file(path: &Path) -> io::Result<NamedTempFile> {
     if path.file_name().is_none() {
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, "not the name of a file"));
+        return Err(io::Error::new(
+            io::ErrorKind::InvalidInput,
+            "the path does not end with a file name",
+        ));
     }
     let folder = parent_folder(path);
     if !folder.is_dir() {
-        let reason = format!("there is no folder {}", folder.display());
+        let reason = format!("the folder `{}` does not exist", folder.display());
         return Err(io::Error::new(io::ErrorKind::NotFound, reason));
     }
     let mut builder = tempfile::Builder::new();
@@ -235,7 +238,9 @@ fn open_pipe(path: &Path) -> io::Result<File> {
     let flags = OFlags::WRONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
     match rustix::fs::open(path, flags, Mode::empty()) {
         Ok(pipe) => Ok(pipe.into()),
-        Err(rustix::io::Errno::NXIO) => Err(io::Error::other("nobody reads the pipe")),
+        Err(rustix::io::Errno::NXIO) => Err(io::Error::other(
+            "the path is a named pipe, and no process is reading from the pipe",
+        )),
         Err(error) => Err(error.into()),
     }
 }
@@ -253,7 +258,7 @@ fn write_to_pipe(mut pipe: &File, mut contents: &[u8]) -> io::Result<()> {
                 let mut ready = [PollFd::new(pipe, PollFlags::OUT)];
                 if poll(&mut ready, Some(&timeout))? == 0 {
                     let reason = format!(
-                        "the pipe's reader took nothing for {} s",
+                        "the process at the other end of the pipe did not read any data for {} s",
                         PIPE_WRITE_TIMEOUT.as_secs()
                     );
                     return Err(io::Error::new(io::ErrorKind::TimedOut, reason));

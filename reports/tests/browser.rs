@@ -153,7 +153,7 @@ fn a_flaky_report(tools: &BrowserTools) {
     // A test that did not pass is expanded from the start, and so is its most frequent failure.
     let failure = format!("{test} [data-failure='1']");
     assert!(page.text(&failure).contains("check failed in 2 of 50 runs"));
-    assert!(page.text(&failure).contains("What led there"));
+    assert!(page.text(&failure).contains("Details of the failure"));
     page.allow_clipboard();
     // The button shows its new label for only three seconds, so a script records the label when it
     // changes.
@@ -173,7 +173,8 @@ fn a_flaky_report(tools: &BrowserTools) {
     page.click(&format!("{test} .next-failed"));
     page.click(&format!("{test} .next-failed"));
     assert!(
-        page.text(&format!("{test} .pick output")).starts_with("run 18 · failed (failure 2 above)")
+        page.text(&format!("{test} .pick output"))
+            .starts_with("run 18 · failed (see failure 2 above)")
     );
     assert_eq!(page.count(&format!("{test} [data-failure='2'] .again")), 1);
     page.assert_no_problems("flaky");
@@ -184,10 +185,10 @@ fn a_failing_report_opens_on_its_failures(tools: &BrowserTools) {
     let report = with_timeline(unsafe_and_slow_report(), &traces::sample_trace(5), folder.path());
     let page =
         open_html(tools, &html::render(&report, &Timelines::read(&report)), Appearance::LAPTOP);
-    assert!(page.text(".remarks").contains("took longer than the"));
+    assert!(page.text(".remarks").contains("took longer than the limit of"));
     page.eval("document.querySelector('.timeline').scrollIntoView()");
     page.wait_for_timeline(".timeline");
-    assert!(page.text(".tl-story").contains("; fails at 2."), "{}", page.text(".tl-story"));
+    assert!(page.text(".tl-story").contains("; the run fails at 2."), "{}", page.text(".tl-story"));
     page.assert_no_problems("failing");
     page.eval("document.querySelector('.tl-picture').scrollIntoView()");
     page.assert_no_problems("failing-timeline");
@@ -220,7 +221,7 @@ fn on_a_phone_and_in_the_dark(tools: &BrowserTools) {
         |page: &Page| page.eval("return getComputedStyle(document.body).backgroundColor");
     let light = background(&page);
     page.click("#theme");
-    assert_eq!(page.text("#theme"), "Colours: dark");
+    assert_eq!(page.text("#theme"), "Theme: dark");
     assert_ne!(background(&page), light);
 }
 
@@ -365,7 +366,7 @@ fn logs_are_those_at_the_cursor(tools: &BrowserTools) {
          PointerEvent(type, { pointerType: 'touch', clientX: left + 36, clientY: top + 5 }))",
     );
     page.until("the logs are empty", |page| {
-        logs_contain(page, "server 1: follower, no entry, commit 0, applied 0")
+        logs_contain(page, "server 1: follower, empty log, commit 0, applied 0")
     });
     page.assert_no_problems("timeline-logs");
 }
@@ -403,7 +404,7 @@ fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
         page.wait_for_timeline(".timeline");
         page.click("[data-do='whole']");
         let alone_us = page.window_us();
-        choose(1, 2, "nother run of failure 1, seed 5: 3 servers, ");
+        choose(1, 2, "nother run with failure 1, seed 5: 3 servers, ");
         choose(2, 2, "ailure 2, seed ");
         choose(3, 2, " run that passed, seed 7: 3 servers, ");
         page.click("[data-do='whole']");
@@ -579,7 +580,7 @@ fn parse_answers(command: &str) -> Vec<String> {
 
 fn questions_in_every_look(tools: &BrowserTools) {
     let page = open_questions(tools, 1);
-    assert!(page.text("#open").starts_with("1 of 1 question still open"));
+    assert!(page.text("#open").starts_with("1 of 1 question not answered"));
     assert_eq!((page.count(":checked"), page.count(".replay")), (0, 0));
     page.assert_no_problems("question");
     page.reload_without_scripts();
@@ -593,7 +594,7 @@ fn questions_in_every_look(tools: &BrowserTools) {
     let page = open_questions(tools, 20);
     page.click("[data-id=q0] label");
     page.click("[data-id=q3] label");
-    assert_eq!(page.text("#open"), "18 of 20 questions still open");
+    assert_eq!(page.text("#open"), "18 of 20 questions not answered");
     page.dress(Appearance::LAPTOP.dark());
     page.assert_no_problems("questions-dark");
     page.dress(Appearance::PHONE);
@@ -621,10 +622,10 @@ fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
     assert_eq!(page.count("[data-id=q1] :checked"), 0, "the ids replace the choice");
     tab_to("[data-id=q2] input");
     page.press(" ");
-    assert_eq!(page.text("#open"), "0 of 3 questions still open");
+    assert_eq!(page.text("#open"), "0 of 3 questions not answered");
     tab_to("[data-id=q2] .clear");
     page.press(enter);
-    assert_eq!(page.text("#open"), "1 of 3 questions still open");
+    assert_eq!(page.text("#open"), "1 of 3 questions not answered");
     tab_to("#command .copy");
     page.press(enter);
     page.until("the command is copied", |page| !page.clipboard().is_empty());
@@ -670,7 +671,11 @@ fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
     // Each cell of the matrix has a text for screen readers.
     let spoken_text =
         page.eval("return document.querySelector('.matrix .cell .sr-only').textContent");
-    assert_eq!(spoken_text, "part2 saw it in 50 of 50 iterations, over 94 % (should see it)");
+    assert_eq!(
+        spoken_text,
+        "part2 detected the bug in 50 of 50 iterations, over 94 % (this suite should detect the \
+         bug)"
+    );
     // The filter applies to both the rows of the matrix and the detailed entries.
     page.click("#show option[value='bad']");
     assert_eq!((page.count(rows), page.count(entries)), (4, 6));

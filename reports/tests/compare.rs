@@ -42,7 +42,8 @@ fn first_test_change(before: &Report, after: &Report) -> Change {
 fn graders_of_one_version_are_told_apart_by_their_commits() {
     let mut after = passing_report();
     after.tool.commit = Some("47d6c30f12ab34cd".to_owned());
-    let note = "the grader was 0.1.0 and is 0.1.0 (47d6c30f12ab): its tests may differ, too";
+    let note = "the grader version changed from 0.1.0 to 0.1.0 (47d6c30f12ab), so the tests may \
+                have changed too";
     assert_eq!(compare(&passing_report(), &after).notes, [note]);
 }
 
@@ -124,7 +125,8 @@ fn what_costs_more_has_regressed() {
     let comparison = compare(&report_with_scaled_time(1.0), &real);
     assert!(!comparison.regressed());
     assert!(
-        comparison.notes[0].starts_with("the clock was sim and is real"),
+        comparison.notes[0]
+            .starts_with("costs are not compared, because the clock changed from `sim` to `real`"),
         "{:?}",
         comparison.notes
     );

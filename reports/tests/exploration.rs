@@ -183,7 +183,7 @@ fn a_long_history_is_shown_from_its_end() {
     exploration.violations[0].shrunk.as_mut().unwrap().history = history;
     let text = render(&exploration);
     assert!(
-        text.contains("… 170 earlier lines, which a JSON report has\n     170 heal\n"),
+        text.contains("… 170 earlier lines (see the JSON report, `--json FILE`)\n     170 heal\n"),
         "{text}"
     );
     assert!(text.contains("     199 heal\n"), "{text}");

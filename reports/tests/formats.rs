@@ -63,8 +63,10 @@ fn what_did_not_end_is_passed_nowhere() {
     };
     assert_eq!(column("status"), ["passed", "failed", "failed"]);
     let outputs = column("output");
-    assert!(outputs[1].as_str().unwrap().ends_with("Passed in 1 run. 1 planned run was not made."));
-    assert!(outputs[2].as_str().unwrap().ends_with("Not run: no run finished."));
+    assert!(
+        outputs[1].as_str().unwrap().ends_with("Passed in 1 run. 1 planned run was not completed.")
+    );
+    assert!(outputs[2].as_str().unwrap().ends_with("Not run: no run of this test finished."));
     assert!(results["output"].as_str().unwrap().contains("2 pass, 1 not run"), "{results}");
 
     let tap = tap::render(&report);
@@ -85,7 +87,7 @@ fn what_did_not_end_is_passed_nowhere() {
     assert!(page.contains("❔ 1 not run") && page.contains("❔ not run | 0 of 0"), "{page}");
     assert!(csv::render(&report).contains(",not run,"));
     let lines = github::annotations(&report, Path::new(""));
-    assert_eq!(lines, "::warning title=not run::No run finished for 1 test.\n");
+    assert_eq!(lines, "::warning title=not run::1 test had no finished run.\n");
 }
 
 #[test]
@@ -284,10 +286,7 @@ mod of_github {
     #[test]
     fn a_time_limit_of_suites_is_an_error() {
         let text = github::annotations(&unsafe_and_slow_report(), Path::new(""));
-        assert!(
-            text.starts_with("::error title=time limit of COMP385 Raft as a whole::"),
-            "{text}"
-        );
+        assert!(text.starts_with("::error title=total time limit of COMP385 Raft::"), "{text}");
     }
 
     proptest! {
@@ -335,7 +334,7 @@ mod of_markdown {
     fn what_has_no_room_is_counted() {
         let text = markdown::render(&flaky_report(), 1_200);
         assert!(text.len() <= 1_200, "{}", text.len());
-        assert!(text.ends_with("left out to keep this page short.\n"), "{text}");
+        assert!(text.ends_with("omitted to keep this page short.\n"), "{text}");
     }
 
     proptest! {

@@ -134,7 +134,7 @@ fn suites_that_took_too_long_stand_beside_the_tests() {
     let slow =
         results_without_tests(&render_results(&unsafe_and_slow_report(), &Scheme::default()));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
-    assert_eq!(last["name"], "time limit of COMP385 Raft as a whole");
+    assert_eq!(last["name"], "total time limit of COMP385 Raft");
     assert_eq!((&last["status"], &last["max_score"]), (&"failed".into(), &0.0.into()));
 }
 
@@ -256,7 +256,7 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
     let report = build_report(vec![part2_suite(2)], 1, runs, false);
     let json = results_without_tests(&render_results(&report, &Scheme::default()));
     let output_of = |test: usize| json["tests"][test]["output"].as_str().unwrap();
-    assert!(output_of(0).ends_with("\n  its last output:\n  > for everybody"));
+    assert!(output_of(0).ends_with("\n  last lines of output:\n  > for everybody"));
     assert!(!output_of(0).contains("for the judge") && output_of(1).contains("> for the judge"));
 
     let hidden = report.suites[0].tests[1].id.clone();
@@ -280,6 +280,9 @@ fn a_test_that_fails_in_many_ways_tells_of_some() {
     let report = build_report(vec![part2_suite(1)], 20, runs, false);
     let json = results_without_tests(&render_results(&report, &Scheme::default()));
     let output = json["tests"][0]["output"].as_str().unwrap();
-    assert!(output.contains("It also failed in other ways."), "{output}");
+    assert!(
+        output.contains("This test also had other failures, which are not shown here."),
+        "{output}"
+    );
     assert!(output.len() < 10_000);
 }

@@ -203,8 +203,9 @@ fn rows_under_review_are_counted() {
     assert!(visible_text(&after).contains(&format!("under review\n{statuses}")));
     assert!(visible_text(&after).contains("bob\nreview, does not build"));
     let options = reports::terminal::Options { width: 80, color: false };
-    let closing = format!("under review: {statuses}\nscores 0/8.25/33");
-    assert!(reports::class::to_text(&held, options).contains(&closing));
+    let closing = format!("under review: {statuses} scores 0/8.25/33");
+    let unwrapped = reports::class::to_text(&held, options).replace('\n', " ");
+    assert!(unwrapped.contains(&closing), "{unwrapped}");
 }
 
 #[test]
@@ -213,7 +214,7 @@ fn each_failure_of_a_flaky_test_is_told_once() {
     let many = |text: &str| words.matches(text).count();
     assert_eq!(many("index out of bounds: the len is 5 but the index is 6"), 1);
     assert_eq!(many("50 of 50 runs passed, 1 warning"), 1);
-    assert_eq!(many("Warnings, which do not change a verdict, from 1 test"), 1);
+    assert_eq!(many("1 test produced warnings. Warnings do not change a test's verdict."), 1);
     assert_eq!(many("10 lab threads were still running at the end"), 0);
     assert_eq!(many("0 lab threads were still running at the end (in 10 runs)"), 1);
 }
@@ -251,7 +252,9 @@ fn timelines_have_room_or_a_reason() {
     let page = html::render(&report, &Timelines::read(&report));
     assert_eq!(page.matches("data-payload=").count(), 3);
     assert!(
-        visible_text(&page).contains(&format!("No timeline: the timeline {gone} cannot be read: "))
+        visible_text(&page).contains(&format!(
+            "The timeline is not shown: the timeline `{gone}` cannot be read: "
+        ))
     );
 }
 

@@ -192,8 +192,9 @@ fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
     json["suites"][0]["tests"][0]["properties"][7]["standing"] = json!("held");
     assert_snapshot!(
         read_error(&json.to_string()),
-        @"report.json is not a report: part2/consensus-no-failure has \"commits only its own \
-          term\" as held, but of its runs 0 held, 50 did not observe, 0 violated it"
+        @"`report.json` is not a valid report: in test `part2/consensus-no-failure`, the property \
+          \"commits only its own term\" has the result `held`, which does not match its run counts \
+          (0 held, 50 not observed, 0 violated)"
     );
 }
 
@@ -202,33 +203,41 @@ fn says_what_is_wrong_with_a_file() {
     let text = json::render(&passing_report());
     assert_eq!(
         read_error(&text[..text.len() / 2]).split(" (").next().unwrap(),
-        "report.json is not a report: it is not JSON"
+        "`report.json` is not a valid report: the file is not valid JSON"
     );
-    assert_snapshot!(read_error(""), @"report.json is not a report: it is not JSON (EOF while \
-                                       parsing a value at line 1 column 0)");
+    assert_snapshot!(
+        read_error(""),
+        @"`report.json` is not a valid report: the file is not valid JSON (EOF while parsing a \
+          value at line 1 column 0)"
+    );
     assert_snapshot!(
         read_error("[1, 2]"),
-        @r#"report.json is not a report: it has no "schema": "lab-report/1""#
+        @"`report.json` is not a valid report: the file does not contain the field \
+          `\"schema\": \"lab-report/1\"`"
     );
     assert_snapshot!(
         read_error(r#"{"schema": "sarif/2"}"#),
-        @r#"report.json is not a report: its schema is "sarif/2", not "lab-report/1""#
+        @"`report.json` is not a valid report: the file has the schema \"sarif/2\", but this \
+          grader expects \"lab-report/1\""
     );
     assert_snapshot!(
         read_error(r#"{"schema": "lab-exploration/1"}"#),
-        @"report.json is not a report: it is an exploration; run one of the replay commands in it"
+        @"`report.json` is not a valid report: the file contains the results of `grader explore`. \
+          To reproduce a failure, run one of the replay commands in the file"
     );
-    assert_snapshot!(read_error(r#"{"schema": "lab-report/2"}"#), @"report.json is a report of \
-                                                                    schema lab-report/2, and this \
-                                                                    version reads up to \
-                                                                    lab-report/1: use a newer \
-                                                                    version");
-    assert_snapshot!(read_error(r#"{"schema": "lab-report/1"}"#), @"report.json is not a report: \
-                                                                    missing field `tool`");
+    assert_snapshot!(
+        read_error(r#"{"schema": "lab-report/2"}"#),
+        @"the report `report.json` has the schema `lab-report/2`, but this grader can only read \
+          schemas up to `lab-report/1`. Use a newer version of the grader"
+    );
+    assert_snapshot!(
+        read_error(r#"{"schema": "lab-report/1"}"#),
+        @"`report.json` is not a valid report: missing field `tool`"
+    );
     let negative = text.replace(r#""seed": "7""#, r#""seed": "-7""#);
     assert_snapshot!(
         read_error(&negative),
-        @r#"report.json is not a report: seed "-7" is not a number from 0 to 2^64-1"#
+        @r#"`report.json` is not a valid report: the seed "-7" is not an integer from 0 to 2^64-1"#
     );
 }
 
@@ -239,29 +248,31 @@ fn refuses_figures_that_cannot_be() {
         *json.pointer_mut(pointer).unwrap() = figure;
         read_error(&json.to_string())
     };
-    assert_snapshot!(broken("/suites/0/tests/2/failed", json!(51)), @"report.json is not a report: \
-                                                                      part2/reconcile-long-logs \
-                                                                      has 51 failed runs of 50");
+    assert_snapshot!(
+        broken("/suites/0/tests/2/failed", json!(51)),
+        @"`report.json` is not a valid report: test `part2/reconcile-long-logs` has 51 failed \
+          runs, but only 50 runs in total"
+    );
     assert_snapshot!(
         broken("/suites/0/tests/2/sampled_runs/12/failure", json!(2)),
-        @"report.json is not a report: part2/reconcile-long-logs has a run of failure 2, \
-          but only 2 failures"
+        @"`report.json` is not a valid report: a run of test `part2/reconcile-long-logs` refers to \
+          the failure at index 2, but the test has only 2 failures"
     );
 }
 
 #[test]
 fn names_a_file_that_is_not_there() {
     let message = Report::read("no/such.json".as_ref()).unwrap_err().to_string();
-    assert!(message.starts_with("the report no/such.json cannot be read: "), "{message}");
+    assert!(message.starts_with("the report `no/such.json` cannot be read: "), "{message}");
 }
 
 #[test]
 fn a_device_without_an_end_is_no_report() {
     let device = Path::new("/dev/zero");
     let message = Report::read(device).unwrap_err().to_string();
-    assert_eq!(message, "the report /dev/zero is not a regular file");
+    assert_eq!(message, "the report `/dev/zero` is not a regular file");
     let message = Part::open(device).unwrap_err().to_string();
-    assert_eq!(message, "/dev/zero is not a regular file");
+    assert_eq!(message, "`/dev/zero` is not a regular file");
 }
 
 /// Generates an arbitrary run of one of the first two tests, including invalid measurements that a

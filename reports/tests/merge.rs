@@ -132,7 +132,7 @@ fn what_a_killed_shard_has_made_counts() {
 fn what_does_not_belong_together_is_refused() {
     let (folder, parts) = write_two_parts();
     let merge_error = |parts: &[PathBuf]| merge(parts).expect_err("refused").to_string();
-    assert!(merge_error(&[parts[0].clone(), parts[0].clone()]).contains("has shard 1/2, which"));
+    assert!(merge_error(&[parts[0].clone(), parts[0].clone()]).contains("contains shard 1/2, but"));
 
     let other = folder.path().join("other.jsonl");
     let mut head = part_header("2/2".parse().expect("a shard"));
@@ -142,19 +142,25 @@ fn what_does_not_belong_together_is_refused() {
         head.session.seed = seed;
         PartWriter::create(&other, &head, plan).expect("a file");
         let message = merge_error(&[parts[0].clone(), other.clone()]);
-        assert!(message.ends_with(&format!("was made in another way: {expected}")), "{message}");
+        let ending = format!(
+            "was created with different inputs: {expected}. Use the same seed, options, code and \
+             grader version for every shard. For an audit or an exploration, also pass the same \
+             options when you merge"
+        );
+        assert!(message.ends_with(&ending), "{message}");
     };
-    differs(8, &same, r#"the seed was "8" and is "7""#);
-    differs(7, &plan(4), r#"the number of runs was "4" and is "3""#);
-    differs(7, &limited, "its tests or limits differ");
+    differs(8, &same, r#"the seed was "8", but is now "7""#);
+    differs(7, &plan(4), r#"the number of runs was "4", but is now "3""#);
+    differs(7, &limited, "this file and the first shard file have different tests or limits");
 
     head.shard = "2/3".parse().expect("a shard");
     PartWriter::create(&other, &head, &same).expect("a file");
     let divided = merge_error(&[parts[0].clone(), other.clone()]);
-    assert!(divided.ends_with("it is shard 2/3, and there is one of 2"), "{divided}");
+    let reason = "the file contains shard 2/3, but another file is from a split into 2 shards";
+    assert!(divided.contains(reason), "{divided}");
 
     fs::write(&other, "{}").expect("written");
-    assert!(merge_error(std::slice::from_ref(&other)).contains("is no part of a session"));
+    assert!(merge_error(std::slice::from_ref(&other)).contains("is not a shard file"));
     assert!(merge_error(&[folder.path().join("none")]).contains("cannot be read"));
 }
 
@@ -170,7 +176,7 @@ fn a_run_counts_once_and_only_where_it_belongs() {
         merge(&parts).expect_err("refused").to_string()
     };
     let (duplicate, foreign) = (text.lines().nth(2), other.lines().nth(2));
-    assert!(with(duplicate.expect("a run")).ends_with("was there before"));
-    assert!(with(foreign.expect("a run")).ends_with("belongs to another shard"));
-    assert!(with("{\"run\": 7}").contains("is damaged in line"));
+    assert!(with(duplicate.expect("a run")).ends_with("appears twice in the file"));
+    assert!(with(foreign.expect("a run")).ends_with("does not belong to this shard"));
+    assert!(with("{\"run\": 7}").contains("is damaged at line"));
 }

@@ -39,25 +39,25 @@ fn it_says_why_tests_that_pass_give_no_points() {
     assert_snapshot!(explain(passing_report(), &Scheme::default()), @"30 of 30 points");
     assert_snapshot!(explain(interrupted_report(), &Scheme::default()), @"
     0 of 30 points
-    3 tests passed and give fewer points or none, because not all runs were made (part2/consensus-no-failure: 1 of 4 runs)
+    3 tests passed but did not earn full points, because some planned runs were not completed (`part2/consensus-no-failure` completed 1 of 4 runs)
     ");
     assert_snapshot!(explain(flaky_report(), &Scheme::default()), @"
     10 of 30 points
-    1 flaky test gave no points: every run must pass
+    1 flaky test earned no points: a test earns points only if every run passes
     ");
     assert_snapshot!(explain(flaky_report(), &scheme_with_flaky_rule(Flaky::Proportional)), @"
     19.4 of 30 points
-    1 flaky test gave fewer points: points are in proportion to the runs that passed
+    1 flaky test earned only partial points: a test earns points in proportion to the runs that passed
     ");
     let one_run = build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false);
     assert_snapshot!(explain(one_run.clone(), &scheme_with_flaky_rule(Flaky::AtLeast(5))), @"
     10 of 10 points
-    at-least 5, but no test has more than 1 run, so all runs must pass
+    the rule for flaky tests is `at-least 5`, but no test has more than 1 run, so every run must pass
     ");
     let worthless = Scheme { suites: [("part2".to_owned(), 0.0)].into(), ..Scheme::default() };
     assert_snapshot!(explain(one_run, &worthless), @"
     0 of 0 points
-    1 test passed and is worth no points
+    1 test passed but is worth 0 points
     ");
     assert_eq!(story(&passing_report()), [""; 0]);
 }
@@ -109,10 +109,13 @@ fn nothing_tells_of_a_hidden_test() {
     let on_terminal = terminal::render(&seen, Options { width: 80, color: false });
     let text = format!("{}{on_terminal}", json::render(&seen));
     assert!(!text.contains("reconcile"), "{text}");
-    assert!(!text.contains("given up"), "{text}");
+    assert!(!text.contains("stopped early"), "{text}");
     assert_eq!(seen.notes, ["plain"]);
     assert_eq!(seen.totals.tests, 2);
-    assert_eq!(story(&seen)[0], "10 of 20 points for the tests shown; others give points, too");
+    assert_eq!(
+        story(&seen)[0],
+        "10 of 20 points for the tests shown (other tests also count toward the grade)"
+    );
     assert_eq!(without(&full, |_| false), full);
     // A note must also be removed if it mentions a suite whose tests are all hidden.
     full.notes[0] = "part2 runs on the real clock only".to_owned();

@@ -35,7 +35,10 @@ fn in_80_columns() {
 #[test]
 fn without_any() {
     let text = render(&[], Options { width: 80, color: false });
-    assert_eq!(text, "no sessions yet: each `grader run` adds one\n");
+    assert_eq!(
+        text,
+        "the history is empty. Each `grader run` saves its results here as a session\n"
+    );
 }
 
 proptest! {

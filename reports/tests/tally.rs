@@ -291,14 +291,14 @@ fn a_look_at_the_sources_counts_as_one_run_and_costs_nothing() {
 }
 
 #[test]
-#[should_panic(expected = "no selected test of the sources")]
+#[should_panic(expected = "which is not a selected source code check")]
 fn a_test_that_is_run_cannot_be_read() {
     let check = SourceCheck { test: passed_run(0, 0).test, failure: None, replay: String::new() };
     Aggregate::new(vec![part2_suite(1)], 1).record_check(check);
 }
 
 #[test]
-#[should_panic(expected = "not among the tests to run")]
+#[should_panic(expected = "which is not a selected test")]
 fn a_test_that_reads_cannot_be_run() {
     let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2_suite(1) };
     Aggregate::new(vec![suite], 1).record(&passed_run(0, 0));

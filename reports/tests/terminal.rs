@@ -43,23 +43,23 @@ fn virtual_time_is_told_only_where_some_has_passed() {
 fn sandbox_lines(mode: &str, missing: [Option<&str>; 3]) -> String {
     let report = Report { sandbox: Some(sandbox(mode, missing)), ..passing_report() };
     let text = render_plain(&report, 80);
-    let lines = text.lines().skip_while(|line| !line.contains("confined"));
+    let lines = text.lines().skip_while(|line| !line.contains("sandbox"));
     let lines: Vec<&str> = lines.take_while(|line| !line.starts_with("logs of")).collect();
     lines[..lines.len() - 2].join("\n")
 }
 
 #[test]
 fn how_far_runs_were_confined_is_a_line() {
-    assert_snapshot!(sandbox_lines("auto", [None; 3]), @"confined: 3 protections, all in force");
+    assert_snapshot!(sandbox_lines("auto", [None; 3]), @"sandbox on: 3 protections, all active");
     let old = Some("this kernel has no landlock");
     assert_snapshot!(sandbox_lines("auto", [old, None, Some("seccomp: not permitted")]), @r"
-    confined only in part: no files (this kernel has no landlock); no system calls
-    (seccomp: not permitted)
+    sandbox incomplete, missing protections: files (this kernel has no landlock);
+    system calls (seccomp: not permitted)
     ");
-    assert_snapshot!(
-        sandbox_lines("off", [Some("switched off"); 3]),
-        @"not confined: the submission had all rights of the user who started this"
-    );
+    assert_snapshot!(sandbox_lines("off", [Some("switched off"); 3]), @r"
+    sandbox off: the submission ran with all permissions of the user who started
+    the grader
+    ");
 }
 
 fn render_summary(report: &Report) -> String {

@@ -240,33 +240,42 @@ fn what_cannot_be_read_is_named() {
     };
     let name = file.display();
     let damaged = &timeline.to_bytes()[..100];
-    assert!(error(damaged).starts_with(&format!("{name} is not a timeline: ")));
-    assert!(error(b"what").starts_with(&format!("{name} is not a timeline: ")));
+    assert!(error(damaged).starts_with(&format!("`{name}` is not a valid timeline: ")));
+    assert!(error(b"what").starts_with(&format!("`{name}` is not a valid timeline: ")));
     let newer = Timeline { schema: "lab-timeline/2".to_owned(), ..timeline.clone() };
     assert_eq!(
         error(&newer.to_bytes()),
         format!(
-            "{name} is a timeline of schema lab-timeline/2, and this version reads up to \
-             lab-timeline/1: use a newer version"
+            "the timeline `{name}` has the schema `lab-timeline/2`, but this grader can only read \
+             schemas up to `lab-timeline/1`. Use a newer version of the grader"
         )
     );
     let mut uneven = timeline.clone();
     uneven.events.peer.pop();
     assert_eq!(
         error(&uneven.to_bytes()),
-        format!("{name} is not a timeline: its columns differ in length")
+        format!(
+            "`{name}` is not a valid timeline: the arrays that store the events have different \
+             lengths"
+        )
     );
     let mut torn = timeline.clone();
     torn.logs.as_mut().expect("logs").terms.pop();
     assert_eq!(
         error(&torn.to_bytes()),
-        format!("{name} is not a timeline: the columns of its logs do not fit together")
+        format!(
+            "`{name}` is not a valid timeline: the arrays that store the Raft logs have \
+             inconsistent lengths"
+        )
     );
     let mut beyond = timeline;
     beyond.events.text[0] = u32::MAX;
     assert_eq!(
         error(&beyond.to_bytes()),
-        format!("{name} is not a timeline: text 4294967295 is missing")
+        format!(
+            "`{name}` is not a valid timeline: an event refers to the text at index 4294967295, \
+             which does not exist"
+        )
     );
 }
 

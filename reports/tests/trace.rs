@@ -106,7 +106,7 @@ fn filters_leave_what_they_name() {
 
     let one_server = with(Selection { servers: Some(BTreeSet::from([2])), ..Selection::default() });
     assert!(one_server.contains("server 2") && !one_server.contains("server 1"), "{one_server}");
-    assert!(one_server.contains("no word") && !one_server.contains("LEADS"), "{one_server}");
+    assert!(one_server.contains("no word") && !one_server.contains("LEADER"), "{one_server}");
 
     let severe = with(Selection { level: Level::Warn, ..Selection::default() });
     assert!(severe.contains("[W] no word") && !severe.contains("[I] candidate"), "{severe}");
@@ -115,15 +115,15 @@ fn filters_leave_what_they_name() {
         |target: &str| Selection { targets: vec![target.to_owned()], ..Selection::default() };
     let election = with(targets("raft::election"));
     assert!(election.contains("no word") && !election.contains("[I] candidate"), "{election}");
-    assert!(election.contains("LEADS"), "what is no log stays: {election}");
+    assert!(election.contains("LEADER"), "what is no log stays: {election}");
     assert_eq!(with(targets("raft")), with(Selection::default()), "both are below it");
     assert!(!with(targets("raft::elect")).contains("no word"), "it is no name of a module");
 
     let early = with(Selection { to_ns: Some(200_000_000), ..Selection::default() });
-    assert!(early.contains("LEADS") && !early.contains("applies"), "{early}");
+    assert!(early.contains("LEADER") && !early.contains("applies"), "{early}");
     assert!(early.contains("FAILED"), "the end is always shown: {early}");
     let late = with(Selection { from_ns: 200_000_000, ..Selection::default() });
-    assert!(!late.contains("LEADS") && late.contains("applies"), "{late}");
+    assert!(!late.contains("LEADER") && late.contains("applies"), "{late}");
     let mut row = late.lines().filter(|line| line.contains("accepts 1"));
     assert!(row.any(|line| line.contains('┃')), "who led before leads still: {late}");
 
@@ -181,7 +181,7 @@ fn the_same_request_without_an_answer_is_shown_once() {
     }
     let text = render_unfiltered(&trace.to_trace(), 80);
     assert_eq!(text.matches("entry 6").count(), 2, "the first, and the one that says more: {text}");
-    assert!(text.contains("5 repeats from 0, none answered"), "{text}");
+    assert!(text.contains("5 repeated requests from 0, none answered"), "{text}");
 }
 
 #[test]
@@ -253,15 +253,22 @@ fn what_is_no_trace_is_named_with_its_line() {
     let error = Trace::from_lines(text.as_bytes(), "my.jsonl").unwrap_err();
     assert_eq!(
         error.to_string(),
-        "my.jsonl is not a trace: line 5 is not an event (expected value at line 1 column 1)"
+        "`my.jsonl` is not a valid trace file: line 5 cannot be parsed as an event (expected value \
+         at line 1 column 1)"
     );
     let first = trace.text.lines().next().unwrap();
     for line in ["", r#"{"ns":1}"#, &first.replace("0000000000000000", "no number")] {
         let error = Trace::from_lines(format!("{line}\n").as_bytes(), "my.jsonl").unwrap_err();
-        assert!(error.to_string().starts_with("my.jsonl is not a trace: line 1 "), "{error}");
+        assert!(
+            error.to_string().starts_with("`my.jsonl` is not a valid trace file: line 1 "),
+            "{error}"
+        );
     }
     let error = Trace::read("/no/such/file".as_ref()).unwrap_err();
-    assert!(error.to_string().starts_with("cannot read the trace /no/such/file: "), "{error}");
+    assert!(
+        error.to_string().starts_with("cannot read the trace file `/no/such/file`: "),
+        "{error}"
+    );
 }
 
 #[test]

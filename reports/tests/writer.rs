@@ -45,13 +45,16 @@ fn says_why_a_report_cannot_be_written() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     fs::write(folder.join("file"), "").unwrap();
-    assert_snapshot!(open_error(folder, "no/such/report.json"), @"cannot write the report \
-                                                                  DIR/no/such/report.json: there \
-                                                                  is no folder DIR/no/such");
-    assert_snapshot!(open_error(folder, ""), @"cannot write the report DIR/: is a directory");
-    assert_snapshot!(open_error(folder, "file/report.json"), @"cannot write the report \
-                                                               DIR/file/report.json: Not a \
-                                                               directory (os error 20)");
+    assert_snapshot!(
+        open_error(folder, "no/such/report.json"),
+        @"cannot write the report `DIR/no/such/report.json`: the folder `DIR/no/such` does not \
+          exist"
+    );
+    assert_snapshot!(open_error(folder, ""), @"cannot write the report `DIR/`: is a directory");
+    assert_snapshot!(
+        open_error(folder, "file/report.json"),
+        @"cannot write the report `DIR/file/report.json`: Not a directory (os error 20)"
+    );
 }
 
 #[test]

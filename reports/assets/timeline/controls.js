@@ -19,14 +19,14 @@ const timelineBar = (line) =>
   el(
     "div",
     { className: "tl-bar" },
-    control("failure", line.raw.failure === null ? "End" : "Failure", "Or press f"),
-    control("whole", "Whole run", "Or press 0"),
+    control("failure", line.raw.failure === null ? "Go to end" : "Go to failure", "Shortcut: f"),
+    control("whole", "Whole run", "Shortcut: 0"),
     control("out", "−", "Zoom out (-)"),
     control("in", "+", "Zoom in (+)"),
-    control("left", "←", "Earlier (left arrow)"),
-    control("right", "→", "Later (right arrow)"),
-    control("previous", "Previous event", "Or press p"),
-    control("next", "Next event", "Or press n"),
+    control("left", "←", "Show earlier events (left arrow)"),
+    control("right", "→", "Show later events (right arrow)"),
+    control("previous", "Previous event", "Shortcut: p"),
+    control("next", "Next event", "Shortcut: n"),
   );
 
 // A choice among other runs, each with its name.
@@ -54,13 +54,13 @@ const levels = () => {
   const select = el("select", {}, ...names);
   select.value = 3;
   select.dataset.level = "";
-  return el("label", {}, "Log from level", select);
+  return el("label", {}, "Minimum log level", select);
 };
 
 const finder = () => {
   const find = el("input", {
     type: "search",
-    placeholder: "text of an event",
+    placeholder: "Search events",
     autocomplete: "off",
     spellcheck: false,
   });
@@ -79,8 +79,8 @@ const timelineFilter = (line, filter, onChange) => {
     { className: "tl-filter" },
     el("summary", { textContent: "Filter the events" }),
     checks("Show", TOPICS.map(({ name, isOn }, i) => check("topic", i, isOn, name))),
-    checks("Servers", servers),
-    checks("Topics of the log", logTopics.map((name, i) => check("logTopic", i, true, name))),
+    checks("Servers and clients", servers),
+    checks("Log topics", logTopics.map((name, i) => check("logTopic", i, true, name))),
     el("div", {}, levels(), check("lost", "", false, "only lost messages"), finder()),
   );
   const show = (hidden, what, isShown) => (isShown ? hidden.delete(what) : hidden.add(what));
@@ -101,29 +101,44 @@ const timelineKey = () =>
   el(
     "details",
     { className: "tl-key" },
-    el("summary", { textContent: "How to read it" }),
+    el("summary", { textContent: "How to read the timeline" }),
     el("p", {
       textContent:
-        "Other labs than Raft have their events at equal distances, and neither roles nor logs. " +
-        "Lanes: F follower, C candidate (dashed), L leader (thick). Solid arrows are requests, " +
-        "dotted ones answers; dashed ones with a cross did not arrive. ▲ applies a command, ▼ " +
-        "accepts one, ▮ log. Cross-hatched: crashed; hatched: disconnected or partitioned.",
+        "Each server has one row, and time runs from left to right. The letters show the " +
+        "server's role: F is follower, C is candidate (dashed border), and L is leader (thick " +
+        "border). A cross-hatched area means that the server has crashed. A hatched area means " +
+        "that the server is disconnected or partitioned. In labs other than Raft, the events are " +
+        "evenly spaced, and there are no Raft roles or Raft logs.",
     }),
     el("p", {
       textContent:
-        "A client's lane has a bar from each call to its return. Red bars together show a " +
-        "violation; a dashed one has an unknown outcome.",
+        "A solid arrow is a request, and a dotted arrow is a reply. A dashed arrow that ends in " +
+        "a cross is a message that did not arrive. ▼ means that the server accepts a command. ▲ " +
+        "means that the server applies a command. ▮ is a log message from the submission.",
     }),
     el("p", {
       textContent:
-        "Logs: a box is an entry, with its term; the index is above. The green line goes to the " +
-        "commit index, ▲ marks the last entry applied. This is what messages show: a follower " +
-        "is taken to commit what its leader tells it (Figure 2), and entries from before a " +
-        "restart are pale until the server shows them again. ? is a term that is not known.",
+        "In a client's row, each bar is one operation, from its call to its return. The red bars " +
+        "are the operations that together show the violation. A dashed bar is an operation whose " +
+        "outcome is unknown.",
     }),
     el("p", {
       textContent:
-        "Mouse: point to see the logs at that moment, drag to move, zoom with Ctrl and the " +
-        "wheel. Touch: one finger points, two move and zoom.",
+        "The Raft logs are drawn below the timeline. Each box is a log entry and shows the " +
+        "entry's term, or ? if the term is unknown. The indices are above the boxes. The green " +
+        "line ends at the commit index, and ▲ marks the last applied entry.",
+    }),
+    el("p", {
+      textContent:
+        "The Raft logs are reconstructed from the servers' messages. The timeline assumes that a " +
+        "follower updates its commit index from the leader's messages (Figure 2 of the Raft " +
+        "paper). After a restart, a server's older entries are pale until its messages show that " +
+        "it still has them.",
+    }),
+    el("p", {
+      textContent:
+        "With a mouse, point at the timeline to see the Raft logs at that time. Drag to scroll. " +
+        "Hold Ctrl and turn the wheel to zoom. On a touch screen, use one finger to point, and " +
+        "two fingers to scroll and zoom.",
     }),
   );

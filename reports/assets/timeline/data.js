@@ -33,12 +33,20 @@ const LOGS = [Kind.logError, Kind.logWarn, Kind.logInfo, Kind.logDebug, Kind.log
 // Kinds that the reader switches on and off together.
 const TOPICS = [
   { name: "elections", kinds: [Kind.role, Kind.askVote, Kind.vote, Kind.noVote], isOn: true },
-  { name: "appends", kinds: [Kind.append, Kind.accept, Kind.refuse, Kind.heartbeat], isOn: true },
+  {
+    name: "log replication",
+    kinds: [Kind.append, Kind.accept, Kind.refuse, Kind.heartbeat],
+    isOn: true,
+  },
   { name: "idle heartbeats", kinds: [Kind.idle, Kind.idleAnswer], isOn: false },
-  { name: "other calls", kinds: [Kind.ask, Kind.answer], isOn: true },
-  { name: "results of calls", kinds: [Kind.callEnd], isOn: false },
-  { name: "commands and applies", kinds: [Kind.command, Kind.apply, Kind.agreed], isOn: true },
-  { name: "log", kinds: LOGS.concat(Kind.other), isOn: true },
+  { name: "other RPCs", kinds: [Kind.ask, Kind.answer], isOn: true },
+  { name: "RPC results", kinds: [Kind.callEnd], isOn: false },
+  {
+    name: "accepted and applied commands",
+    kinds: [Kind.command, Kind.apply, Kind.agreed],
+    isOn: true,
+  },
+  { name: "log messages and other events", kinds: LOGS.concat(Kind.other), isOn: true },
 ];
 const LEVELS = ["error", "warn", "info", "debug", "trace"];
 

@@ -434,7 +434,7 @@ class Painter {
     ctx.moveTo(x, BAND);
     ctx.lineTo(x, place.top + place.lanes);
     ctx.stroke();
-    const word = failed ? "✗ fails" : "end";
+    const word = failed ? "✗ failure" : "end";
     const width = ctx.measureText(word).width;
     this.label(word, Math.min(x + 5, place.width - width - 4), BAND / 2, width);
   }

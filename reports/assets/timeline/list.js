@@ -17,8 +17,8 @@ class EventList {
     const { line, view } = this;
     const total = line.visible(view.from, view.to);
     const many = spaced(total);
-    const part = total > MOST ? `; the last ${MOST} are listed` : "";
-    this.heading.textContent = `Events of ${this.name} in the window: ${many}${part}`;
+    const part = total > MOST ? ` (only the last ${MOST} are listed)` : "";
+    this.heading.textContent = `Events of ${this.name} in the visible time range: ${many}${part}`;
     if (!this.box.open) return;
     const rows = [];
     if (line.raw.failure !== null && line.end <= view.to) {

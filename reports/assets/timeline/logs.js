@@ -139,7 +139,7 @@ class LogPainter {
     const logs = this.logs.at(moment).map((log, server) => {
       const terms = runsOf(log, from).map(([first, last, term]) =>
         `${first === last ? first : `${first}–${last}`} of term ${term || "unknown"}`);
-      const entries = terms.length === 0 ? "no entry" : `entries ${terms.join(", ")}`;
+      const entries = terms.length === 0 ? "empty log" : `entries ${terms.join(", ")}`;
       return `server ${server}: ${stateWords(this.line, server, moment)}, ${entries}, ` +
         progressWords(log);
     });

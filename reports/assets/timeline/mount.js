@@ -4,7 +4,7 @@
 // For tests and tools, the element gets a property `timeline`: window() and show(from_us, to_us),
 // visible(), select(i), selected(), cursor(), logs(), draws(), settled().
 const mountTimeline = async (box, base64, name = "this run", others = []) => {
-  box.textContent = "Drawing …";
+  box.textContent = "Drawing the timeline …";
   const filter = newFilter();
   const line = new Timeline(await unpack(base64), filter);
   const view = new View(line);

@@ -5,8 +5,9 @@ const pictureOf = (name, canvas, cursor, overview) => {
   picture.setAttribute("role", "group");
   picture.setAttribute(
     "aria-label",
-    `Timeline of ${name}. Arrow keys move, plus and minus zoom, n and p go from event to event, ` +
-      "f goes to the end, 0 shows all.",
+    `Timeline of ${name}. Press the left and right arrow keys to scroll, and plus or minus to ` +
+      "zoom. Press n for the next event, p for the previous event, f for the failure or the end " +
+      "of the run, and 0 for the whole run.",
   );
   canvas.setAttribute("aria-hidden", "true");
   overview.setAttribute("aria-hidden", "true");
@@ -73,12 +74,12 @@ class Panel {
 
   logParts(name) {
     if (this.line.servers === 0 || this.line.raw.is_sequence) return [];
-    if (this.line.raw.logs === null) return [`The logs of ${name} are not known.`];
+    if (this.line.raw.logs === null) return [`The Raft logs are not available for ${name}.`];
     this.logCanvas = el("canvas", { className: "tl-logs" });
     this.logCanvas.setAttribute("role", "img");
-    this.logCanvas.setAttribute("aria-label", `Server logs of ${name}`);
+    this.logCanvas.setAttribute("aria-label", `Raft logs of the servers in ${name}`);
     this.logPainter = new LogPainter(this.logCanvas.getContext("2d"), this.line);
-    return [`Server logs of ${name} at the cursor:`, this.logCanvas];
+    return [`Raft logs of the servers in ${name}, at the time of the cursor:`, this.logCanvas];
   }
 
   remove() { for (const part of [this.top, this.logs, this.list.box]) part.remove(); }
@@ -120,8 +121,8 @@ class Panel {
     const { line, view, painter } = this;
     [this.told, this.toldAt, this.operation] = [i, view.cursor, operation];
     const hint = painter.isDense
-      ? "Too many events to tell apart: zoom in."
-      : "Point at an event.";
+      ? "There are too many events to draw separately. Zoom in to see each event."
+      : "Point at an event to see its details.";
     const { when, what } = operation
       ?? (i === null ? { when: line.when(view.cursor), what: hint } : eventWords(line, i));
     this.detail.replaceChildren(el("b", { textContent: when }), ` ${what}`);

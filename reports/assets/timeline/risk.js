@@ -10,7 +10,7 @@ const paintRisk = (painter) => {
   const top = place.top - RISK_BAND;
   const y = (share) => top + 8 + (1 - share) * (RISK_BAND - 18);
   ctx.fillStyle = ink("soft");
-  painter.label("continuations that fail, 0 to 100 %", GUTTER + 4, y(0.5), place.width - GUTTER);
+  painter.label("chance of failure, 0 to 100 %", GUTTER + 4, y(0.5), place.width - GUTTER);
 
   ctx.save();
   ctx.beginPath();

@@ -31,11 +31,11 @@ const story = (line) => {
     many(raw.roles.filter((span) => span.role === "candidate").length, "election"),
     many(raw.absences.filter((span) => span.why === "crashed").length, "crash", "crashes"),
   ].flat();
-  const end = `${raw.failure === null ? "ends" : "fails"} at ${line.when(raw.end_us, 3)}`;
+  const end = `the run ${raw.failure === null ? "ends" : "fails"} at ${line.when(raw.end_us, 3)}`;
   const left = spaced(raw.left_out);
   const notes = [
-    raw.left_out > 0 ? ` Too many events: the first ${left} are left out.` : "",
-    raw.is_cut ? " The trace of the run ends early." : "",
+    raw.left_out > 0 ? ` The run has too many events, so the first ${left} are not shown.` : "",
+    raw.is_cut ? " The trace is truncated, so the last events are missing." : "",
   ];
   return `${[parts.join(", "), end].filter(Boolean).join("; ")}.${notes.join("")}`;
 };

@@ -22,8 +22,8 @@ pub struct Explored {
 /// Summarizes how well exploration found `bugs`. Returns `None` if fewer than two bugs were
 /// explored, because a single result is shown with its bug.
 ///
-/// Example: "Exploring found 65 of 67 bugs, half of them within 0.8 s; the last, raft/x, took 41 s.
-/// It did not find raft/y."
+/// Example: "Exploration found 65 of 67 bugs. Half of those bugs were found within 0.8 s. The bug
+/// `raft/x` took the longest (41 s). Exploration did not find these bugs: raft/y."
 pub(crate) fn summary(bugs: &[Bug]) -> Option<String> {
     let explored = bugs.iter().filter_map(|bug| Some((bug, bug.explored.as_ref()?)));
     let (mut found, missed): (Vec<_>, Vec<_>) =
@@ -34,16 +34,20 @@ pub(crate) fn summary(bugs: &[Bug]) -> Option<String> {
     }
     found.sort_by(|(_, a), (_, b)| a.wall_s.total_cmp(&b.wall_s));
     let name = |bug: &Bug| format!("{}/{}", bug.about.lab, bug.about.name);
-    let counts = format!("Exploring found {} of {}", found.len(), plural(total as u64, "bug"));
+    let counts = format!("Exploration found {} of {}", found.len(), plural(total as u64, "bug"));
     let timing = found.last().map_or_else(String::new, |(last, slowest)| {
         let median = duration(found[found.len().div_ceil(2) - 1].1.wall_s);
         let slowest = duration(slowest.wall_s);
-        format!(", half of them within {median}; the last, {}, took {slowest}", name(last))
+        format!(
+            ". Half of those bugs were found within {median}. The bug `{}` took the longest \
+             ({slowest})",
+            name(last)
+        )
     });
     let missed: Vec<String> = missed.iter().map(|(bug, _)| name(bug)).collect();
     let missed = match missed.as_slice() {
         [] => String::new(),
-        missed => format!(" It did not find {}.", missed.join(", ")),
+        missed => format!(" Exploration did not find these bugs: {}.", missed.join(", ")),
     };
     Some(format!("{counts}{timing}.{missed}"))
 }
@@ -75,8 +79,9 @@ mod tests {
         assert_eq!(
             summary(&bugs).as_deref(),
             Some(
-                "Exploring found 3 of 4 bugs, half of them within 800 ms; the last, raft/rare, \
-                 took 41.0 s. It did not find raft/quiet."
+                "Exploration found 3 of 4 bugs. Half of those bugs were found within 800 ms. The \
+                 bug `raft/rare` took the longest (41.0 s). Exploration did not find these bugs: \
+                 raft/quiet."
             )
         );
         assert_eq!(summary(&bugs[..1]), None);

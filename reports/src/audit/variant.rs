@@ -100,7 +100,7 @@ impl Variant {
 
     /// Creates the result for a variant from the `report` of its test runs.
     pub fn judged(about: AboutVariant, report: &Report) -> Self {
-        let mut variant = Self::broken(about, "none of its lab's tests was run".to_owned());
+        let mut variant = Self::broken(about, "no test of this variant's lab was run".to_owned());
         let is_applicable = |test: &&crate::model::TestReport| {
             let suite = test.id.split('/').next().unwrap_or_default();
             let skipped = &variant.about.skipped;
@@ -128,7 +128,10 @@ impl Variant {
         (variant.status, variant.reason) = match (variant.alarms.is_empty(), unfinished) {
             (false, _) => (VariantStatus::FalseAlarm, None),
             (true, Some(test)) => {
-                let reason = format!("only {} of {} runs of {}", test.runs, test.planned, test.id);
+                let reason = format!(
+                    "only {} of the {} planned runs of test `{}` gave a verdict",
+                    test.runs, test.planned, test.id
+                );
                 (VariantStatus::Broken, Some(reason))
             }
             (true, None) if variant.runs > 0 => (VariantStatus::LeftAlone, None),

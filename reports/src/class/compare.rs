@@ -159,8 +159,10 @@ impl Classes {
         page.blank_line();
         page.wrapped(0, &self.summary_line());
         let alpha = percent(self.alpha);
-        let text =
-            format!("If nothing has changed, at most {alpha} of comparisons report a change.");
+        let text = format!(
+            "Test results vary by chance. If nothing really changed, the probability of reporting \
+             a change is at most {alpha}."
+        );
         page.styled(TextStyle::Dim, &text);
         page.into_text()
     }
@@ -171,7 +173,7 @@ impl Classes {
         let count_if =
             |matches: fn(f64) -> bool| count(gains().filter(|&gain| matches(gain)).count() as u64);
         format!(
-            "{}: more points for {}, fewer for {}, the same for {}",
+            "{}: {} with more points, {} with fewer points, {} unchanged",
             plural(self.submissions.len() as u64, "submission"),
             count_if(|gain| gain > 0.0),
             count_if(|gain| gain < 0.0),
@@ -223,7 +225,7 @@ const CHANGE_LABELS: [(Change, &str); 8] = [
     (Change::Flakier, "flakier"),
     (Change::Better, "better"),
     (Change::Steadier, "steadier"),
-    (Change::Undecided, "perhaps noise"),
+    (Change::Undecided, "undecided (may be chance)"),
     (Change::New, "new"),
     (Change::Gone, "gone"),
     (Change::Unknown, "unknown"),

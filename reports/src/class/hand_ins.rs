@@ -70,21 +70,21 @@ impl ListedHandIn {
         if parts.is_empty() { "time unknown".to_owned() } else { parts.join(", ") }
     }
 
-    /// Describes the points of the upload, such as "45 points (50 before the penalty)".
+    /// Describes the points of the upload, such as "45 points (50 before the late penalty)".
     pub(crate) fn describe_points(&self) -> String {
         match self.points.zip(self.earned) {
             Some((points, earned)) if points < earned => {
-                format!("{points} points ({earned} before the penalty)")
+                format!("{points} points ({earned} before the late penalty)")
             }
             Some((points, _)) => format!("{points} points"),
-            None => "not run".to_owned(),
+            None => "not tested".to_owned(),
         }
     }
 
-    /// Describes whether and why the upload determines the grade, such as "counts: it gives the
-    /// most points".
+    /// Describes whether and why the upload determines the grade, such as "used for the grade: …".
     pub(crate) fn describe_decision(&self) -> String {
-        format!("{}: {}", if self.counts { "counts" } else { "does not count" }, self.why)
+        let decision = if self.counts { "used for the grade" } else { "not used for the grade" };
+        format!("{decision}: {}", self.why)
     }
 }
 

@@ -20,7 +20,7 @@ const MAX_REASON_LINES: usize = 2;
 const MAX_NAME_WIDTH: usize = 40;
 
 /// The end of the heading that is printed above the questions for the instructor.
-const QUESTIONS_HEADING: &str = "for you; paste one line below each:";
+const QUESTIONS_HEADING: &str = "for you. Answer each question by running one of its commands:";
 
 /// Renders the class summary as text with a trailing newline.
 pub fn render(class: &Class, options: Options) -> String {
@@ -70,13 +70,13 @@ pub fn questions(class: &Class, options: Options) -> String {
     let mut text = render_questions(certain, QUESTIONS_HEADING, options);
     text += &render_questions(
         tentative,
-        "may fall away when the work is graded, and can wait:",
+        "can wait, because grading may make an answer unnecessary:",
         options,
     );
     if !remote.is_empty() {
         let note = format!(
-            "These have files that are not tested, which raise a question only if they can give \
-             more points: {}",
+            "These submissions contain files that are not tested. You will be asked about those \
+             files only if they could earn more points: {}",
             join_row_labels(remote.into_iter().flat_map(|(_, rows)| rows).collect())
         );
         let _ = writeln!(text, "{}\n", wrap(&plain(&note), options.width.max(40)).join("\n"));
@@ -166,12 +166,12 @@ fn totals_text(class: &Class) -> String {
     }
     let _ = writeln!(text, "; seed {}", class.seed);
     if let Some(held) = review_status_summary(rows) {
-        let _ = writeln!(text, "of those under review: {held}");
+        let _ = writeln!(text, "provisional status of the submissions under review: {held}");
     }
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
     if let Some([min, median, max]) = score_spread(rows) {
         let runs = plural(runs, "run");
-        let _ = writeln!(text, "scores {min}/{median}/{max} (min/median/max), {runs} in all");
+        let _ = writeln!(text, "scores {min}/{median}/{max} (min/median/max), {runs} in total");
     }
     for line in sandbox_warnings(rows) {
         let _ = writeln!(text, "{line}");
@@ -186,7 +186,7 @@ pub(crate) fn sandbox_warnings(rows: &[Row]) -> Vec<String> {
     for text in rows.iter().filter_map(|row| row.confinement.as_deref()) {
         *counts.entry(text).or_default() += 1;
     }
-    let line = |(text, count)| format!("{} {}", plural(count, "submission"), plain(text));
+    let line = |(text, count)| format!("{}: {}", plural(count, "submission"), plain(text));
     counts.into_iter().map(line).collect()
 }
 

@@ -256,17 +256,24 @@ fn session_differences(before: &Report, after: &Report) -> Vec<String> {
     if before.clock != after.clock {
         let (old_clock, new_clock) = (before.clock, after.clock);
         notes.push(format!(
-            "the clock was {old_clock} and is {new_clock}, so costs are not compared"
+            "costs are not compared, because the clock changed from `{old_clock}` to `{new_clock}`"
         ));
     } else if before.clock == Clock::Real {
-        notes.push("on the real clock costs depend on the machine and are not compared".to_owned());
+        notes.push(
+            "costs are not compared, because costs on the real clock depend on the machine"
+                .to_owned(),
+        );
     } else if before.policy != after.policy {
-        notes.push("the scheduling policies differ, so costs are not compared".to_owned());
+        notes.push(
+            "costs are not compared, because the two sessions used different scheduling policies"
+                .to_owned(),
+        );
     }
     let (old_version, new_version) = (before.tool.long_version(), after.tool.long_version());
     if old_version != new_version {
         notes.push(format!(
-            "the grader was {old_version} and is {new_version}: its tests may differ, too"
+            "the grader version changed from {old_version} to {new_version}, so the tests may have \
+             changed too"
         ));
     }
     for (report, which) in [(before, "earlier"), (after, "later")] {

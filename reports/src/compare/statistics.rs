@@ -16,7 +16,10 @@ use statrs::distribution::{ContinuousCDF, Discrete, Hypergeometric, Normal};
 pub(super) fn fisher((failed_a, runs_a): (u64, u64), (failed_b, runs_b): (u64, u64)) -> f64 {
     /// Relative tolerance for comparing probabilities, because sums of logarithms are not exact.
     const TOLERANCE: f64 = 1e-7;
-    assert!(failed_a <= runs_a && failed_b <= runs_b, "more failed than ran");
+    assert!(
+        failed_a <= runs_a && failed_b <= runs_b,
+        "a sample has more failed runs than total runs"
+    );
     let failed = failed_a + failed_b;
     let failures = Hypergeometric::new(runs_a + runs_b, runs_a, failed).expect("parts of all runs");
     let probability = |failed_a| failures.ln_pmf(failed_a).exp();

@@ -20,10 +20,14 @@ const SECTIONS: [(Change, TextStyle, &str); 8] = [
     (Change::Flakier, TextStyle::Bad, "flakier"),
     (Change::Better, TextStyle::Good, "better"),
     (Change::Steadier, TextStyle::Good, "steadier"),
-    (Change::Undecided, TextStyle::Doubtful, "undecided, more runs would tell"),
+    (Change::Undecided, TextStyle::Doubtful, "undecided (may be chance, more runs are needed)"),
     (Change::New, TextStyle::Plain, "new"),
     (Change::Gone, TextStyle::Doubtful, "gone"),
-    (Change::Unknown, TextStyle::Doubtful, "unknown, as one of the reports has no run that counts"),
+    (
+        Change::Unknown,
+        TextStyle::Doubtful,
+        "unknown (the verdict is undetermined in at least one report)",
+    ),
 ];
 
 /// Renders the comparison as text, with a trailing newline.
@@ -78,8 +82,8 @@ fn is_absent(entry: &Compared) -> bool {
         && sides.map(|side| side.verdict).all(|verdict| verdict == TestVerdict::NotImplemented)
 }
 
-/// Formats the old and new results of a test, for example `pass, 0 of 50 failed → flaky, 3 of 50
-/// failed (p = 24 %)`.
+/// Formats the old and new results of a test, for example `pass, 0 of 50 runs failed → flaky, 3 of
+/// 50 runs failed (p = 24 %)`.
 fn format_rate_change(entry: &Compared) -> String {
     let sides: Vec<String> =
         [entry.before, entry.after].into_iter().flatten().map(format_counts).collect();
@@ -90,7 +94,7 @@ fn format_rate_change(entry: &Compared) -> String {
 fn format_counts(Counts { verdict, runs, failed }: Counts) -> String {
     match runs {
         0 => verdict.to_string(),
-        _ => format!("{verdict}, {} of {} failed", count(failed), count(runs)),
+        _ => format!("{verdict}, {} of {} runs failed", count(failed), count(runs)),
     }
 }
 
@@ -108,7 +112,7 @@ fn print_new_failures(page: &mut Page, test: &Compared) {
         return;
     }
     for failure in test.new_failures.iter().take(MAX_NEW_FAILURES_SHOWN) {
-        page.wrapped(4, &format!("new: {failure}"));
+        page.wrapped(4, &format!("new failure: {failure}"));
     }
     let omitted = test.new_failures.len().saturating_sub(MAX_NEW_FAILURES_SHOWN);
     if omitted > 0 {
@@ -121,9 +125,10 @@ fn print_cost_changes(page: &mut Page, comparison: &Comparison) {
         let tests = comparison.tests.iter();
         tests.flat_map(|test| test.costs.iter().map(move |cost| (test, cost)))
     };
-    for (is_increase, style, heading) in
-        [(true, TextStyle::Bad, "costs more:"), (false, TextStyle::Good, "costs less:")]
-    {
+    for (is_increase, style, heading) in [
+        (true, TextStyle::Bad, "higher cost per run:"),
+        (false, TextStyle::Good, "lower cost per run:"),
+    ] {
         let changes: Vec<(&Compared, &CostChange)> =
             costs().filter(|(_, cost)| cost.is_more() == is_increase).collect();
         if changes.is_empty() {
@@ -167,19 +172,21 @@ fn print_summary(page: &mut Page, comparison: &Comparison) {
     let maybe_worse = comparison.tests.iter().filter(|test| may_be_worse(test)).count() as u64;
     let (style, text) = match worse.as_slice() {
         [] if maybe_worse > 0 => {
-            let text =
-                format!("{} of {total} may be worse: run them more often", count(maybe_worse));
+            let text = format!(
+                "{} of {total} may be worse (use a higher `--count` to find out)",
+                count(maybe_worse)
+            );
             (TextStyle::Doubtful, text)
         }
-        [] => (TextStyle::Good, "nothing got worse beyond noise".to_owned()),
+        [] => (TextStyle::Good, "no test got significantly worse".to_owned()),
         worse => (TextStyle::Bad, format!("worse: {}", worse.join(" and "))),
     };
     page.styled(style, &format!("{text}; {} of {total} unchanged", count(unchanged)));
     let alpha = percent(comparison.alpha);
     let text = format!(
-        "p is how often two tests that fail equally often differ this much by chance. If nothing \
-         has changed, at most {alpha} of comparisons report a change of failures, and at most \
-         {alpha} a change of costs."
+        "p is the probability of a difference this large if the failure rate did not really \
+         change. If nothing really changed, the probability of reporting a change is at most \
+         {alpha} for failures, and at most {alpha} for costs."
     );
     page.styled(TextStyle::Dim, &text);
 }

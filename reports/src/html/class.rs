@@ -143,15 +143,17 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
 
 fn class_header(class: &Class, survey: &Survey) -> Header {
     let rows = &class.submissions;
-    let mut facts =
-        vec![("seed", class.seed.to_string()), ("runs of each test", count(class.count))];
+    let mut facts = vec![("seed", class.seed.to_string()), ("runs per test", count(class.count))];
     if let Some([min, median, max]) = score_spread(rows) {
         facts.insert(0, ("points", format!("{min}/{median}/{max} (min/median/max)")));
     }
-    facts.extend(review_status_summary(rows).map(|text| ("of those under review", text)));
+    facts.extend(
+        review_status_summary(rows)
+            .map(|text| ("provisional status of the submissions under review", text)),
+    );
     let mut remarks = vec![Remark::new(
         false,
-        "This page is for instructors: it shows hidden tests, and so do the pages it links to.",
+        "This page is for instructors only. This page and the linked reports show hidden tests.",
     )];
     remarks.extend(sandbox_warnings(rows).iter().map(|line| Remark::new(true, line)));
     let submissions = |number| plural(number, "submission");
@@ -160,7 +162,7 @@ fn class_header(class: &Class, survey: &Survey) -> Header {
         remarks.insert(0, Remark::new(true, &waiting));
     }
     if survey.unread > 0 {
-        let unread = format!("Reports that cannot be read: {}", submissions(survey.unread));
+        let unread = format!("The reports of {} could not be read.", submissions(survey.unread));
         remarks.insert(0, Remark::new(true, &unread));
     }
     Header {
@@ -197,7 +199,7 @@ fn status_counts(rows: &[Row]) -> Vec<VerdictCount> {
 /// Groups the submissions by score: full points, at least 90 %, at least 80 %, and so on.
 fn score_histogram(rows: &[Row], links: &LinkBuilder) -> Vec<SubmissionGroup> {
     let name = |bucket| match bucket {
-        SCORE_BUCKETS => "all points".to_owned(),
+        SCORE_BUCKETS => "full points".to_owned(),
         0 => format!("under {}", percent(1.0 / SCORE_BUCKETS as f64)),
         _ => format!("from {}", percent(bucket as f64 / SCORE_BUCKETS as f64)),
     };

@@ -21,11 +21,11 @@ pub struct Timelines(BTreeMap<String, Result<Payload, NoTimeline>>);
 /// The reason why a timeline cannot be shown on the page.
 #[derive(Clone, Debug, Error)]
 pub(super) enum NoTimeline {
-    #[error("its file was not read")]
+    #[error("the timeline file was not loaded")]
     NotRead,
     #[error("{0}")]
     Unreadable(Arc<ReadError>),
-    #[error("the page would become too large")]
+    #[error("the timeline would make this page too large")]
     NoRoom,
 }
 

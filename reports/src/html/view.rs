@@ -275,7 +275,7 @@ fn header_facts(report: &Report) -> Vec<(&'static str, String)> {
     facts.extend([("seed", report.seed.to_string()), ("clock", clocks.to_owned())]);
     facts.extend(report.policy.map(|policy| ("policy", policy.to_string())));
     facts.push(("started", report.started.to_string()));
-    facts.push(("work", run_statistics(report)));
+    facts.push(("runs", run_statistics(report)));
     facts.extend(report.submission.path.as_ref().map(|path| ("submission", sanitize_line(path))));
     facts.extend(report.logs.as_ref().map(|logs| ("logs", sanitize_line(logs))));
     facts
@@ -285,7 +285,7 @@ fn header_remarks(report: &Report) -> Vec<Remark> {
     let mut remarks = Vec::new();
     let mut add = |is_bad, text: String| remarks.push(Remark::new(is_bad, &text));
     if report.interrupted {
-        add(true, "Stopped early: not all planned runs were made.".to_owned());
+        add(true, "Stopped early: some planned runs were not completed.".to_owned());
     }
     for group in &report.iterations {
         if let Some(text) = time_limit_remark(group, report.clock) {
@@ -303,7 +303,7 @@ fn header_remarks(report: &Report) -> Vec<Remark> {
         add(
             false,
             format!(
-                "Warnings, which do not change a verdict, from {}",
+                "{} produced warnings. Warnings do not change a test's verdict.",
                 plural(warned_tests as u64, "test")
             ),
         );
@@ -317,14 +317,17 @@ fn time_limit_remark(group: &IterationReport, clock: Clock) -> Option<String> {
     if group.over == 0 {
         group.iteration_s?;
         return Some(format!(
-            "{}: {}; the limit is {limit}",
+            "{}: {}. The time limit is {limit}",
             group.name,
             describe_iteration_time(group, clock)
         ));
     }
     let iterations = plural(group.ended.max(group.over), "iteration");
     let (name, over, suites) = (&group.name, count(group.over), group.suites.join(", "));
-    Some(format!("{name}: {over} of {iterations} of {suites} took longer than the {limit} allowed"))
+    Some(format!(
+        "{name}: running all tests of {suites} once took longer than the limit of {limit} in \
+         {over} of {iterations}"
+    ))
 }
 
 fn suite_view<'a>(
@@ -337,14 +340,17 @@ fn suite_view<'a>(
     let kind = if is_simulated { " of simulated time" } else { "" };
     let slow = suite.iteration_s.filter(|_| suite.slow).map(|seconds| {
         let (time, budget) = (duration(seconds), duration(suite.budget_s));
-        format!("slow: one run of each test takes {time}{kind}, more than the {budget} expected")
+        format!(
+            "This suite is slow. Running all its tests once takes {time}{kind}, but should take at \
+             most {budget}."
+        )
     });
     let passed = suite.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
     let tests = plural(suite.tests.len() as u64, "test");
     let above = match suite.tests.iter().filter(|test| is_listed_first(test)).count() {
         0 => String::new(),
-        1 => ", 1 is above".to_owned(),
-        number => format!(", {number} are above"),
+        1 => ", 1 test is listed at the top of the page".to_owned(),
+        number => format!(", {number} tests are listed at the top of the page"),
     };
     SuiteView {
         id: sanitize_line(&suite.id),
@@ -353,7 +359,7 @@ fn suite_view<'a>(
         clock,
         has_runs: suite.has_runs(),
         summary: if suite.is_absent() {
-            format!("not in this package: {tests}")
+            format!("the submission does not implement this suite ({tests})")
         } else {
             format!("{passed} of {tests} passed{above}")
         },
@@ -395,7 +401,10 @@ fn test_view<'a>(
         failures: failures.map(|(i, group)| failure_view(i + 1, group, test, timelines)).collect(),
         unlisted: (test.unlisted_failures > 0).then(|| {
             let runs = plural(test.unlisted_failures, "run");
-            format!("{runs} failed in other ways, too many to list")
+            format!(
+                "{runs} had other failures, which are not listed because there are too many \
+                 different failures."
+            )
         }),
         passed_run: compared_run_view(test.passed_run.as_ref(), timelines),
     }
@@ -413,19 +422,21 @@ fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
     let runs = plural(test.runs, "run");
     let is_source_check = evidence == Evidence::Sources;
     let result = match test.verdict {
-        _ if test.is_unbuilt() => "its lab does not build".to_owned(),
+        _ if test.is_unbuilt() => "the code for this lab does not build".to_owned(),
         TestVerdict::Pass if is_source_check => "passed".to_owned(),
         TestVerdict::Undetermined if is_source_check => "not checked".to_owned(),
         TestVerdict::Fail if is_source_check => "failed".to_owned(),
-        TestVerdict::NotImplemented if test.runs == 0 => "the submission leaves it out".to_owned(),
+        TestVerdict::NotImplemented if test.runs == 0 => {
+            "the submission does not provide the API that this test needs".to_owned()
+        }
         TestVerdict::NotImplemented => "not implemented yet".to_owned(),
         _ if test.is_not_run() => "no run finished".to_owned(),
-        _ if test.runs == 0 => "no valid run".to_owned(),
+        _ if test.runs == 0 => "no run gave a verdict".to_owned(),
         _ => format!("{} of {runs} passed", count(test.passed())),
     };
     let missing = match test.not_made() {
         0 => String::new(),
-        number => format!(", {} not made", plural(number, "planned run")),
+        number => format!(", {} not completed", plural(number, "planned run")),
     };
     let errors = match test.errors {
         0 => String::new(),
@@ -473,11 +484,11 @@ fn strip_alt_text(test: &TestReport) -> String {
     let sampled = test.sampled_runs.len() as u64;
     let failed = test.sampled_runs.iter().filter(|run| !run.passed).count() as u64;
     let sample = if sampled < test.runs {
-        format!(" (a fair sample of {})", count(test.runs))
+        format!(" (a representative sample of all {} runs)", count(test.runs))
     } else {
         String::new()
     };
-    format!("{} in order{sample}, {} of them failed", plural(sampled, "run"), count(failed))
+    format!("Chart of {} in order{sample}. Failed runs: {}", plural(sampled, "run"), count(failed))
 }
 
 fn property_row(property: &PropertyReport) -> PropertyRow {
@@ -532,7 +543,11 @@ fn failure_view<'a>(
         message: sanitize_line(&group.message),
         step: group.step.as_deref().map(sanitize_line),
         location: group.location.as_deref().map(sanitize_line),
-        heading: if group.kind == FailureKind::Style { "Findings" } else { "What led there" },
+        heading: if group.kind == FailureKind::Style {
+            "Findings"
+        } else {
+            "Details of the failure"
+        },
         details: details.join("\n"),
         output: sanitize_lines(&group.output, OUTPUT_LINES).join("\n"),
         seeds: group.seeds.iter().map(ToString::to_string).collect(),

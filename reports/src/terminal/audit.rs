@@ -24,10 +24,12 @@ pub fn render(audit: &Audit, options: Options) -> String {
     }
     if !audit.bugs.is_empty() {
         page.blank_line();
-        let legend = "Each figure is the percentage of iterations in which the suite saw the bug; \
-                      · means none, and a blank means that the suite did not run. \"of\" is the \
-                      number of iterations, \"runs\" how many are needed to find the bug with a \
-                      probability of 99 %, and \"found in\" the average time until it is found.";
+        let legend = "Each suite's column shows the percentage of iterations in which the suite \
+                      detected the bug. An iteration is one run of each test in the suite. A dot \
+                      (·) means 0 %, and a blank means that the suite did not run. \"of\" is the \
+                      number of iterations that ran. \"runs\" is the number of iterations needed \
+                      to detect the bug with a probability of 99 %. \"found in\" is the average \
+                      time until the bug is detected.";
         page.styled(TextStyle::Dim, legend);
     }
     print_uncaught_bugs(&mut page, audit);
@@ -118,7 +120,7 @@ fn print_uncaught_bugs(page: &mut Page, audit: &Audit) {
         let about = &bug.about;
         page.styled(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
         page.wrapped(2, &about.title);
-        page.wrapped(2, &format!("It breaks: {}", about.breaks));
+        page.wrapped(2, &format!("Rule violated: {}", about.breaks));
         if let Some(reason) = &bug.reason {
             page.wrapped(2, reason);
         }
@@ -139,30 +141,36 @@ fn print_uncaught_bugs(page: &mut Page, audit: &Audit) {
         for (test, detection) in others.iter().take(MAX_TESTS_LISTED) {
             let message = test.message.as_deref().unwrap_or_default();
             let rate_text = detection.rate.brief();
-            page.wrapped(4, &format!("{} saw it in {rate_text} of its runs: {message}", test.test));
+            page.wrapped(
+                4,
+                &format!("{} detected the bug in {rate_text} of its runs: {message}", test.test),
+            );
         }
         if others.len() > MAX_TESTS_LISTED {
             let more = plural((others.len() - MAX_TESTS_LISTED) as u64, "other test");
-            page.wrapped(4, &format!("and so did {more}"));
+            page.wrapped(4, &format!("{more} also detected the bug"));
         }
     }
 }
 
-/// Prints the combined detection rate of the suites or tests in `ids`, for example `p2unit: seen in
-/// 12 % (5–24 %) of 50 iterations, so 36 iterations would find it …`.
+/// Prints the combined detection rate of the suites or tests in `ids`, for example `p2unit:
+/// detected the bug in 12 % (5–24 %) of 50 iterations. …`.
 fn print_detection(page: &mut Page, ids: &[String], detection: Option<Detection>) {
     if ids.is_empty() {
         return;
     }
     let id_list = ids.join(", ");
     let text = match detection {
-        None => format!("{id_list}: no iteration was complete"),
+        None => format!("{id_list}: no iteration ran all of these tests"),
         Some(Detection { iterations, rate, runs_99, .. }) => {
             let iterations = plural(iterations, "iteration");
             let needed = runs_99.map_or_else(String::new, |runs| {
-                format!(", so {} would find it with 99 % probability", plural(runs, "iteration"))
+                format!(
+                    ". Detecting the bug with 99 % probability takes {}",
+                    plural(runs, "iteration")
+                )
             });
-            format!("{id_list}: seen in {} of {iterations}{needed}", rate.brief())
+            format!("{id_list}: detected the bug in {} of {iterations}{needed}", rate.brief())
         }
     };
     page.wrapped(2, &text);
@@ -180,17 +188,30 @@ fn print_explorations(page: &mut Page, audit: &Audit) {
         let Some(explored) = &bug.explored else { continue };
         page.blank_line();
         let name = format!("{}/{}", bug.about.lab, bug.about.name);
-        page.styled(TextStyle::Doubtful, &format!("{name}: only exploring finds it"));
+        page.styled(
+            TextStyle::Doubtful,
+            &format!("{name}: this bug needs exploration (random scenarios)"),
+        );
         let run = explored.found.map_or_else(String::new, |run| count(run + 1));
         let message = explored.message.as_deref().unwrap_or_default();
-        page.wrapped(2, &format!("in run {run}, after {}: {message}", duration(explored.wall_s)));
+        page.wrapped(
+            2,
+            &format!(
+                "Exploration found the bug in run {run}, after {}: {message}",
+                duration(explored.wall_s)
+            ),
+        );
     }
     let unexplored: Vec<String> = bugs_with(BugStatus::NotExplored)
         .map(|bug| format!("{}/{}", bug.about.lab, bug.about.name))
         .collect();
     if !unexplored.is_empty() {
         page.blank_line();
-        let text = format!("not explored yet; add --explore 60s to try: {}", unexplored.join(", "));
+        let text = format!(
+            "These bugs need exploration (random scenarios): {}. Run the audit with `--explore \
+             60s` to search for them.",
+            unexplored.join(", ")
+        );
         page.styled(TextStyle::Doubtful, &text);
     }
 }
@@ -202,7 +223,7 @@ fn print_test_catches(page: &mut Page, tests: &[TestCatches]) {
         tests.iter().filter(|catches| !catches.alone.is_empty()).collect();
     if !only_catchers.is_empty() {
         page.blank_line();
-        page.styled(TextStyle::Bold, "Caught by one test only:");
+        page.styled(TextStyle::Bold, "Bugs that only one test catches:");
         for catches in only_catchers {
             page.wrapped(2, &format!("{}: {}", catches.test, catches.alone.join(", ")));
         }
@@ -215,7 +236,8 @@ fn print_test_catches(page: &mut Page, tests: &[TestCatches]) {
     }
     if !by_suite.is_empty() {
         page.blank_line();
-        let title = "Tests that catch no bug that other tests miss, and how many bugs they catch:";
+        let title = "Tests that only catch bugs that other tests catch too (with the number of \
+                     bugs that each test catches):";
         page.styled(TextStyle::Bold, title);
         for (suite, tests) in by_suite {
             page.wrapped(2, &format!("{suite}: {}", tests.join(", ")));
@@ -234,7 +256,7 @@ fn print_variants(page: &mut Page, variants: &[Variant]) {
         let runs = plural(variant.runs, "run");
         match variant.status {
             VariantStatus::LeftAlone => {
-                page.wrapped(2, &format!("{name}: no false alarm in {runs}"));
+                page.wrapped(2, &format!("{name}: passed ({runs})"));
             }
             VariantStatus::FalseAlarm => {
                 page.styled(TextStyle::Bad, &format!("  {name}: false alarm ({runs})"));
@@ -250,11 +272,11 @@ fn print_variants(page: &mut Page, variants: &[Variant]) {
             let seed = alarm.seed.map_or_else(String::new, |seed| format!(" (seed {seed})"));
             page.wrapped(
                 4,
-                &format!("{} failed {rate} of {runs}{seed}: {}", alarm.test, alarm.message),
+                &format!("{} failed in {rate} of {runs}{seed}: {}", alarm.test, alarm.message),
             );
         }
         for skipped in &variant.about.skipped {
-            page.wrapped(4, &format!("without {}: {}", skipped.what, skipped.why));
+            page.wrapped(4, &format!("skipped {}: {}", skipped.what, skipped.why));
         }
     }
 }
@@ -301,7 +323,7 @@ fn print_summary(page: &mut Page, audit: &Audit) {
     page.wrapped(
         0,
         &format!(
-            "{interrupted}{qualifier}{iterations} of each suite, {}; seed {}",
+            "{interrupted}{qualifier}{iterations} per suite, took {}; seed {}",
             duration(audit.wall_s),
             audit.seed
         ),

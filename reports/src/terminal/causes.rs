@@ -142,7 +142,7 @@ impl FailureCause<'_> {
             let frequency = match self.runs {
                 failed if failed == test.runs => format!(" in all {total} runs"),
                 failed if failed == test.failed => format!(", failed in {runs} of {total} runs"),
-                _ => format!(", failed like this in {runs} of {total} runs"),
+                _ => format!(", with this failure in {runs} of {total} runs"),
             };
             line += &frequency;
         }
@@ -203,7 +203,7 @@ fn print_commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>
     }
     let line =
         folder.map_or(failure.replay.clone(), |folder| replay::within(&failure.replay, folder));
-    page.labelled_verbatim(INDENT, "replay", TextStyle::Command, Some(&line));
+    page.replay_command(INDENT, Some(&line));
     page.labelled_verbatim(
         INDENT,
         "shrink",
@@ -224,7 +224,7 @@ fn print_replay_options(
     let command = match position.filter(|_| layout.is_latest) {
         Some(0) => "grader replay".to_owned(),
         Some(position) => format!("grader replay --failure {}", position + 1),
-        None => "the replay line with".to_owned(),
+        None => "run the replay command with".to_owned(),
     };
     for (label, option) in options {
         page.labelled_verbatim(

@@ -41,7 +41,7 @@ fn print_violation(
     let frequency = match violation.runs {
         1 => format!("run {}", count(violation.run + 1)),
         runs => format!(
-            "{} of {}, the first is run {}",
+            "in {} of {}, first in run {}",
             count(runs),
             plural(exploration.runs, "run"),
             count(violation.run + 1)
@@ -54,33 +54,37 @@ fn print_violation(
     }
     if !case.failure.details.is_empty() {
         page.blank_line();
-        page.wrapped(INDENT, "What led to it:");
+        page.wrapped(INDENT, "Details of the failure:");
         print_last_lines(page, INDENT + 2, &case.failure.details);
     }
     page.blank_line();
     page.wrapped(INDENT, &violation.shrinking());
     print_last_lines(page, INDENT + 2, &case.history);
     if case.history.is_empty() && case.events == 0 {
-        page.wrapped(INDENT + 2, "no fault is needed");
+        page.wrapped(INDENT + 2, "(the failure occurs without any injected fault)");
     }
     page.blank_line();
-    page.labelled_verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
+    page.replay_command(INDENT, Some(&case.replay));
     page.blank_line();
     page.wrapped(
         INDENT,
-        "To keep it as a test, add this to your package's or course's grader.toml:",
+        "To save this scenario as a test, add these lines to the `grader.toml` of your package or \
+         course:",
     );
     let id = format!("{}/found-{number}", exploration.suite.as_deref().unwrap_or("regressions"));
     page.line(&format!("{:1$}[tests.{id:?}]", "", INDENT + 2));
     page.line(&format!("{:2$}scenario = {:?}", "", case.scenario, INDENT + 2));
-    page.wrapped(INDENT, "Run it with --count 200, since only a few seeds may fail.");
+    page.wrapped(
+        INDENT,
+        "Run the new test with `--count 200`, because it may fail with only a few seeds.",
+    );
 }
 
 fn print_last_lines(page: &mut Page, indent: usize, lines: &[String]) {
     let omitted = lines.len().saturating_sub(MAX_LINES_SHOWN);
     if omitted > 0 {
         let earlier = plural(omitted as u64, "earlier line");
-        page.wrapped(indent, &format!("… {earlier}, which a JSON report has"));
+        page.wrapped(indent, &format!("… {earlier} (see the JSON report, `--json FILE`)"));
     }
     for line in &lines[omitted..] {
         page.wrapped(indent, line);
@@ -92,7 +96,7 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
         return;
     }
     page.blank_line();
-    page.styled(TextStyle::Bold, "Properties checked throughout:");
+    page.styled(TextStyle::Bold, "Properties (invariants) checked during every run:");
     let width = properties.iter().map(|result| result.property.chars().count()).max().unwrap_or(0);
     for result in properties {
         let PropertyReport { property, standing, held, violated, checks, reasons, .. } = result;
@@ -101,7 +105,7 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
                 let first_reason = reasons
                     .first()
                     .map(|reason| format!(": {}", plain(reason_text(&reason.reason))));
-                format!("cannot tell{}", first_reason.unwrap_or_default())
+                format!("not checked{}", first_reason.unwrap_or_default())
             }
             PropertyVerdict::Violated => plural(*violated, "run"),
             PropertyVerdict::Held | PropertyVerdict::HeldInPart => {
@@ -117,7 +121,10 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
         page.line(&format!("  {:width$}  {word}  {details}", plain(property)));
     }
     if let Some(description) = crate::unobserved::describe(properties.iter()) {
-        page.wrapped(0, &format!("note: not checked in every run: {description}"));
+        page.wrapped(
+            0,
+            &format!("note: properties not checked in some or all runs: {description}"),
+        );
     }
 }
 
@@ -129,7 +136,7 @@ fn print_warnings(page: &mut Page, warnings: &[Warning]) {
     page.styled(TextStyle::Doubtful, "Warnings:");
     for Warning { message, runs, replay } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
-        page.labelled_verbatim(2, "replay", TextStyle::Command, replay.as_deref());
+        page.replay_command(2, replay.as_deref());
     }
 }
 
@@ -143,7 +150,7 @@ fn print_undetermined(page: &mut Page, undetermined: &Undetermined) {
     for message in &undetermined.messages {
         page.wrapped(2, message);
     }
-    page.labelled_verbatim(2, "replay", TextStyle::Command, undetermined.replay.as_deref());
+    page.replay_command(2, undetermined.replay.as_deref());
 }
 
 fn print_summary(page: &mut Page, exploration: &Exploration) {
@@ -156,8 +163,8 @@ fn print_summary(page: &mut Page, exploration: &Exploration) {
     page.wrapped(
         0,
         &format!(
-            "{} in {} ({:.0} a second), {} of simulated time, {} of faults, workloads and \
-             policies{commits}",
+            "{} in {} ({:.0} per second), {} of simulated time, {} of faults, workloads and \
+             scheduling policies{commits}",
             plural(*runs, "run"),
             duration(*wall_s),
             *runs as f64 / wall_s.max(f64::EPSILON),
@@ -173,12 +180,14 @@ fn print_summary(page: &mut Page, exploration: &Exploration) {
             let total = plural(exploration.violations.len() as u64, "distinct violation");
             (TextStyle::Bad, total)
         }
-        Conclusion::Undetermined => {
-            (TextStyle::Doubtful, "undetermined: nothing was found".to_owned())
-        }
-        Conclusion::NothingFound => {
-            (TextStyle::Good, "nothing found, but that is no proof".to_owned())
-        }
+        Conclusion::Undetermined => (
+            TextStyle::Doubtful,
+            "undetermined: no failure was found, but the checks were incomplete".to_owned(),
+        ),
+        Conclusion::NothingFound => (
+            TextStyle::Good,
+            "no failure was found, but this does not prove that the code is correct".to_owned(),
+        ),
     };
     let unobserved = exploration.properties.iter();
     let unobserved =

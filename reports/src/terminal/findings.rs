@@ -72,7 +72,13 @@ fn print_omitted_count(page: &mut Page, test: &TestReport) {
     let number = plural(omitted.count() as u64, "other distinct failure");
     page.blank_line();
     let runs = plural(runs, "run");
-    page.wrapped(4, &format!("and {qualifier}{number} in {runs}; a JSON report lists them"));
+    page.wrapped(
+        4,
+        &format!(
+            "and {qualifier}{number} in {runs}. Use `--json FILE` to get a report that lists more \
+             failures"
+        ),
+    );
 }
 
 /// Formats a test's ID and verdict, for example `part2/reconcile-long-logs: flaky`. Appends the
@@ -89,15 +95,14 @@ pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
 /// of runs that have no verdict.
 pub(super) fn caveats(test: &TestReport) -> Vec<String> {
     let uncounted = (test.errors > 0).then(|| {
-        let do_not = if test.errors == 1 { "does not" } else { "do not" };
         let reason = if test.needs_real_clock() {
-            "cannot be judged on this clock"
+            "could not be checked without the real clock"
         } else if test.lacks_verdicts() {
             "ended without a verdict"
         } else {
-            "ended in an internal error of the grader"
+            "ended with an internal error of the grader"
         };
-        format!("{} {reason} and {do_not} count", plural(test.errors, "run"))
+        format!("{} {reason} (neither passed nor failed)", plural(test.errors, "run"))
     });
     test.describe_second_opinion().into_iter().chain(uncounted).collect()
 }
@@ -135,7 +140,7 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     page.wrapped(indent, &failure.message);
     print_context(page, indent, failure, Brevity::unlimited(1));
     page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
-    page.labelled_verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
+    page.replay_command(indent, Some(&failure.replay));
     let shrink = crate::replay::shrink_command(&failure.replay);
     page.labelled_verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
 }
@@ -175,7 +180,7 @@ pub(super) fn print_context(
         output.into_iter().flat_map(|line| wrap(line, width)).collect();
     let wrapped_lines = &wrapped_lines[wrapped_lines.len().saturating_sub(max_lines)..];
     if !wrapped_lines.is_empty() {
-        page.wrapped(indent, "the last output of the whole run:");
+        page.wrapped(indent, "last lines of output from the whole run:");
     }
     for line in wrapped_lines {
         page.line(&format!("{:indent$}> {line}", ""));
@@ -260,6 +265,17 @@ impl Page {
         let text = self.painter.paint(style, &plain(text));
         self.line(&format!("{:indent$}{label}{text}", ""));
     }
+
+    /// Prints the replay `command`, if there is one. The first command on the page that needs an
+    /// explanation is followed by a note.
+    pub(super) fn replay_command(&mut self, indent: usize, command: Option<&str>) {
+        self.labelled_verbatim(indent, "replay", TextStyle::Command, command);
+        if let Some(note) = command.and_then(crate::replay::options_note)
+            && !std::mem::replace(&mut self.has_replay_note, true)
+        {
+            self.labelled(indent, LABEL_WIDTH, ("", TextStyle::Dim), note);
+        }
+    }
 }
 
 /// Returns the distinct warnings of `report`, each with its number of runs and the tests that
@@ -313,12 +329,12 @@ pub(super) fn print_warnings(page: &mut Page, report: &Report) {
     for (Warning { message, replay, .. }, runs, tests) in warnings {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", format_test_names(&tests)));
-        page.labelled_verbatim(2, "replay", TextStyle::Command, replay.as_deref());
+        page.replay_command(2, replay.as_deref());
     }
 }
 
-/// Formats the tests that produced a warning, for example `part2/re-election, as with seed 7, and 2
-/// other tests`.
+/// Formats the tests that produced a warning, for example `part2/re-election, for example with
+/// seed 7, and 2 other tests`.
 fn format_test_names(tests: &[&TestReport]) -> String {
     let Some((first, others)) = tests.split_first() else { return String::new() };
     // Show `warned_seed` only if the test has exactly one warning, because otherwise that seed may
@@ -326,7 +342,7 @@ fn format_test_names(tests: &[&TestReport]) -> String {
     let seed = first
         .warned_seed
         .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
-    let seed = seed.map(|seed| format!(", as with seed {seed}")).unwrap_or_default();
+    let seed = seed.map(|seed| format!(", for example with seed {seed}")).unwrap_or_default();
     match others.len() as u64 {
         0 => format!("{}{seed}", first.id),
         others => format!("{}{seed}, and {}", first.id, plural(others, "other test")),

@@ -16,7 +16,7 @@ pub(super) fn print_time_limits(page: &mut Page, report: &Report) {
         let time_text = describe_iteration_time(group, report.clock);
         if group.over == 0 {
             let limit = duration(group.limit_s);
-            page.wrapped(0, &format!("{}: {time_text}; the limit is {limit}", group.name));
+            page.wrapped(0, &format!("{}: {time_text}. The time limit is {limit}", group.name));
         } else {
             print_exceeded_limit(page, group);
             page.wrapped(2, &time_text);
@@ -24,8 +24,8 @@ pub(super) fn print_time_limits(page: &mut Page, report: &Report) {
     }
 }
 
-/// Describes the duration of an iteration, for example `one iteration of part1, part2 takes 45.2 s
-/// of simulated time (43.1–48.8)`. Returns an empty string if no iteration was measured.
+/// Describes the duration of an iteration, for example `running all tests of part1 once takes
+/// 45.2 s of simulated time (43.1–48.8)`. Returns an empty string if no iteration was measured.
 pub(crate) fn describe_iteration_time(group: &IterationReport, clock: Clock) -> String {
     let Some(spread) = group.iteration_s else { return String::new() };
     let kind = if clock == Clock::Sim { " of simulated time" } else { "" };
@@ -36,7 +36,7 @@ pub(crate) fn describe_iteration_time(group: &IterationReport, clock: Clock) -> 
     let times = Scaled::durations(spread);
     let range = if times.is_constant() { String::new() } else { format!(" ({})", times.range()) };
     let (suites, median) = (group.suites.join(", "), times.middle());
-    format!("one iteration of {suites} takes {median}{kind}{range}{unmeasured}")
+    format!("running all tests of {suites} once takes {median}{kind}{range}{unmeasured}")
 }
 
 /// Prints only the groups of suites that exceeded their time limit.
@@ -50,14 +50,17 @@ pub(super) fn print_exceeded_limits(page: &mut Page, report: &Report) {
 
 fn print_exceeded_limit(page: &mut Page, group: &IterationReport) {
     let name = page.painter.paint(TextStyle::Bold, &plain(&group.name));
-    let verdict = page.painter.paint(TextStyle::Bad, "over its time limit");
+    let verdict = page.painter.paint(TextStyle::Bad, "total time limit exceeded");
     page.line(&format!("{name}: {verdict}"));
     let (exceeded, limit) = (count(group.over), duration(group.limit_s));
     let iterations = plural(group.ended.max(group.over), "iteration");
     let suites = group.suites.join(", ");
     page.wrapped(
         2,
-        &format!("{exceeded} of {iterations} of {suites} took longer than the {limit} allowed"),
+        &format!(
+            "running all tests of {suites} once took longer than the limit of {limit} in \
+             {exceeded} of {iterations}"
+        ),
     );
     let earliest: Vec<String> = group
         .earliest_over

@@ -146,7 +146,7 @@ impl SuiteProperty<'_> {
             PropertyVerdict::Held => (self.format_run_count(self.held), String::new()),
             PropertyVerdict::HeldInPart => (
                 self.format_run_count(self.held),
-                format!("; not observed in the others: {}", self.format_reasons()),
+                format!("; not observed in the other runs: {}", self.format_reasons()),
             ),
             PropertyVerdict::NotObserved => (String::new(), format!(": {}", self.format_reasons())),
         }

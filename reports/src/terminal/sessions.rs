@@ -26,7 +26,10 @@ pub struct Row {
 pub fn render(rows: &[Row], options: Options) -> String {
     let mut page = Page::new(options);
     if rows.is_empty() {
-        page.wrapped(0, "no sessions yet: each `grader run` adds one");
+        page.wrapped(
+            0,
+            "the history is empty. Each `grader run` saves its results here as a session",
+        );
         return page.into_text();
     }
     let columns = [

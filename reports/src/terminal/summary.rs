@@ -147,8 +147,12 @@ impl<'a> Summary<'a> {
         let is_brief = self.has_stopped || (self.has_failures && layout.rows.is_some());
         closing_section(page, report, !is_brief);
         if is_brief && !self.causes.is_empty() {
-            let command = if layout.is_latest { "`grader show -v`" } else { "-v" };
-            page.styled(TextStyle::Dim, &format!("{command} shows the full report"));
+            let hint = if layout.is_latest {
+                "run `grader show -v` to see the full report"
+            } else {
+                "add `-v` to see the full report"
+            };
+            page.styled(TextStyle::Dim, hint);
         }
     }
 
@@ -206,9 +210,15 @@ impl<'a> Summary<'a> {
         {
             Some(rate) => {
                 let upper_bound = percent(rate.high);
-                format!("each may still fail in up to {upper_bound} of its runs (95 % confidence)")
+                format!(
+                    "each test may still fail in up to {upper_bound} of its runs (95 % confidence)"
+                )
             }
-            None => "so few runs say little: --count 50 finds what fails now and then".to_owned(),
+            None => {
+                "a rare bug may need more runs to appear. Use `--count 50` to run each test 50 \
+                 times"
+                    .to_owned()
+            }
         };
         page.styled(TextStyle::Dim, &confidence_note);
     }

@@ -48,11 +48,11 @@ pub(super) fn suite_tables(suite: &SuiteReport, clock: Clock, width: usize) -> V
     if measured.is_empty() {
         return vec![verdicts];
     }
-    let wide_table = flat_table("cost of a run", &measured, name_cell, servers_and_costs, |test| {
+    let wide_table = flat_table("cost per run", &measured, name_cell, servers_and_costs, |test| {
         std::iter::once(servers_cell(test)).chain(cost_cells(test)).collect()
     });
     let narrow_table =
-        flat_table("cost of a run (servers)", &measured, name_with_servers, costs, cost_cells);
+        flat_table("cost per run (servers)", &measured, name_with_servers, costs, cost_cells);
     let costs = [wide_table, narrow_table].map(Table::without_empty_columns).into_iter().find(fits);
     vec![verdicts, costs.unwrap_or_else(|| stacked_cost_table(&measured, cost_headings(clock)))]
 }
@@ -101,7 +101,7 @@ fn stacked_verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell) 
 /// Builds a table of costs for narrow windows. Each test has a line with its name and number of
 /// servers, followed by a row of medians and a row of ranges.
 fn stacked_cost_table(tests: &[&TestReport], headings: [Heading; 6]) -> Table {
-    let mut table = Table::new([("cost of a run", Align::Left)].into_iter().chain(headings));
+    let mut table = Table::new([("cost per run", Align::Left)].into_iter().chain(headings));
     for test in tests {
         let servers = match test.servers {
             0 => String::new(),
@@ -190,11 +190,11 @@ fn source_check_cells(test: &TestReport) -> Vec<Cell> {
     ]
 }
 
-/// Returns the column headings for [`scaled_costs`]. The first heading is "virtual" only on the
+/// Returns the column headings for [`scaled_costs`]. The first heading is "simulated" only on the
 /// simulated clock.
 fn cost_headings(clock: Clock) -> [Heading; 6] {
     let time = match clock {
-        Clock::Sim => "virtual",
+        Clock::Sim => "simulated",
         Clock::Real => "time",
     };
     [time, "wall", "CPU", "RPCs", "bytes", "commits"].map(|heading| (heading, Align::Right))

@@ -33,7 +33,7 @@ pub(super) fn print_unimplemented(page: &mut Page, report: &Report) {
         return;
     }
     page.blank_line();
-    page.styled(TextStyle::Bold, "not implemented yet, and the tests that reach it:");
+    page.styled(TextStyle::Bold, "code that is not implemented yet, and the tests that need it:");
     for stub in stubs.iter().take(MAX_LOCATIONS_SHOWN) {
         page.blank_line();
         print_location(page, stub);

@@ -140,10 +140,10 @@ impl From<Kind> for u8 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Unknown {
     /// The number is not a known event `Kind`.
-    #[error("unknown kind of event: {0}")]
+    #[error("unknown event kind {0} in the timeline")]
     Kind(u8),
     /// The number is not a known delivery outcome (`Fate`).
-    #[error("unknown fate of a message: {0}")]
+    #[error("unknown message delivery outcome {0} in the timeline")]
     Fate(u8),
 }
 
@@ -283,10 +283,12 @@ impl Events {
         let is_uneven = |length: usize| length != self.len();
         let has_topics = !self.topic.is_empty();
         if lengths.into_iter().any(is_uneven) || (has_topics && is_uneven(self.topic.len())) {
-            return Some("its columns differ in length".to_owned());
+            return Some("the arrays that store the events have different lengths".to_owned());
         }
         let invalid_index = self.text.iter().find(|text| **text as usize >= self.texts.len());
-        invalid_index.map(|text| format!("text {text} is missing"))
+        invalid_index.map(|text| {
+            format!("an event refers to the text at index {text}, which does not exist")
+        })
     }
 }
 

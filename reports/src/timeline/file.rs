@@ -67,7 +67,9 @@ impl Timeline {
         let SchemaHeader { schema } =
             serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
         if file.parse_version(&schema, SCHEMA_NAME, SCHEMA_VERSION)?.is_none() {
-            return Err(file.invalid(format!("its schema is {schema:?}")));
+            return Err(file.invalid(format!(
+                "the file has the schema {schema:?}, which is not a timeline schema"
+            )));
         }
         let timeline: Self = serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
         let problem = timeline
@@ -95,7 +97,7 @@ fn decompress(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let bytes_read = GzDecoder::new(bytes).take(MAX_UNPACKED_BYTES + 1).read_to_end(&mut json)?;
     if bytes_read as u64 > MAX_UNPACKED_BYTES {
         return Err(io::Error::other(format!(
-            "it unpacks to more than {MAX_UNPACKED_BYTES} bytes"
+            "the decompressed file is larger than {MAX_UNPACKED_BYTES} bytes"
         )));
     }
     Ok(json)

@@ -113,7 +113,8 @@ impl Logs {
         let has_equal_lengths = lengths.iter().all(|length| *length == changes);
         let added = self.adds.iter().fold(0_usize, |sum, adds| sum.saturating_add(*adds));
         let is_consistent = has_equal_lengths && added == self.terms.len();
-        (!is_consistent).then(|| "the columns of its logs do not fit together".to_owned())
+        (!is_consistent)
+            .then(|| "the arrays that store the Raft logs have inconsistent lengths".to_owned())
     }
 }
 

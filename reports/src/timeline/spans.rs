@@ -205,7 +205,7 @@ fn network_state(
             let groups: Vec<String> = groups.iter().map(|group| format_servers(group)).collect();
             parts.push(format!("partitioned: {}", groups.join(" | ")));
         }
-        None if cluster.has_cuts() => parts.push("some links are cut".to_owned()),
+        None if cluster.has_cuts() => parts.push("some network links are cut".to_owned()),
         None => {}
     }
     parts.extend(modes.iter().cloned().chain(cluster.faults().map(|fault| sanitize_line(&fault))));

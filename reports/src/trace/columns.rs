@@ -170,10 +170,12 @@ impl<'a> ColumnWriter<'a> {
             return Ok(());
         }
         let legend = if trace.has_objects() {
-            "│ runs, ┊ is cut off, · down; → sends; [I] the submission's log, level info"
+            "│ running, ┊ cut off from the network, · down; → sends an RPC; [I] = printed or \
+             logged by the submission (info level)"
         } else {
-            "┃ leader, ? candidate, │ follower, ┇ ┊ the same, but cut off, · down; → sends; t3: \
-             term 3; 4 (t2): index 4, of term 2; [I] the submission's log, level info"
+            "┃ leader, ? candidate, │ follower, ┇ leader (cut off), ┊ follower (cut off), · down; \
+             → sends an RPC; t3 = term 3; 4 (t2) = log index 4 with term 2; [I] = printed or \
+             logged by the submission (info level)"
         };
         let named_lanes = trace.lanes.iter().filter(|(_, lane)| !lane.name.is_empty());
         let lane_labels: Vec<_> =
@@ -340,7 +342,7 @@ impl<'a> ColumnWriter<'a> {
                         groups.iter().map(|group| format_servers(group)).collect();
                     format!("partitioned: {}", groups.join(" | "))
                 }
-                None => "some links cut".to_owned(),
+                None => "some network links are cut".to_owned(),
             });
         }
         format!(" ({})", texts.join("; "))

@@ -151,7 +151,7 @@ pub enum EventKind {
     /// A server wrote to its stable storage. The string gives the size, for example `310 bytes`.
     Saved(String),
     /// The test observed that enough servers agree on a command. The string describes the
-    /// agreement, for example `103 at index 1 is on 1 server`.
+    /// agreement, for example `command 103 at index 1 is applied on 1 server`.
     Agreed(String),
     /// A log message from the submission.
     Log {

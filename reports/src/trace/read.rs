@@ -26,7 +26,7 @@ use super::roles::RoleTracker;
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// The trace file cannot be opened or read.
-    #[error("cannot read the trace {file}: {reason}")]
+    #[error("cannot read the trace file `{file}`: {reason}")]
     Io {
         /// Path of the trace file.
         file: String,
@@ -34,7 +34,9 @@ pub enum ReadError {
         reason: io::Error,
     },
     /// A line of the trace file cannot be parsed as an event.
-    #[error("{file} is not a trace: line {line} is not an event ({reason})")]
+    #[error(
+        "`{file}` is not a valid trace file: line {line} cannot be parsed as an event ({reason})"
+    )]
     Line {
         /// Path of the trace file.
         file: String,

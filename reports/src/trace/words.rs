@@ -107,10 +107,10 @@ pub(super) fn role_name(role: Role) -> &'static str {
     }
 }
 
-/// Describes a change of role, for example "LEADS term 3".
+/// Describes a change of role, for example "LEADER in term 3".
 fn describe_role_change(role: Role) -> String {
     match role {
-        Role::Leader { term } => format!("LEADS term {term}"),
+        Role::Leader { term } => format!("LEADER in term {term}"),
         Role::Candidate { term } => format!("CANDIDATE in term {term}"),
         Role::Follower { term, leader: None } => format!("steps down: follower in term {term}"),
         Role::Follower { term, leader: Some(leader) } => format!("follows {leader} in term {term}"),
@@ -158,12 +158,12 @@ fn describe_request(message: &Message, to: &[(Server, Fate)]) -> String {
                 (if chunk.done { "last chunk" } else { "chunk" }, chunk.offset);
             write!(
                 text,
-                ": snapshot to {} in t{term}, {chunk_kind} at {offset}",
+                ": snapshot up to {} in t{term}, {chunk_kind} at offset {offset}",
                 format_position(*last)
             )
         }
         Message::Snapshot { term, last, chunk: None } => {
-            write!(text, ": snapshot to {} in t{term}", format_position(*last))
+            write!(text, ": snapshot up to {} in t{term}", format_position(*last))
         }
         Message::Other { method } => write!(text, ": {method}"),
     };
@@ -213,7 +213,10 @@ fn describe_answer(answer: &Answer) -> (TextStyle, String) {
         (Reply::Vote { term, .. }, Some(Message::Vote { term: request_term, .. }))
             if term > request_term =>
         {
-            (TextStyle::Dim, format!("no vote for {from}: t{request_term} is over, now t{term}"))
+            (
+                TextStyle::Dim,
+                format!("no vote for {from}: stale term {request_term}, current term is {term}"),
+            )
         }
         (Reply::Vote { term, .. }, Some(Message::Vote { term: request_term, .. }))
             if term == request_term =>
@@ -227,7 +230,10 @@ fn describe_answer(answer: &Answer) -> (TextStyle, String) {
         (
             Reply::Append { success: true, .. },
             Some(Message::Snapshot { chunk: Some(chunk), .. }),
-        ) => (TextStyle::Plain, format!("answers {from}'s chunk at {}", chunk.offset)),
+        ) => (
+            TextStyle::Plain,
+            format!("answers {from}'s snapshot chunk at offset {}", chunk.offset),
+        ),
         (
             Reply::Append { success: true, .. },
             Some(Message::Append { last, .. } | Message::Snapshot { last, .. }),
@@ -241,15 +247,20 @@ fn describe_answer(answer: &Answer) -> (TextStyle, String) {
                 Message::Append { term: request_term, .. }
                 | Message::Snapshot { term: request_term, .. },
             ),
-        ) if term > request_term => {
-            (TextStyle::Doubtful, format!("refuses {from}: t{request_term} is over, now t{term}"))
-        }
-        (Reply::Append { next: 0, .. }, Some(Message::Append { prev, .. })) => {
-            (TextStyle::Doubtful, format!("refuses {from}: has no {}", format_position(*prev)))
-        }
+        ) if term > request_term => (
+            TextStyle::Doubtful,
+            format!("refuses {from}: stale term {request_term}, current term is {term}"),
+        ),
+        (Reply::Append { next: 0, .. }, Some(Message::Append { prev, .. })) => (
+            TextStyle::Doubtful,
+            format!("refuses {from}: has no entry {}", format_position(*prev)),
+        ),
         (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => (
             TextStyle::Doubtful,
-            format!("refuses {from}: has no {}, send from {next}", format_position(*prev)),
+            format!(
+                "refuses {from}: has no entry {}, asks for entries from {next}",
+                format_position(*prev)
+            ),
         ),
         (Reply::Append { .. }, _) => (TextStyle::Doubtful, format!("refuses {from}")),
         (Reply::Text(text), _) => (TextStyle::Plain, format!("answers {from}: {text}")),
@@ -283,11 +294,11 @@ fn describe_call_end(outcome: &CallEnd) -> String {
     let took = format_duration_ns(*took_ns);
     match failed {
         None => format!("← {to} after {took}"),
-        Some(Failed::RequestLost) => format!("✗ {to} after {took}: request lost"),
-        Some(Failed::RequestHeld) => format!("✗ {to} after {took}: request held"),
-        Some(Failed::ReplyLost) => format!("✗ {to} after {took}: answer lost"),
-        Some(Failed::Unreachable) => format!("✗ {to} after {took}: unreachable"),
-        Some(Failed::CutOff) => format!("✗ {to} after {took}: cut off"),
+        Some(Failed::RequestLost) => format!("✗ RPC to {to} fails after {took}: request lost"),
+        Some(Failed::RequestHeld) => format!("✗ RPC to {to} fails after {took}: request held"),
+        Some(Failed::ReplyLost) => format!("✗ RPC to {to} fails after {took}: answer lost"),
+        Some(Failed::Unreachable) => format!("✗ RPC to {to} fails after {took}: unreachable"),
+        Some(Failed::CutOff) => format!("✗ RPC to {to} fails after {took}: cut off"),
     }
 }
 
@@ -318,7 +329,7 @@ fn describe_actions(driven: &[&Driven]) -> String {
             Driven::Disconnect(server) => ("disconnect", server.to_string()),
             Driven::Cut { from, to } => (CUT_VERB, format!("{from}→{to}")),
             Driven::Fault { text, .. } => (text.as_str(), String::new()),
-            Driven::Mend => ("mend all links", String::new()),
+            Driven::Mend => ("restore all links", String::new()),
             Driven::Network { mode: NetworkMode::Reliable, on } => {
                 ("make the network", if *on { "reliable" } else { "unreliable" }.to_owned())
             }
@@ -357,7 +368,7 @@ fn describe_pause(ns: u64, idle: &BTreeMap<Server, IdleCounts>) -> String {
                 requests.push(plural(*heartbeats, "heartbeat"));
             }
             if *repeats > 0 {
-                requests.push(plural(*repeats, "repeat"));
+                requests.push(plural(*repeats, "repeated request"));
             }
             let answered = match heartbeats + repeats - unanswered {
                 _ if *unanswered == 0 => String::new(),

@@ -94,8 +94,9 @@ impl BugView {
             seen: bug.together.map(DetectionView::from_detection),
             groups: group_rows(bug),
             tests: tests.into_iter().map(|test| self::test_row(test, bug)).collect(),
-            others: (others > 0)
-                .then(|| format!("{} did not see it.", plural(others as u64, "other test"))),
+            others: (others > 0).then(|| {
+                format!("{} did not detect this bug.", plural(others as u64, "other test"))
+            }),
             explored: exploration_text(bug),
             again: rerun_command(
                 &about.lab,
@@ -128,8 +129,8 @@ fn group_rows(bug: &Bug) -> Vec<GroupRow> {
         return Vec::new();
     }
     let groups = [
-        ("its suites", &bug.about.suites, bug.together),
-        ("the tests meant for it", &bug.about.tests, bug.meant),
+        ("expected suites", &bug.about.suites, bug.together),
+        ("expected tests", &bug.about.tests, bug.meant),
     ];
     let nonempty_groups = groups.into_iter().filter(|(_, ids, _)| !ids.is_empty());
     nonempty_groups
@@ -166,22 +167,26 @@ fn test_row(result: &TestDetection, bug: &Bug) -> TestRow {
 /// the bug.
 fn exploration_text(bug: &Bug) -> Option<String> {
     let Some(Explored { runs, wall_s, found, message }) = &bug.explored else {
-        let hint = "Exploring should find it; add --explore 60s to try.";
+        let hint = "Exploration (random scenarios) should find this bug. Run the audit with \
+                    `--explore 60s` to check.";
         return bug.about.explore.then(|| hint.to_owned());
     };
     let prefix = if bug.status == BugStatus::Explored {
-        "Only exploring finds it"
+        "This bug needs exploration (random scenarios)"
     } else {
-        "Exploring finds it, too"
+        "This bug was also explored with random scenarios"
     };
     let time = duration(*wall_s);
     Some(sanitize_line(&match found {
         Some(run) => {
             let message = message.as_deref().unwrap_or_default();
-            format!("{prefix}: in run {}, after {time}: {message}", count(run + 1))
+            format!(
+                "{prefix}. Exploration found the bug in run {}, after {time}: {message}",
+                count(run + 1)
+            )
         }
         None => {
-            format!("Exploring did not find it in {}, which took {time}.", plural(*runs, "run"))
+            format!("Exploration did not find this bug in {} ({time}).", plural(*runs, "run"))
         }
     }))
 }

@@ -21,7 +21,7 @@ const VARIANT_STATUSES: [VariantStatus; 3] =
 
 pub(super) fn audit_header(audit: &Audit) -> Header {
     Header {
-        brand: "audit of the suites",
+        brand: "test suite audit",
         subject: sanitize_line(&audit.labs().join(", ")),
         headline: headline(audit),
         verdict: overall_badge(audit),
@@ -80,22 +80,19 @@ fn status_counts(audit: &Audit) -> Vec<VerdictCount> {
 }
 
 fn header_facts(audit: &Audit) -> Vec<(&'static str, String)> {
-    let iterations = if audit.exhaustive {
-        "iterations of each suite"
-    } else {
-        "iterations of each suite, at most"
-    };
+    let iterations =
+        if audit.exhaustive { "iterations per suite" } else { "maximum iterations per suite" };
     vec![
         ("seed", audit.seed.to_string()),
         (iterations, count(audit.count)),
-        ("on the real clock", count(audit.real_count)),
-        ("against correct variants", count(audit.variants_count)),
-        ("took", duration(audit.wall_s)),
+        ("maximum iterations on the real clock", count(audit.real_count)),
+        ("iterations per correct variant", count(audit.variants_count)),
+        ("duration", duration(audit.wall_s)),
     ]
 }
 
 fn header_remarks(audit: &Audit) -> Vec<Remark> {
-    let stopped = "Stopped early: not every solution was checked.";
+    let stopped = "The audit stopped early, so some solutions were not checked.";
     let stopped = audit.interrupted.then(|| Remark::new(true, stopped));
     let exploring = audit.exploration_summary().map(|summary| Remark::new(false, &summary));
     stopped.into_iter().chain(exploring).collect()

@@ -77,12 +77,15 @@ fn detection_cell(bug: &Bug, suite: &str) -> Cell {
     let result = bug.by_suite.iter().find(|entry| entry.suite == suite);
     let (shade, text, description) = match result.map(|entry| entry.detection) {
         None => ("absent".to_owned(), dash(), "did not run".to_owned()),
-        Some(None) => ("absent".to_owned(), "?".to_owned(), "no iteration is complete".to_owned()),
+        Some(None) => {
+            ("absent".to_owned(), "?".to_owned(), "did not complete any iteration".to_owned())
+        }
         Some(Some(detection)) => {
             (shade_class(detection), detection_percent(detection), describe_detection(detection))
         }
     };
-    let (frame_class, suffix) = if should_detect { (" own", " (should see it)") } else { ("", "") };
+    let (frame_class, suffix) =
+        if should_detect { (" own", " (this suite should detect the bug)") } else { ("", "") };
     Cell {
         class: format!("{shade}{frame_class}"),
         text,
@@ -103,9 +106,9 @@ fn detection_percent(detection: Detection) -> String {
     }
 }
 
-/// Describes a detection rate, for example `saw it in 3 of 50 iterations, 6 % (1.3–17 %)`.
+/// Describes a detection rate, for example `detected the bug in 3 of 50 iterations, 6 % (…)`.
 fn describe_detection(detection: Detection) -> String {
     let Detection { caught, iterations, rate, .. } = detection;
     let (caught, iterations) = (count(caught), crate::units::plural(iterations, "iteration"));
-    format!("saw it in {caught} of {iterations}, {}", rate.brief())
+    format!("detected the bug in {caught} of {iterations}, {}", rate.brief())
 }

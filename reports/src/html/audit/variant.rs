@@ -71,7 +71,7 @@ fn outcome_text(variant: &Variant) -> String {
     let runs = plural(variant.runs, "run");
     match variant.errors {
         0 => runs,
-        errors => format!("{runs}, {} of the toolkit", plural(errors, "internal error")),
+        errors => format!("{runs}, {} of the grader", plural(errors, "internal error")),
     }
 }
 

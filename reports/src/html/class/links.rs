@@ -114,7 +114,7 @@ impl LinkBuilder {
             target.pop();
         }
         let slash = if target.is_dir() && target.parent().is_some() { "/" } else { "" };
-        let note = if is_safe_to_open { "" } else { "(opens its folder)" };
+        let note = if is_safe_to_open { "" } else { "(the link opens the file's folder)" };
         Link::new(name, Some(self.url_from_folder(folder, &target) + slash), note)
     }
 
