@@ -57,7 +57,9 @@ impl Adjustment {
     /// No adjustment, for a submission of which all else is still true.
     #[must_use]
     pub fn without_effect(self) -> Self {
-        let why = self.bonus.map(|_| "a bonus counts only with a submission".to_owned());
+        let why = self
+            .bonus
+            .map(|_| "the bonus is not applied, because there is no submission".to_owned());
         Self { is_exception: self.is_exception, why, ..Self::default() }
     }
 }
@@ -74,8 +76,8 @@ impl Rules {
         members: &BTreeMap<&str, &BTreeMap<String, String>>,
     ) -> Result<Self> {
         if late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
-            let why = "the exceptions have a column `due`, but [late] in grader.toml does not say \
-                       when work is due";
+            let why = "the exceptions file has a column `due`, but the class has no deadline. Set \
+                       `due` in the [late] section of grader.toml";
             return Err(Error::input(why));
         }
         let own = |id: &&str| Some(((*id).to_owned(), exceptions::of(exceptions, id)?.clone()));
@@ -114,14 +116,18 @@ impl Rules {
         let Lateness { days: days_late, off, why: lateness } =
             self.lateness(id, handed_in, &exception);
         let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
-        let bonus = exception.bonus.map(|bonus| format!("{bonus:+} by hand"));
+        let bonus =
+            exception.bonus.map(|bonus| format!("the instructor adjusted the points by {bonus:+}"));
         let why = match (exception.points, bonus) {
-            (Some(_), _) => Some(format!("decided by hand{reason}")),
+            (Some(_), _) => Some(format!("the instructor set the points{reason}")),
             (None, Some(bonus)) => {
                 Some(lateness.into_iter().chain([bonus + &reason]).collect::<Vec<_>>().join("; "))
             }
             (None, None) => {
-                let given = exception.reason.as_ref().map(|_| format!("an exception{reason}"));
+                let given = exception
+                    .reason
+                    .as_ref()
+                    .map(|_| format!("the instructor made an exception{reason}"));
                 lateness.into_iter().chain(given).reduce(|one, other| one + "; " + &other)
             }
         };
@@ -181,38 +187,48 @@ impl Rules {
         let lost = cut(&lost.map(|entry| entry.id.as_str()).collect::<Vec<_>>().join(", "));
         if !lost.is_empty() {
             let remedy = match self.late {
-                Some(_) => "nothing says when they handed in; give the column `submitted` again",
+                Some(_) => {
+                    "Their submission times are no longer known. Add the column `submitted` to the \
+                     class list or the exceptions file again"
+                }
                 None => {
-                    "there is no [late] in grader.toml; put it back, with `penalty = 0` if late \
-                         work is free"
+                    "grader.toml no longer has a [late] section. Restore the section. If late work \
+                     should not lose points, set `penalty = 0` there"
                 }
             };
-            return Err(Error::input(format!("penalties would be lifted for {lost}: {remedy}")));
+            return Err(Error::input(format!(
+                "these students had a late penalty, which would now be removed: {lost}. {remedy}"
+            )));
         }
         let rows = || graded.rows().into_iter().map(|row| self.adjustment(&row.id, &row.handed_in));
         let is_known = entries.iter().any(|entry| days(entry).is_some())
             || rows().any(|one| one.days_late.is_some());
         if self.late.is_some() && !is_known {
-            let why = "[late] in grader.toml needs to know when work was handed in: add the column \
-                       `submitted` to the list or to the exceptions, or name Moodle's worksheet \
-                       with --list";
+            let why = "grader.toml has a [late] section, but no submission time is known. Add a \
+                       column `submitted` to the class list or the exceptions file, or pass \
+                       Moodle's grading worksheet with --list";
             return Err(Error::input(why));
         }
         let mut warnings = Vec::new();
         if self.late.is_none() && self.exceptions.values().any(|it| it.submitted.is_some()) {
-            let why = "the exceptions' column `submitted` is not used: grader.toml has no [late]";
+            let why = "the column `submitted` in the exceptions file is ignored, because \
+                       grader.toml has no [late] section";
             warnings.push(why.to_owned());
         }
         for (id, exception) in &self.exceptions {
             let dues = exception.due.as_ref().zip(self.late.as_ref());
             if let Some((due, _)) = dues.filter(|(due, late)| **due < late.due) {
                 let due = time::shown(due);
-                warnings.push(format!("an exception makes {id} due before the class, on {due}"));
+                warnings.push(format!(
+                    "an exception sets the deadline of {id} to {due}, which is earlier than the \
+                     class's deadline"
+                ));
             }
             let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
             if points > of {
                 warnings.push(format!(
-                    "an exception gives {id} {points} points, more than the {of} that there are"
+                    "an exception gives {id} {points} points, which is more than the maximum of \
+                     {of}"
                 ));
             }
         }

@@ -102,11 +102,13 @@ impl Facts {
             let is_ahead =
                 |at: &Zoned| !rules.has_own_time(&entry.id) && is_ahead(given, at, &content);
             let is_open = submitted.as_ref().filter(|at| is_ahead(at)).is_some_and(|at| {
-                let text = "The list has a later time for it than before, but its files are the \
-                            same: is the download as new as the list? To keep the earlier time, \
-                            give `submitted` in the exceptions.";
+                let text = "The class list has a later submission time than before, but the \
+                            uploaded files are unchanged. The download may be older than the list. \
+                            Should the later time be used? To keep the earlier time, set \
+                            `submitted` in the exceptions file.";
                 let facts = [&*entry.id, &content, &instant(at)];
-                let if_accepted = "the same files came again, and the later time counts";
+                let if_accepted =
+                    "use the later time, because the student uploaded the same files again";
                 let asked = doubt(Topic::Untested, &facts, text, if_accepted);
                 answers.add_former_id(&asked, &id_of(&[&entry.id, &former, &time::shown(at)]));
                 self.ahead.insert(asked.id.clone());
@@ -119,7 +121,8 @@ impl Facts {
             let mut ask = |fact: String, topic, text: String| {
                 if *given.entry(fact.clone()).or_insert_with(|| content.clone()) != content {
                     let facts = [&*entry.id, &fact, &content];
-                    let asked = doubt(topic, &facts, &text, "it holds for the new files, too");
+                    let asked =
+                        doubt(topic, &facts, &text, "apply the same value to the new files");
                     answers.add_former_id(&asked, &id_of(&[&entry.id, &fact, &former]));
                     if topic == Topic::Late && !has_cost {
                         return answers.waive(&asked);
@@ -129,16 +132,18 @@ impl Facts {
             };
             if let Some(at) = submitted {
                 let text = format!(
-                    "Its files have changed, but its time is still {}: does that hold? If not, \
-                     download the list again, or correct `submitted`.",
+                    "The uploaded files have changed, but the submission time is still {}. Does \
+                     this time also apply to the new files? If not, download the class list again, \
+                     or correct the column `submitted`.",
                     time::shown(&at)
                 );
                 ask(instant(&at), Topic::Late, text);
             }
             if let Some(points) = rules.decided(&entry.id) {
                 let text = format!(
-                    "Its files have changed since an exception set its points to {points}: does \
-                     that hold? If not, change the exception."
+                    "The uploaded files have changed since an exception set the student's points \
+                     to {points}. Do these points also apply to the new files? If not, change the \
+                     exception."
                 );
                 ask(format!("points {points}"), Topic::Exception, text);
             }

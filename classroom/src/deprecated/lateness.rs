@@ -2,6 +2,7 @@
 
 use handin::lateness::{Late, Lateness, days_after};
 use jiff::{Timestamp, Zoned};
+use reports::units::{percent_number, plural};
 
 use crate::time;
 
@@ -25,7 +26,7 @@ pub(crate) fn judge(late: Option<&Late>, evidence: Evidence<'_>) -> Lateness {
     let due = evidence.due.unwrap_or(&late.due);
     match (evidence.time, evidence.is_marked_late) {
         (Some(time), _) => {
-            let cost = late.cost(days_after(time, due));
+            let cost = cost_in_old_words(late, days_after(time, due));
             let at = |why| {
                 let time = time::shown(&time.to_zoned(due.time_zone().clone()));
                 format!("{why} (at {time}, due {})", time::shown(due))
@@ -34,17 +35,35 @@ pub(crate) fn judge(late: Option<&Late>, evidence: Evidence<'_>) -> Lateness {
         }
         (None, Some(false)) => late.cost(0),
         (None, Some(true)) if *due > late.due => {
-            let why = format!("{marked} without a time; with its extension it counts as on time");
+            let why = format!(
+                "{marked} but gives no submission time. The student has an extension, so the \
+                 submission is treated as on time"
+            );
             Lateness { why: Some(why), ..late.cost(0) }
         }
         (None, Some(true)) => {
-            let cost = late.cost(1);
+            let cost = cost_in_old_words(late, 1);
             let why = cost.why.map(|why| format!("{marked} without a time, so it counts as {why}"));
             Lateness { why, ..cost }
         }
         (None, None) => {
-            let why = "it is unknown when it was handed in, so it counts as on time";
+            let why = "the submission time is unknown, so the submission is treated as on time";
             Lateness { why: Some(why.to_owned()), ..Lateness::default() }
         }
     }
+}
+
+/// Like [`Late::cost`], but with the explanation that version 1.1 wrote. That version hashed the
+/// explanation into the ID of a question, so these strings must not be reworded.
+fn cost_in_old_words(late: &Late, days: u64) -> Lateness {
+    let cost = late.cost(days);
+    let late_text = format!("handed in {} late", plural(days, "day"));
+    let why = match late.max_days() {
+        Some(max_days) if days > max_days => {
+            format!("{late_text}, and nothing is accepted after {}", plural(max_days, "day"))
+        }
+        _ if cost.off == 0.0 => late_text,
+        _ => format!("{late_text}, which takes off {} %", percent_number(cost.off)),
+    };
+    Lateness { why: (days > 0).then_some(why), ..cost }
 }

@@ -86,13 +86,16 @@ impl<F: Finder> Opener<'_, F> {
                 &workspace.part(&format!("attempt {number}")),
             )?;
             if is_accepted(&other) && other.found[0].package.is_ok() {
-                which = "latest that is not too late for any points";
+                which = "latest attempt that can still earn points";
                 opened = Opened { has_skipped: true, ..other };
                 break;
             }
         }
         if attempts.len() > 1 {
-            opened.notes.insert(0, format!("of {} attempts, the {which} counts", attempts.len()));
+            opened.notes.insert(
+                0,
+                format!("{} attempts were uploaded, and the {which} is graded", attempts.len()),
+            );
         }
         Ok(opened)
     }

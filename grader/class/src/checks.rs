@@ -40,7 +40,7 @@ pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -
     let members = &roster.members;
     let found_count = members.iter().filter(|member| has_upload(member, ledger)).count();
     if let Some(list) = plan.list.as_ref().filter(|list| list.has_paths()) {
-        let description = format!("of the submissions that {} names", list.file.display());
+        let description = format!("submissions that are listed in `{}`", list.file.display());
         return reject_too_few(found_count, members.len(), &plan.download, &description);
     }
     let folder = plan.download.display();
@@ -49,8 +49,9 @@ pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -
         let reason =
             hand_ins.find_map(|hand_in| hand_in.work().why_missing()).unwrap_or(NO_UPLOAD_MESSAGE);
         return Err(Stop::usage(format!(
-            "nobody in {folder} has a submission ({reason}); name the platform's download as it \
-             came, or add --accept-missing to give everybody 0 points"
+            "no student has a submission in `{folder}` ({reason}). Pass the download from your \
+             course platform, unchanged. To give every student 0 points instead, add \
+             `--accept-missing`"
         )));
     }
     let uploads = roster.download.uploads.len();
@@ -59,13 +60,17 @@ pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -
             if uploads.saturating_sub(roster.unlisted.len()) * MAX_EXPECTED_PER_FOUND < uploads =>
         {
             let remedy = roster.download.advice_on_names().unwrap_or_else(|| {
-                "name a list with their ids, logins or addresses, or a column `path`".to_owned()
+                "use a student list that contains the students' IDs, logins or email addresses, or \
+                 add a column `path` to the list"
+                    .to_owned()
             });
-            Err(Stop::usage(format!(
-                "hardly any of those who handed in to {folder} are in {}; {remedy}, or add \
-                 --accept-missing",
-                list.file.display()
-            )))
+            let list_file = list.file.display();
+            let problem = format!(
+                "very few of the uploads in `{folder}` match a student in the list `{list_file}`"
+            );
+            Err(Stop::usage(problem)
+                .with_remedy(&remedy)
+                .with_remedy("to grade the class anyway, add `--accept-missing`"))
         }
         _ => Ok(()),
     }
@@ -91,7 +96,7 @@ pub(crate) fn check_graded_are_present(
     let found = graded
         .clone()
         .filter(|entry| ids.overlap(&entry.row.id) || other_ids.contains(&entry.row.id));
-    let description = format!("of the submissions graded into {}", out.display());
+    let description = format!("submissions that were already graded into `{}`", out.display());
     reject_too_few(found.count(), graded.count(), &plan.download, &description)
 }
 
@@ -99,10 +104,14 @@ fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &st
     if expected == 0 || (found > 0 && found * MAX_EXPECTED_PER_FOUND >= expected) {
         return Ok(());
     }
-    let amount = if found == 0 { "none".to_owned() } else { format!("only {found} of {expected}") };
+    let amount = if found == 0 {
+        "none of the".to_owned()
+    } else {
+        format!("only {found} of the {expected}")
+    };
     Err(Stop::usage(format!(
-        "{amount} {description} is in {}; name the folder that holds them, or add --accept-missing \
-         if the others handed in nothing",
+        "the download `{}` contains {amount} {description}. Pass the folder that contains these \
+         submissions. If the missing students really submitted nothing, add `--accept-missing`",
         folder.display()
     )))
 }
@@ -129,14 +138,17 @@ pub(crate) fn check_late_rules(
         decision.grades.iter().filter(loses_penalty).map(|grade| &*grade.row).collect();
     if !lifted_rows.is_empty() {
         let remedy = match policy.late {
-            Some(_) => "nothing says when they handed in; give the column `submitted` again",
+            Some(_) => {
+                "The submission times of these students are no longer known. Put the column \
+                 `submitted` back into the student list or the exceptions file"
+            }
             None => {
-                "there is no [late] in grader.toml; put it back, with `penalty = 0` if late \
-                 work is free"
+                "grader.toml no longer sets `due` under [late]. Put the deadline back. If late \
+                 submissions should lose no points, set `penalty = 0` there"
             }
         };
         return Err(Stop::usage(format!(
-            "penalties would be lifted for {}: {remedy}",
+            "this command would remove the late penalties of these students: {}. {remedy}",
             cut(&lifted_rows.join(", "))
         )));
     }
@@ -147,12 +159,16 @@ pub(crate) fn check_late_rules(
         });
     if policy.late.is_some() && !has_any_time && decision.grades.iter().any(Grade::has_package) {
         return Err(Stop::usage(
-            "[late] in grader.toml needs to know when work was handed in: add the column \
-             `submitted` to the list or to the exceptions, or name Moodle's worksheet with --list",
+            "grader.toml has a [late] section, but no submission time is known. Add a column \
+             `submitted` to the student list or the exceptions file, or pass Moodle's grading \
+             worksheet with `--list`",
         ));
     }
     if policy.late.is_none() && students().any(|student| student.exception.submitted.is_some()) {
-        terminal::warn("the exceptions' column `submitted` is not used: grader.toml has no [late]");
+        terminal::warn(
+            "the column `submitted` in the exceptions file is ignored, because grader.toml has no \
+             deadline. To use these times, set `due` under [late]",
+        );
     }
     for student in students() {
         let exception = &student.exception;
@@ -160,7 +176,8 @@ pub(crate) fn check_late_rules(
             exception.due.as_ref().zip(plan.late.as_ref()).filter(|(due, late)| **due < late.due)
         {
             terminal::warn(&format!(
-                "an exception makes {} due before the class, on {}",
+                "the exception for student `{}` sets the deadline to {}, which is earlier than the \
+                 deadline of the class. Check the column `due` in the exceptions file",
                 student.id,
                 time::shown(due)
             ));
@@ -168,7 +185,8 @@ pub(crate) fn check_late_rules(
         let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
         if points > policy.full_score {
             terminal::warn(&format!(
-                "an exception gives {} {points} points, more than the {} that there are",
+                "the exception for student `{}` gives {points} points, but the maximum score is \
+                 {}. Check the columns `points` and `bonus` in the exceptions file",
                 student.id, policy.full_score
             ));
         }

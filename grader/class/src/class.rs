@@ -211,8 +211,8 @@ impl DecidedClass {
         let previous_rows = self.plan.summary.iter().flat_map(|class| &class.submissions);
         for answer in answers.drop_lapsed(previous_rows.flat_map(|row| &row.questions)) {
             terminal::warn(&format!(
-                "--answer {answer} is not used: another answer or a new upload has removed \
-                 its question"
+                "`--answer {answer}` is ignored, because its question no longer applies after \
+                 another answer or a new upload"
             ));
         }
         answers.note_shared(self.decision.shared.clone());

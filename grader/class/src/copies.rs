@@ -131,7 +131,10 @@ impl CopyStore {
         let folder = self.folder.display();
         Stop::new(
             WRITE_FAILED,
-            format!("cannot keep a copy of the work in {folder}: {error}; make room there"),
+            format!(
+                "cannot store a copy of a submission in `{folder}`: {error}. Check that the disk \
+                 has free space"
+            ),
         )
     }
 }

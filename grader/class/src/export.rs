@@ -99,7 +99,10 @@ impl Exports {
                     // Rename the old export file, because it may contain outdated grades.
                     if let Some(old) = feedback::rename_outdated(&file)? {
                         let old = old.display();
-                        terminal::warn(&format!("{old} is out of date and was renamed: {error}"));
+                        terminal::warn(&format!(
+                            "the previous export file is outdated, and was renamed to `{old}`. A \
+                             new export file could not be created: {error}"
+                        ));
                     }
                     feedback::write_files(importer, &Feedback::default(), folders)?;
                     continue;
@@ -110,14 +113,18 @@ impl Exports {
             facts.keep()?;
             feedback::write_files(importer, feedback_files, folders)?;
             export.warnings.iter().for_each(|warning| terminal::warn(warning));
-            let scaled =
-                export.scaled.map(|(from, to)| format!(", scaled from {from} points to its {to}"));
+            let scaled = export.scaled.map(|(from, to)| {
+                format!(
+                    ", scaled from a maximum of {from} points to the platform's maximum of {to}"
+                )
+            });
             Screen::Stdout.print(&format!(
-                "{} to import in {}, in the column `{}`{}\n",
+                "wrote {} to the column `{}` of `{}`{}. Import this file into {}\n",
                 plural(export.grades, "grade"),
-                file.display(),
                 export.column,
+                file.display(),
                 scaled.unwrap_or_default(),
+                importer.platform,
             ))?;
             feedback::print_instructions(importer, feedback_files, folders)?;
         }

@@ -39,7 +39,10 @@ pub(super) fn write_files(
             Some(content) => folders.write_bytes(&file, content)?,
             None => {
                 if let Some(old) = rename_outdated(&folders.folder().join(file))? {
-                    terminal::warn(&format!("{} is out of date and was renamed", old.display()));
+                    terminal::warn(&format!(
+                        "an outdated feedback file was renamed to `{}`. Do not upload that file",
+                        old.display()
+                    ));
                 }
             }
         }
@@ -55,9 +58,10 @@ pub(super) fn rename_outdated(file: &Path) -> Result<Option<PathBuf>> {
     match fs::rename(file, &old) {
         Ok(()) => Ok(Some(old)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => {
-            Err(Stop::new(WRITE_FAILED, format!("cannot rename {}: {error}", file.display())))
-        }
+        Err(error) => Err(Stop::new(
+            WRITE_FAILED,
+            format!("cannot rename the outdated file `{}`: {error}", file.display()),
+        )),
     }
 }
 
@@ -73,14 +77,15 @@ pub(super) fn print_instructions(
     if !feedback.kept_comments.is_empty() {
         let _ = write!(
             lines,
-            "{}'s comment stays for {}",
+            "the existing comments in {} are not replaced for these students: {}",
             importer.platform,
             feedback.kept_comments.join(", ")
         );
         if feedback.worksheet.is_some() {
             let _ = write!(
                 lines,
-                "; for the others' comments, import {} first",
+                ". To add the comments for the other students, import `{}` before you import the \
+                 grades",
                 path(&comments_file_name(importer))
             );
         }
@@ -90,14 +95,15 @@ pub(super) fn print_instructions(
         let readers = plural(feedback.readers, "student");
         let _ = writeln!(
             lines,
-            "feedback for {readers} in {}, for \"{button}\"",
+            "wrote feedback for {readers} to `{}`. Upload this file to the platform with \
+             \"{button}\"",
             path(&zip_file_name(importer))
         );
     }
     for (reason, ids) in &feedback.left_out {
         let is_everybody = feedback.readers == 0 && feedback.left_out.len() == 1 && ids.len() > 1;
-        let students = if is_everybody { "anybody".to_owned() } else { ids.join(", ") };
-        let _ = writeln!(lines, "no feedback file for {students}: {reason}");
+        let students = if is_everybody { "any student".to_owned() } else { ids.join(", ") };
+        let _ = writeln!(lines, "no feedback file was written for {students}: {reason}");
     }
     Screen::Stdout.print(&lines)
 }

@@ -59,7 +59,7 @@ impl ReportFolders {
             let folder = folder.display();
             Stop::new(
                 WRITE_FAILED,
-                format!("cannot write reports into the folder {folder}: {error}"),
+                format!("cannot write reports to the folder `{folder}`: {error}"),
             )
         })?;
         Ok(Self { folder })
@@ -75,7 +75,7 @@ impl ReportFolders {
         let folder = self.submission_folder(id);
         fs::create_dir_all(&folder).map_err(|error| {
             let folder = folder.display();
-            Stop::new(WRITE_FAILED, format!("cannot create the folder {folder}: {error}"))
+            Stop::new(WRITE_FAILED, format!("cannot create the folder `{folder}`: {error}"))
         })?;
         write_atomically(&folder.join(file), text.as_bytes())
     }
@@ -95,7 +95,10 @@ impl ReportFolders {
         remove_subfolder(&self.folder.join(REPORTS), &folder_name(id)).map_err(|error| {
             let folder = self.submission_folder(id);
             let folder = folder.display();
-            Stop::new(WRITE_FAILED, format!("cannot empty the folder {folder}: {error}"))
+            Stop::new(
+                WRITE_FAILED,
+                format!("cannot delete the old reports in the folder `{folder}`: {error}"),
+            )
         })
     }
 
@@ -114,7 +117,7 @@ impl ReportFolders {
 /// component, because such a path could lead to the reports of other students.
 fn remove_subfolder(parent: &Path, name: &str) -> io::Result<()> {
     if Path::new(name).file_name() != Some(OsStr::new(name)) {
-        let message = format!("{name:?} is not the name of a folder");
+        let message = format!("{name:?} is not a valid folder name");
         return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
     }
     match fs::remove_dir_all(parent.join(name)) {

@@ -48,12 +48,16 @@ pub(crate) fn used_grace_days(
     {
         let lab = Class::read(&folder).map_err(|error| {
             Stop::usage(format!(
-                "--earlier: {error}; name the grades folders of the term's earlier labs"
+                "cannot use a folder that was passed with `--earlier`: {error}. Pass the grades \
+                 folders of this semester's earlier labs"
             ))
         })?;
         if lab.submissions.iter().all(|row| row.grace.is_none()) {
             let folder = folder.display();
-            terminal::warn(&format!("{folder} was graded without `grace-days`, and uses none"));
+            terminal::warn(&format!(
+                "the earlier lab in `{folder}` was graded without the setting `grace-days`, so no \
+                 grace days are counted for that lab"
+            ));
             continue;
         }
         add_days_of_lab(
@@ -67,8 +71,8 @@ pub(crate) fn used_grace_days(
     let over_limit_ids: Vec<&str> = over_limit.map(|(member, _)| &*member.id).collect();
     if !over_limit_ids.is_empty() {
         terminal::warn(&format!(
-            "the earlier labs use more than {allowed} grace days for {}; grade them again, \
-             in their order",
+            "these students have used more than the allowed {allowed} grace days in the earlier \
+             labs: {}. Grade the earlier labs again, from the first lab to the last",
             protocol::cut(&over_limit_ids.join(", "))
         ));
     }
@@ -132,7 +136,9 @@ fn add_days_of_lab(
     } else {
         let ids = protocol::cut(&unmatched.join(", "));
         terminal::warn(&format!(
-            "{ids} used grace days in {name}, and cannot be found in this class"
+            "these students used grace days in the earlier lab `{name}`, but match no student in \
+             this class: {ids}. If they have other IDs now, pass a student list with `--list` for \
+             both labs"
         ));
         Some(doubt(GraceProblem::UnmatchedRows))
     };

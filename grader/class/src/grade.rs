@@ -85,7 +85,12 @@ impl SubmissionGrader<'_> {
                     };
                     let facts = [&*job.student_id, &job.digest, stored_keys::DOES_NOT_START];
                     let to_question = |text: String| {
-                        doubt(Topic::Undetermined, &facts, &text, "let the score stand")
+                        doubt(
+                            Topic::Undetermined,
+                            &facts,
+                            &text,
+                            "keep the submission's current score",
+                        )
                     };
                     entry.questions.extend(self.examiner.failure_question(source).map(to_question));
                     entry.row.notes =
@@ -99,7 +104,10 @@ impl SubmissionGrader<'_> {
             .map_err(|error| {
                 Stop::new(
                     WRITE_FAILED,
-                    format!("cannot write to {}: {error}", result_folder.display()),
+                    format!(
+                        "cannot write the test results to `{}`: {error}",
+                        result_folder.display()
+                    ),
                 )
             })?;
         entry.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
@@ -128,8 +136,8 @@ impl SubmissionGrader<'_> {
         };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
         if report.interrupted && is_starved(self.plan.submission_time, turn.cancel) {
-            let message = "its runs were stopped or had no processor for most of their time: run \
-                       the command again when the machine is less busy";
+            let message = "the submission's tests were suspended or waiting for a CPU most of the \
+                           time. Run the command again when the machine is less busy";
             return Err(Stop::new(SETUP, message));
         }
         // After an interrupt, discard the report if it has simulated failures that the real clock
@@ -146,7 +154,7 @@ impl SubmissionGrader<'_> {
     fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
             let time = humantime::format_duration(self.plan.submission_time);
-            return Some(format!("its tests had not finished after {time}"));
+            return Some(format!("the tests did not finish within the time limit of {time}"));
         }
         let remarks: Vec<String> = report
             .disputes()

@@ -277,7 +277,8 @@ impl Invocation<'_> {
         }
         if !less_late_rows.is_empty() {
             terminal::warn(&format!(
-                "a new time or deadline lowers the late penalty of {}",
+                "the late penalty of these students is now lower, because a submission time or a \
+                 deadline has changed: {}",
                 cut(&less_late_rows.join(", "))
             ));
         }
@@ -309,7 +310,10 @@ impl Invocation<'_> {
                     || journal.grades.get(&grade.row).is_some();
                 if let Some(Err(stop)) = is_wanted.then(|| publisher.publish(grade, None, journal))
                 {
-                    terminal::warn(&format!("not graded: {}: {}", grade.row, stop.message));
+                    terminal::warn(&format!(
+                        "submission `{}` was not graded: {}",
+                        grade.row, stop.message
+                    ));
                     error_code = Some(WRITE_FAILED);
                 }
             }
@@ -333,8 +337,9 @@ impl Invocation<'_> {
         let options = Options { width: Screen::Stdout.width(), color: true };
         let out = folders.folder().display();
         let text = class::to_text(summary, options);
-        Screen::Stdout
-            .print(&format!("\n{text}reports, summary.csv and summary.json in {out}\n"))?;
+        Screen::Stdout.print(&format!(
+            "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
+        ))?;
         let exports = exports?;
         exports.write(folders, &mut state.facts)?;
         if !plan.explain.is_empty() {
@@ -361,8 +366,9 @@ fn warn_of_other_grader<'a>(
     folders: &ReportFolders,
 ) {
     terminal::warn(&format!(
-        "this class was graded by another version of the grader ({}); its grades stand and no test \
-         is run; to run this version's tests, choose another --out, with --take-over {}",
+        "another version of `grader` graded this class ({}). The existing grades are kept, and no \
+         tests will be run. To run this version's tests, choose a new folder with `--out`, and add \
+         `--take-over {}`",
         journal.other_grader().unwrap_or_default(),
         folders.folder().display()
     ));
@@ -380,8 +386,9 @@ fn warn_of_other_grader<'a>(
 /// on what to do.
 fn needs_runs_message<'a>(ids: impl Iterator<Item = &'a str>, folders: &ReportFolders) -> String {
     format!(
-        "new runs are needed for {}, but {} has the grades of another version of the grader; use \
-         that version, or grade into another --out with --take-over (and --only for just these)",
+        "these submissions need new test runs: {}. This version of `grader` cannot add runs to \
+         `{}`, because another version graded that folder. Use that version, or grade into a new \
+         `--out` folder with `--take-over`. Add `--only` to test just these submissions",
         ids.collect::<Vec<_>>().join(", "),
         folders.folder().display()
     )
@@ -400,8 +407,8 @@ fn full_score_of_tests(
     let allows_many_labs = selection.is_restricted() || grades.is_version_1;
     if let ([first, _, ..], false) = (&lab_names(&suites)[..], allows_many_labs) {
         return Err(Stop::usage(format!(
-            "points would be given for all labs: {}; name those that were handed in, as in `grader \
-             class {} {first}`",
+            "this command would give points for all labs ({}). Specify only the labs that the \
+             students submitted, for example `grader class {} {first}`",
             lab_names(&suites).join(", "),
             plan.download.display()
         )));
@@ -424,7 +431,10 @@ fn full_score_of_tests(
     if full_score > 0.0 {
         Ok(full_score)
     } else {
-        Err(Stop::usage("the selected tests are worth no points"))
+        Err(Stop::usage(
+            "the selected tests are worth 0 points in total. Select other tests, or give them \
+             points under [points] in grader.toml",
+        ))
     }
 }
 
@@ -451,21 +461,22 @@ fn opening_message(
     let deferred_count = ungraded.clone().filter(|grade| !is_graded_now(grade)).count();
     let mut details = match grades.len() - ungraded.count() {
         0 => String::new(),
-        graded_count => format!(", {graded_count} of them graded before"),
+        graded_count => format!(", {graded_count} already graded"),
     };
     if deferred_count > 0 {
-        let _ = write!(details, ", {deferred_count} left for later");
+        let _ = write!(details, ", {deferred_count} to be graded by a later command");
     }
     let rescored = match rescored {
         0 => String::new(),
         count => format!(
-            "{} scored again with the new settings, without running anything\n",
+            "recomputed the points of {} with the new settings, without running any tests\n",
             plural(count, "submission")
         ),
     };
     let tests = &class.plan.tests;
     format!(
-        "{}{details}; {} of each test, {} at a time, seed {}\n{rescored}",
+        "the class has {}{details}; grading uses {} of each test, {} at a time, and seed {}\n\
+         {rescored}",
         plural(grades.len() as u64, "submission"),
         plural(tests.count, "run"),
         plural(workers::concurrency(tests.jobs) as u64, "submission"),

@@ -253,12 +253,12 @@ impl GradingParams {
         let reason = match difference(&earlier.settings, &params.settings) {
             Some(reason) => reason,
             None if self.seed != params.seed => {
-                format!("the seed was {} and is {}", self.seed, params.seed)
+                format!("the seed was {}, but is now {}", self.seed, params.seed)
             }
             None => return Ok(()),
         };
         Err(Stop::usage(format!(
-            "a class was graded into {folder} with other settings: {reason}; {advice}"
+            "the class in `{folder}` was graded with different settings: {reason}. {advice}"
         )))
     }
 
@@ -277,7 +277,7 @@ impl GradingParams {
                 .map(|version| format!("version {version}"))
                 .or_else(|| difference(&earlier_grader, &current_grader))
         } else {
-            Some(format!("its journal is {}", earlier.schema))
+            Some(format!("the grading journal has the format `{}`", earlier.schema))
         };
         if self.other_grader.is_some() {
             let mut current_settings =
@@ -307,12 +307,19 @@ struct JournalContent {
 impl JournalContent {
     /// Reads the journal at `path`.
     fn read(path: &Path) -> Result<Self> {
-        let bytes = files::bytes(path, JOURNAL_CAP, Links::Followed)
-            .map_err(|error| Stop::new(SETUP, format!("the journal {} {error}", path.display())))?;
+        let bytes = files::bytes(path, JOURNAL_CAP, Links::Followed).map_err(|error| {
+            Stop::new(SETUP, format!("the grading journal `{}` {error}", path.display()))
+        })?;
         let end_offset = bytes.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
         let damage_error = |line: usize, error: serde_json::Error| {
             let path = path.display();
-            Stop::new(SETUP, format!("the journal {path} is damaged in line {line}: {error}"))
+            Stop::new(
+                SETUP,
+                format!(
+                    "line {line} of the grading journal `{path}` is damaged: {error}. Restore the \
+                     file from a backup, or grade the class again into a new folder"
+                ),
+            )
         };
         let mut lines =
             bytes[..end_offset].split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
@@ -321,8 +328,13 @@ impl JournalContent {
         let schema = params.as_ref().map_or(SCHEMA, |params| &params.schema);
         if ![SCHEMA, SCHEMA_1].contains(&schema) {
             let (path, schema) = (path.display(), harmless::line(schema));
-            let advice = format!("this version reads up to {SCHEMA}: use a newer version");
-            return Err(Stop::new(SETUP, format!("the journal {path} is {schema}, and {advice}")));
+            return Err(Stop::new(
+                SETUP,
+                format!(
+                    "the grading journal `{path}` has the format `{schema}`, but this version of \
+                     `grader` reads only formats up to `{SCHEMA}`. Use a newer version of `grader`"
+                ),
+            ));
         }
         let mut grades =
             RecordedGrades { is_version_1: schema == SCHEMA_1, ..RecordedGrades::default() };
@@ -361,11 +373,12 @@ pub(crate) fn read_shard_grades(
         if shard_params.schema != SCHEMA {
             let folder = folder.display();
             return Err(Stop::usage(format!(
-                "{folder} was graded by a version of the grader that had no shards, and cannot be \
-                 merged; open it with --out"
+                "cannot merge `{folder}`, because that folder was graded by an old version of \
+                 `grader` that did not support shards. To use the folder's grades, pass it with \
+                 `--out` instead of `--merge`"
             )));
         }
-        let advice = "all shards need the same settings as this call";
+        let advice = "Grade every shard with the same settings as this `--merge` command";
         shard_params.check_compatible(params, seed_given, folder, advice)?;
     }
     Ok(grades)
@@ -387,7 +400,7 @@ impl Journal {
         let io_error = |action: &str, error: io::Error| {
             Stop::new(
                 WRITE_FAILED,
-                format!("cannot {action} the journal {}: {error}", path.display()),
+                format!("cannot {action} the grading journal `{}`: {error}", path.display()),
             )
         };
         let file = OpenOptions::new()
@@ -406,7 +419,7 @@ impl Journal {
             params: params.clone(),
         };
         let content = JournalContent::read(&path)?;
-        journal.file.set_len(content.end_offset).map_err(|error| io_error("mend", error))?;
+        journal.file.set_len(content.end_offset).map_err(|error| io_error("truncate", error))?;
         journal.end_offset = content.end_offset;
         // If every submission has a zero that a broken machine may have caused, the journal has no
         // grade worth keeping.
@@ -417,7 +430,10 @@ impl Journal {
         let grades = content.grades;
         match content.params {
             Some(stored_params) if has_lines && !is_all_unverified => {
-                let advice = format!("choose another --out (to regrade, add --take-over {out})");
+                let advice = format!(
+                    "Use the earlier settings, or choose a new folder with `--out`. To regrade \
+                     this class in the new folder, also add `--take-over {out}`"
+                );
                 stored_params.check_compatible(params, seed_given, folder, &advice)?;
                 journal.params.clone_from(params);
                 journal.grades = grades;
@@ -469,7 +485,7 @@ impl Journal {
                 let path = self.path.display();
                 return Err(Stop::new(
                     WRITE_FAILED,
-                    format!("cannot write the journal {path}: {error}"),
+                    format!("cannot write the grading journal `{path}`: {error}"),
                 ));
             }
         }
@@ -535,9 +551,16 @@ mod tests {
             Journal::open(folder.path(), params, seed_given).expect_err("refused").message
         };
         let count = error_message(&mut sample_params(1, "50"), true);
-        assert!(count.contains("count was \"20\" and is \"50\"; choose another --out"), "{count}");
         assert!(
-            error_message(&mut sample_params(2, "20"), true).contains("the seed was 1 and is 2")
+            count.contains(
+                "count was \"20\", but is now \"50\". Use the earlier settings, or choose a new \
+                 folder with `--out`"
+            ),
+            "{count}"
+        );
+        assert!(
+            error_message(&mut sample_params(2, "20"), true)
+                .contains("the seed was 1, but is now 2")
         );
         let mut new_params = sample_params(2, "20");
         Journal::open(folder.path(), &mut new_params, false).expect("the old seed stands");
@@ -545,7 +568,9 @@ mod tests {
         let path = folder.path().join(JOURNAL_FILE);
         let text = std::fs::read_to_string(&path).expect("read");
         std::fs::write(&path, text + "{}\n").expect("written");
-        assert!(error_message(&mut sample_params(1, "20"), true).contains("is damaged in line 3"));
+        let damage = error_message(&mut sample_params(1, "20"), true);
+        assert!(damage.starts_with("line 3 of the grading journal"), "{damage}");
+        assert!(damage.contains("is damaged"), "{damage}");
     }
 
     #[test]
@@ -555,7 +580,7 @@ mod tests {
         std::fs::write(folder.path().join(JOURNAL_FILE), text).expect("written");
         let error =
             Journal::open(folder.path(), &mut sample_params(1, "20"), true).expect_err("newer");
-        assert!(error.message.ends_with("use a newer version"), "{error:?}");
+        assert!(error.message.ends_with("Use a newer version of `grader`"), "{error:?}");
         assert_eq!(std::fs::read_to_string(folder.path().join(JOURNAL_FILE)).expect("read"), text);
     }
 
@@ -581,7 +606,7 @@ mod tests {
         merged.add(sample_entry("ann", "1")).expect("written");
         drop(merged);
         let reopened = Journal::open(out.path(), &mut with_compiler("new"), true).expect("open");
-        assert_eq!(reopened.other_grader(), Some("compiler was \"old\" and is \"new\""));
+        assert_eq!(reopened.other_grader(), Some("the compiler was \"old\", but is now \"new\""));
     }
 
     #[test]
@@ -600,6 +625,6 @@ mod tests {
         crate::create_fifo(&folder.path().join(JOURNAL_FILE));
         let error =
             Journal::open(folder.path(), &mut sample_params(1, "20"), true).expect_err("a pipe");
-        assert!(error.message.ends_with("journal.jsonl is not a regular file"), "{error:?}");
+        assert!(error.message.ends_with("journal.jsonl` is not a regular file"), "{error:?}");
     }
 }

@@ -25,18 +25,20 @@ impl FolderLock {
         let is_new = folder.symlink_metadata().is_err();
         let open = || File::options().append(true).create(true).open(folder.join(LOCK_FILE));
         let file = fs::create_dir_all(folder).and_then(|()| open()).map_err(|error| {
-            Stop::new(WRITE_FAILED, format!("cannot write reports into the folder {path}: {error}"))
+            Stop::new(WRITE_FAILED, format!("cannot write reports to the folder `{path}`: {error}"))
         })?;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 return Err(Stop::usage(format!(
-                    "another grader is writing to {path}; wait for it, or choose another --out"
+                    "another `grader` process is writing to the folder `{path}`. Wait until that \
+                     process finishes, or choose a different folder with `--out`"
                 )));
             }
             // Only warn, because some network file systems do not support locks.
             Err(TryLockError::Error(error)) => terminal::warn(&format!(
-                "cannot lock {path}: {error}; see to it that no other grader writes there"
+                "cannot lock the folder `{path}`: {error}. Make sure that no other `grader` \
+                 process writes to this folder at the same time"
             )),
         }
         Ok(Self { file, folder: folder.to_owned(), is_new })

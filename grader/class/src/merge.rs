@@ -66,7 +66,11 @@ fn is_report_readable(entry: &JournalEntry, folder: &Path) -> bool {
         .then(|| Report::read(&folder.join(JSON_REPORT)).err())
         .flatten();
     if let Some(error) = &error {
-        terminal::warn(&format!("{} is graded anew: {error}", entry.row.id));
+        terminal::warn(&format!(
+            "submission `{}` must be graded again, because its report in the `--merge` folder \
+             cannot be read: {error}",
+            entry.row.id
+        ));
     }
     error.is_none()
 }

@@ -23,20 +23,30 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
     let download = plan.download.display();
     let mut warnings = roster.download.warnings.clone();
     if !roster.download.unused.is_empty() {
-        warnings.push(format!("not used in {download}: {}", join_names(&roster.download.unused)));
+        warnings.push(format!(
+            "these files or folders in `{download}` are ignored: {}",
+            join_names(&roster.download.unused)
+        ));
     }
     if let Some(list) = &plan.list {
         let file = list.file.display();
         warnings.extend(list.table.remarks.iter().map(|remark| format!("{file}: {remark}")));
         if !leavers.is_empty() {
             let leavers = join_names(leavers);
-            warnings.push(format!("no longer in {file}, and so without a row: {leavers}"));
+            warnings.push(format!(
+                "these students are no longer in the list `{file}`, so they are left out of the \
+                 summary: {leavers}"
+            ));
         }
         if !roster.unlisted.is_empty() {
-            let treatment = if list.has_paths() { "not graded" } else { "graded all the same" };
+            let treatment = if list.has_paths() {
+                "Their uploads are not graded"
+            } else {
+                "Their uploads are graded anyway"
+            };
             warnings.push(format!(
-                "handed in but not in {file}, and {treatment}: {}; if they enrolled later, \
-                 download the list again",
+                "these students have an upload, but are not in the list `{file}`: {}. {treatment}. \
+                 If the students enrolled recently, download the list again",
                 join_names(&roster.unlisted)
             ));
         }
@@ -64,7 +74,10 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         let is_time =
             |column| plan.late.is_some() && matches!(column, Column::Submitted | Column::Due);
         let is_worksheet = plan.late.is_some() && table.exactly(Column::Identifier).is_some();
-        let mut uses = [("times from", Vec::new()), ("only copied to the summary:", Vec::new())];
+        let mut uses = [
+            ("times are read from", Vec::new()),
+            ("columns that are only copied to the summary:", Vec::new()),
+        ];
         for (meaning, heading) in
             table.headings.iter().map(|heading| (Column::of(heading), format!("`{heading}`")))
         {
@@ -78,7 +91,8 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         let (file, students) = (list.file.display(), plural(table.rows.len() as u64, "student"));
         let _ = write!(text, "{file}: {students}");
         if !roster.matched_by.is_empty() {
-            let _ = write!(text, ", matched by {}", roster.matched_by.join(", then by "));
+            let _ =
+                write!(text, ", matched to uploads by {}", roster.matched_by.join(", then by "));
         }
         for (usage, headings) in uses.iter().filter(|(_, headings)| !headings.is_empty()) {
             let _ = write!(text, "; {usage} {}", join_names(headings));
@@ -87,8 +101,11 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     }
     if let (Some(late), Some(zone)) = (&plan.late, plan.time_zone()) {
         let due = time::shown(&late.due);
-        let _ =
-            writeln!(text, "due {due}; times without a zone are in {zone}, {}", plan.zone_source);
+        let _ = writeln!(
+            text,
+            "the deadline is {due}. Times without a time zone are read in the zone {zone} ({})",
+            plan.zone_source
+        );
     }
     Screen::Stdout.print(&text)
 }
@@ -131,7 +148,10 @@ impl UploadFormat {
         match self {
             Self::Platform(platform) => format!("a download from {platform}, with {uploads}"),
             Self::Pattern => {
-                format!("a download with the file names of {other_platform}, with {uploads}")
+                format!(
+                    "a download with {uploads}, whose file names follow the pattern of \
+                     {other_platform}"
+                )
             }
             Self::Archive => plural(count, "archive"),
             Self::File => plural(count, "file"),

@@ -126,7 +126,10 @@ fn name_pattern(settings: &Settings) -> Result<Option<NamePattern>> {
         return Ok(None);
     };
     let pattern = text.parse().map_err(|error| {
-        Stop::usage(format!("{}: `file-names` in [class]: {error:#}", file.path.display()))
+        Stop::usage(format!(
+            "the setting `file-names` under [class] in `{}` is invalid: {error:#}",
+            file.path.display()
+        ))
     });
     pattern.map(Some)
 }
@@ -143,7 +146,8 @@ fn grace_days(settings: &Settings, has_due: bool, earlier_labs: &[PathBuf]) -> R
     let days = settings.late.grace_days;
     if (days.is_some() && !has_due) || (days.is_none() && !earlier_labs.is_empty()) {
         return Err(Stop::usage(
-            "grace days need both `due` and `grace-days` in [late] of grader.toml; set them",
+            "grace days need both `due` and `grace-days` under [late] in grader.toml. Add the \
+             missing setting",
         ));
     }
     Ok(days)
@@ -303,15 +307,24 @@ fn resolve_time_zone(
     mut zones: impl Iterator<Item = String>,
 ) -> Result<(TimeZone, &'static str)> {
     if let Some(zone) = &settings.late.time_zone {
-        return Ok((zone.0.clone(), "as `time-zone` says"));
+        return Ok((zone.0.clone(), "from the setting `time-zone`"));
     }
     let Some(name) = zones.next() else {
-        return Ok((TimeZone::system(), "this machine's; `time-zone` below [late] sets another"));
+        return Ok((
+            TimeZone::system(),
+            "this machine's time zone; to change it, set `time-zone` under [late] in grader.toml",
+        ));
     };
     let zone = time::zone(&name).map_err(|_| {
-        Stop::new(SETUP, format!("the class's time zone {name} is unknown here; install tzdata"))
+        Stop::new(
+            SETUP,
+            format!(
+                "this machine does not know the class's time zone `{name}`. Install the package \
+                 `tzdata`"
+            ),
+        )
     })?;
-    Ok((zone, "as when the class was first graded"))
+    Ok((zone, "the time zone that was used when the class was first graded"))
 }
 
 /// Fails if the settings file was found automatically in a subfolder of the submissions folder
@@ -327,8 +340,9 @@ fn reject_student_settings(class: &Path, settings: &Settings) -> Result<()> {
     }
     let (file, class) = (settings_file.path.display(), class.display());
     Err(Stop::usage(format!(
-        "{file} lies in the class in {class}, so somebody who is graded may have written it; \
-         start in a folder of yours, or name a settings file with --config"
+        "the settings file `{file}` is inside the folder of submissions `{class}`, so a student \
+         may have written the file. Run `grader` from a folder of your own, or pass your settings \
+         file with `--config`"
     )))
 }
 

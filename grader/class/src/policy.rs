@@ -197,11 +197,13 @@ pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
     let doubt = |(file, content): (std::path::PathBuf, String)| {
         let file = file.to_string_lossy();
         let text = format!(
-            "Your folder of tests has `{file}`, which asks for code and replaces each student's \
-             file: is that meant? If not, take it out, and grade into another --out."
+            "Your folder of tests contains `{file}`, a skeleton file that students are supposed to \
+             complete. Your file replaces each student's own version. Should your file be used for \
+             every student? If not, remove the file from your folder of tests, and grade into a \
+             new folder with `--out`."
         );
         Doubt::new(Topic::Class, &["skeleton", &file, &content], &text)
-            .or_accept("your file is used for everybody")
+            .or_accept("use your file instead of each student's own version")
     };
     labs.iter().flat_map(Course::skeletons).map(doubt).collect()
 }
@@ -240,8 +242,8 @@ fn checked_exceptions(
     };
     if plan.late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
         return Err(Stop::usage(
-            "the exceptions have a column `due`, but [late] in grader.toml does not say when \
-             work is due",
+            "the exceptions file has a column `due`, but the class has no deadline. Set `due` \
+             under [late] in grader.toml",
         ));
     }
     let taken_over = plan.take_over.as_deref().map(journal::read_grades).transpose()?;

@@ -75,7 +75,9 @@ pub(crate) fn result_line(row: &Row) -> String {
             let others = match (tests.not_implemented, tests.undetermined) {
                 (0, 0) => String::new(),
                 (unwritten, 0) => format!(", {unwritten} not implemented"),
-                (unwritten, unknown) => format!(", {} other", unwritten + unknown),
+                (unwritten, unknown) => {
+                    format!(", {} undetermined or not implemented", unwritten + unknown)
+                }
             };
             let TestCounts { pass, flaky, fail, .. } = tests;
             format!("{id}: {points}; {pass} pass, {flaky} flaky, {fail} fail{others} ({time})")

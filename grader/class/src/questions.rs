@@ -57,14 +57,24 @@ pub(crate) fn from_report(student: &str, digest: &str, report: &Report) -> Vec<Q
 }
 
 fn disputed_question(student: &str, digest: &str, report: &Report) -> Option<Question> {
-    let text = format!("Some failures are {}: which clock counts?", report.disputes()?);
+    let text = format!(
+        "Some failures of the submission are {}. Should the grade use the results on the real \
+         clock or on the simulated clock?",
+        report.disputes()?
+    );
     let disputed_tests = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
     let tests = disputed_tests.map(|test| test.id.as_str());
     let facts: Vec<&str> = ["disputed", student, digest].into_iter().chain(tests).collect();
-    let mut question = doubt(Topic::Disputed, &facts, &text, "the real clock, where it passes");
-    question
-        .answers
-        .push(answer(SIMULATED_ANSWER, "the simulated clock, so those points are lost"));
+    let mut question = doubt(
+        Topic::Disputed,
+        &facts,
+        &text,
+        "use the real clock, so each test that passed on the real clock gets its points",
+    );
+    question.answers.push(answer(
+        SIMULATED_ANSWER,
+        "use the simulated clock, so the submission loses points for the simulated failures",
+    ));
     Some(question)
 }
 
@@ -72,19 +82,25 @@ fn undetermined_question(student: &str, digest: &str, report: &Report) -> Option
     let first = report.not_judged().next()?;
     let failure = first.failures.first();
     let cause = failure
-        .map_or("for an unknown reason", |failure| failure.message.lines().next().unwrap_or(""));
+        .map_or("the cause is unknown", |failure| failure.message.lines().next().unwrap_or(""));
     let cause = cause.chars().take(MAX_CAUSE_CHARS).collect::<String>();
     let location = failure
         .and_then(|failure| failure.location.as_ref())
         .map(|location| format!(" at {location}"));
     let text = format!(
-        "{} gave no verdict, through no fault of the submission ({}{}: {cause}): does the score \
-         stand without those points? If not, mend the cause, and run the command again.",
+        "{} gave no verdict, for a reason that is not the submission's fault. The first error was \
+         in test `{}`{} ({cause}). Should the submission keep its score, without the points for \
+         tests that gave no verdict? If not, fix the cause, and run the command again.",
         plural(report.not_judged().count() as u64, "test"),
         first.id,
         location.unwrap_or_default(),
     );
     let tests = report.not_judged().map(|test| test.id.as_str());
     let facts: Vec<&str> = [student, digest].into_iter().chain(tests).collect();
-    Some(doubt(Topic::Undetermined, &facts, &text, "let the score stand"))
+    Some(doubt(
+        Topic::Undetermined,
+        &facts,
+        &text,
+        "keep the current score, without the points for tests that gave no verdict",
+    ))
 }

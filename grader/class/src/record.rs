@@ -160,7 +160,11 @@ impl Recorder {
         let contents = folder.map(|folder| self.open_folder(&folder, "kept", &Assumptions::new()));
         let package = contents.transpose()?.and_then(|contents| packages(contents).next());
         package.ok_or_else(|| {
-            Stop::new(SETUP, "its files are no longer in the download; put them back")
+            Stop::new(
+                SETUP,
+                "the submission's files are no longer in the download. Put the files back, and run \
+                 the command again",
+            )
         })
     }
 
@@ -192,9 +196,11 @@ impl Recorder {
                         source = Source::WorkingTree;
                     }
                     Err(error) if self.has_deadline => return Err(git_error(account, &error)),
-                    Err(_) => handed_in
-                        .notes
-                        .push("without git, its branches were not looked at".to_owned()),
+                    Err(_) => handed_in.notes.push(
+                        "the repository's branches were not checked, because git is missing or \
+                         could not read the repository"
+                            .to_owned(),
+                    ),
                 }
             }
             let row_per_package = inbox.root.is_none();
@@ -256,7 +262,11 @@ impl Recorder {
             Err(reason) => reason,
         };
         let commit = hand_in.handed_in.commit.as_deref().unwrap_or_default();
-        let text = format!("Its {reason}: can you clone it again, whole and without a filter?");
+        let text = format!(
+            "The files of a commit could not be read from the student's repository ({reason}). \
+             Should the student keep the current score? If not, clone the whole repository again, \
+             without git's `--filter` option, and run the command again."
+        );
         let doubt = Doubt::new(Topic::Commit, &[account, "gap", short(commit)], &text);
         Ok(Reading {
             works: vec![Work {
@@ -264,7 +274,11 @@ impl Recorder {
                 kind: WorkKind::Missing(reason),
                 ..Work::default()
             }],
-            doubts: vec![doubt.or_else(Role::IfBetter).or_accept("let the score stand")],
+            doubts: vec![
+                doubt
+                    .or_else(Role::IfBetter)
+                    .or_accept("keep the current score, without grading that commit"),
+            ],
             ..Reading::default()
         })
     }
@@ -444,7 +458,10 @@ fn workspace_name(name: &str, assumptions: &Assumptions) -> String {
 }
 
 fn git_error(account: &str, error: &std::io::Error) -> Stop {
-    let description = format!("cannot read the repository of {account}");
-    let reason = format!("{error}; git finds the last commit before the due time; install it");
+    let description = format!("cannot read the git repository of `{account}`");
+    let reason = format!(
+        "{error}. `grader` needs git to find the last commit before the deadline. Check that git \
+         is installed"
+    );
     grader_intake::Error::Machine { what: description, why: reason }.into()
 }

@@ -48,7 +48,7 @@ pub(crate) fn locate(out: &Path, grades: &RecordedGrades, entry: &JournalEntry) 
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     try_copy(from, to).map_err(|error| {
         let (from, to) = (from.display(), to.display());
-        Stop::new(WRITE_FAILED, format!("cannot copy the reports in {from} to {to}: {error}"))
+        Stop::new(WRITE_FAILED, format!("cannot copy the reports from `{from}` to `{to}`: {error}"))
     })
 }
 

@@ -80,7 +80,9 @@ fn every_submission_is_found_and_every_folder_without_one() {
     let ids: Vec<&str> = entries.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["ann", "bob smith", "cy", "dee", "eve", "fay/a", "fay/b"]);
     assert!(entries[0].1.is_none() && entries[1].1.is_none() && entries[3].1.is_none());
-    assert!(entries[2].1.as_ref().is_some_and(|error| error.contains("it has no code")));
+    assert!(entries[2].1.as_ref().is_some_and(|error| {
+        error.contains("the folder contains no Rust, Go, Python or Java code")
+    }));
     assert!(entries[4].1.as_ref().is_some_and(|error| error.contains("has no [package]")));
 }
 
@@ -115,7 +117,8 @@ fn odd_names_are_shown_plainly_and_links_out_are_refused() {
     let entries = ids_and_errors(class.path());
     let ids: Vec<&str> = entries.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["b\\xffd", "new\\nline", "real", "stolen", "twin"]);
-    let expected_error = "is a symbolic link out of the folder of the submissions";
+    let expected_error = "the submission's folder is a symbolic link that points outside the \
+                          searched folder. Replace the link with the real files";
     assert_eq!(entries[3].1.as_deref(), Some(expected_error));
     assert_eq!(entries[4].1, None);
 }
@@ -174,11 +177,14 @@ fn nothing_in_a_folder_keeps_a_class_waiting() {
         error.clone().unwrap_or_default()
     };
     for (name, reason) in [
-        ("pipe", "its Cargo.toml is not a regular file"),
-        ("endless", "its Cargo.toml is a symbolic link; hand in the file itself"),
-        ("sparse", "its Cargo.toml is longer than 1 MiB"),
-        ("odd", "its Cargo.toml is not valid"),
-        ("journal.jsonl", "it has no code"),
+        ("pipe", "the file Cargo.toml is not a regular file"),
+        (
+            "endless",
+            "the file Cargo.toml is a symbolic link, which is not allowed. Replace the link",
+        ),
+        ("sparse", "the file Cargo.toml is larger than the size limit of 1 MiB"),
+        ("odd", "Cargo.toml has an error on line"),
+        ("journal.jsonl", "the folder contains no Rust, Go, Python or Java code"),
     ] {
         assert!(error_of(name).contains(reason), "{name}: {}", error_of(name));
     }
@@ -202,10 +208,12 @@ fn a_list_names_its_submissions_and_whose_they_are() {
     assert_eq!(entries[0].columns["email"], "ann@x");
     assert!(entries[0].package.is_ok() && entries[1].package.is_err());
     assert_eq!(list("semicolons.csv").expect("a list"), entries);
+    assert!(list("twice.csv").expect_err("twice").message.ends_with(
+        "two submissions have the same ID, `a`. Give each line a different value in the column `id`"
+    ));
     assert!(
-        list("twice.csv").expect_err("twice").message.ends_with("two submissions are called a")
+        list("none.csv").expect_err("none").message.contains("no column identifies the students")
     );
-    assert!(list("none.csv").expect_err("none").message.contains("no column says whose"));
 }
 
 #[test]
@@ -235,7 +243,7 @@ fn who_looks_like_another_has_a_name_of_its_own_and_reports_have_none() {
     assert!(ids.contains(&".hidden".to_owned()), "{ids:?}");
     let error =
         read_folder(class.path(), class.path(), &SubmissionKind::Any).expect_err("among them");
-    assert!(error.message.ends_with("name another folder with --out"), "{}", error.message);
+    assert!(error.message.ends_with("Choose a different folder with --out"), "{}", error.message);
 }
 
 #[test]
@@ -245,7 +253,7 @@ fn a_folder_that_is_no_class_is_refused() {
         read_folder(submission.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
             .expect_err("one")
             .message
-            .contains("is a submission itself")
+            .contains("is a single submission, not a whole class")
     );
     let empty = create_class(&[]);
     assert!(
@@ -259,6 +267,6 @@ fn a_folder_that_is_no_class_is_refused() {
         read_folder(&missing_path, NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
             .expect_err("gone")
             .message
-            .contains("cannot read the class")
+            .contains("cannot read the class's uploads")
     );
 }

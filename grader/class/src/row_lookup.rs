@@ -70,14 +70,16 @@ pub(crate) fn find_row_ids(
                 matching_ids = by_name(name);
                 if let [first, second, ..] = matching_ids[..] {
                     return Err(Stop::usage(format!(
-                        "{flag}: `{name}` fits both {first} and {second}; use one of these ids"
+                        "the name `{name}` in `{flag}` matches both `{first}` and `{second}`. Use \
+                         one of these IDs instead of the name"
                     )));
                 }
             }
             if matching_ids.is_empty() {
                 let hint = hint(name, rows.iter().map(|row| row.id));
                 return Err(Stop::usage(format!(
-                    "{flag}: there is no submission `{name}` in the class{hint}"
+                    "`{flag}` refers to `{name}`, but the class has no student or submission with \
+                     that name{hint}"
                 )));
             }
             row_ids.extend(matching_ids.into_iter().map(str::to_owned));

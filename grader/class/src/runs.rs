@@ -81,7 +81,8 @@ impl JobRunner<'_> {
             if !for_grades {
                 let versions = plural(jobs.len() as u64, "other version");
                 progress.line(&format!(
-                    "grading {versions} of students' work, to compare their points"
+                    "testing {versions} of the students' submissions, to compare the points of the \
+                     versions"
                 ));
             }
             let problem = self.run_jobs(&jobs, &progress, class, journal);
@@ -156,7 +157,7 @@ impl JobRunner<'_> {
                 Message::Quiet => {
                     let line = grader.progress.status_line();
                     if !line.is_empty() {
-                        progress.heartbeat(|| format!("under way: {line}"));
+                        progress.heartbeat(|| format!("in progress: {line}"));
                         progress.message(line);
                     }
                 }
@@ -167,8 +168,10 @@ impl JobRunner<'_> {
                         Ok(line) => progress.done(&line),
                         Err(_) if interrupt.signal().is_some() => {}
                         Err(stop) => {
-                            progress
-                                .problem(&format!("not graded: {}: {}", job.row_id, stop.message));
+                            progress.problem(&format!(
+                                "submission `{}` was not graded: {}",
+                                job.row_id, stop.message
+                            ));
                             error_code.get_or_insert(if stop.code == WRITE_FAILED {
                                 WRITE_FAILED
                             } else {
@@ -232,6 +235,9 @@ impl JobRunner<'_> {
         }
         let points = policy.scheme.score(&entry.counts).rounded().points;
         journal.add(JournalEntry { is_other: true, ..entry })?;
-        Ok(format!("{}, one of its versions: {points} of {} points", job.row_id, policy.full_score))
+        Ok(format!(
+            "{}: one version of the submission gets {points} of {} points",
+            job.row_id, policy.full_score
+        ))
     }
 }

@@ -78,8 +78,12 @@ impl ClassState {
         };
         let bytes = serde_json::to_vec(&file);
         self.ledger = file.ledger;
-        let bytes =
-            bytes.map_err(|error| Stop::usage(format!("--earlier: {error}; rename the folder")))?;
+        let bytes = bytes.map_err(|error| {
+            Stop::usage(format!(
+                "cannot store the path of a folder that was passed with `--earlier`: {error}. \
+                 Rename the folder"
+            ))
+        })?;
         let write_result =
             Writer::open(&out.join(LEDGER_FILE)).and_then(|writer| writer.write(&bytes));
         write_result.map_err(exit::write_failed)?;
@@ -95,21 +99,25 @@ fn read_ledger_file(out: &Path) -> Result<LedgerFile> {
     if path.symlink_metadata().is_err() {
         return Ok(LedgerFile::default());
     }
-    let bytes =
-        files::bytes(&path, JOURNAL_CAP, Links::Followed).map_err(|error| format!("it {error}"));
+    let bytes = files::bytes(&path, JOURNAL_CAP, Links::Followed)
+        .map_err(|error| format!("the file {error}"));
     let parse = |bytes: Vec<u8>| {
         serde_json::from_str::<LedgerFile>(&grader_intake::files::decoded(&bytes).0)
             .map_err(|error| error.to_string())
     };
     let reason = match bytes.and_then(parse) {
-        Ok(file) if file.schema != SCHEMA => format!("its schema is not {SCHEMA}"),
-        Ok(file) if !file.ledger.is_whole() => "a hand-in in it has no work".to_owned(),
+        Ok(file) if file.schema != SCHEMA => {
+            format!("the file does not have the expected format `{SCHEMA}`")
+        }
+        Ok(file) if !file.ledger.is_whole() => {
+            "the file contains a damaged entry for a submission".to_owned()
+        }
         Ok(file) => return Ok(file),
         Err(reason) => protocol::harmless::line(&reason),
     };
     Err(Stop::usage(format!(
-        "cannot read {}: {reason}; restore it, or remove it to forget the work that \
-         today's download lacks",
+        "cannot read `{}`: {reason}. Restore the file, or delete it. If you delete the file, \
+         `grader` forgets every submission that is not in the current download",
         path.display()
     )))
 }
@@ -118,26 +126,33 @@ fn read_ledger_file(out: &Path) -> Result<LedgerFile> {
 /// the grades folder `out`. Values that `out` already contains take precedence. Also copies the
 /// summary of `from`, so that later invocations do not need `--take-over`.
 fn take_over_class(from: &Path, out: &Path) -> Result<()> {
-    let refuse = |reason: String| Err(Stop::usage(format!("--take-over: {reason}")));
+    let refuse = |reason: String| Err(Stop::usage(format!("cannot use `--take-over`: {reason}")));
     let from_path = from.display();
     let summary = from.join(class::FILE);
     if !summary.is_file() && !from.join(facts::FILE).is_file() {
-        return refuse(format!("no class was graded into {from_path}; name its earlier --out"));
+        return refuse(format!(
+            "`{from_path}` contains no graded class. Pass the grades folder (`--out`) of the \
+             earlier grading"
+        ));
     }
     if from.canonicalize().ok() == out.canonicalize().ok() {
-        return refuse(format!("{from_path} is this call's own folder; name another with --out"));
+        return refuse(format!(
+            "`{from_path}` is also the folder that this command writes to. Choose a new folder \
+             with `--out`"
+        ));
     }
     if let Some(edit) = Workspace::new(&from.join(UNPACKED)).edits().first() {
         return refuse(format!(
-            "{} may have been edited; run the command for {from_path} once more, which makes a \
-             repair of an edit",
+            "the unpacked submission in `{}` may have been edited. First repeat the `grader class` \
+             command that wrote `{from_path}`, so that any edits are saved as a repair",
             edit.folder.display()
         ));
     }
     for (file, schema) in [(answers::FILE, answers::SCHEMA), (facts::FILE, facts::SCHEMA)] {
         let read = |folder: &Path| {
-            stored::read::<Map<String, Value>>(&folder.join(file), schema)
-                .map_err(|error| Stop::usage(format!("cannot read {error}; restore it")))
+            stored::read::<Map<String, Value>>(&folder.join(file), schema).map_err(|error| {
+                Stop::usage(format!("cannot read {error}. Restore the file from a backup"))
+            })
         };
         let mut merged_fields = read(out)?;
         let earlier_fields = read(from)?;
@@ -154,7 +169,10 @@ fn take_over_class(from: &Path, out: &Path) -> Result<()> {
             .map_err(|error| {
                 Stop::new(
                     WRITE_FAILED,
-                    format!("cannot write to {}: {error}", target_folder.display()),
+                    format!(
+                        "cannot copy the earlier summary to `{}`: {error}",
+                        target_folder.display()
+                    ),
                 )
             })?;
     }

@@ -2,7 +2,7 @@
 //! the journal. The ledger's own questions are pinned in `grader/ledger/tests/question_ids.rs`.
 //!
 //! Graded classes contain these keys. If this test fails, their answers no longer apply. Fix the
-//! code, and do not update `stored_key_tests.txt`. Only add lines for new keys.
+//! code, and do not update `fixtures/stored_keys.txt`. Only add lines for new keys.
 
 use std::fs;
 use std::path::PathBuf;
@@ -385,5 +385,5 @@ fn stored_keys_never_change() {
         lines.push(format!("{name}: {}\n", keys.join(", ")));
     }
     let actual = lines.concat();
-    assert!(actual == include_str!("stored_key_tests.txt"), "the keys are now:\n{actual}");
+    assert!(actual == include_str!("fixtures/stored_keys.txt"), "the keys are now:\n{actual}");
 }

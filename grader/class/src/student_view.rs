@@ -5,8 +5,8 @@ use reports::remarks::Subject;
 use reports::{Report, visible};
 
 /// Notice on a group's report. The points in that report may differ from a member's own grade.
-pub(super) const GROUP_REPORT_NOTICE: &str =
-    "late penalties and exceptions are not shown here, so your own grade may differ";
+pub(super) const GROUP_REPORT_NOTICE: &str = "this group report does not include late penalties or \
+    exceptions for individual students, so your own grade may differ";
 
 /// Returns the student's version of `full_report`. It omits the tests for which `is_hidden` returns
 /// true, and the remarks about the instructor's machine.
@@ -21,8 +21,10 @@ pub(super) fn for_student(full_report: &Report, is_hidden: impl Fn(&str) -> bool
     // process by default, and there the same seed produces different runs.
     let isolation = report.sandbox.take().and_then(|sandbox| sandbox.isolation);
     if isolation == Some(Isolation::Full) && report.clock == Clock::Sim {
-        let note =
-            format!("`--seed {}` repeats these runs only with `--isolation full`", report.seed);
+        let note = format!(
+            "to repeat these runs, use `--seed {}` together with `--isolation full`",
+            report.seed
+        );
         report.add_note(&note, Subject::Session);
     }
     report

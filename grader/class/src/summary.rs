@@ -22,7 +22,8 @@ use crate::session::metadata;
 use crate::terminal::Screen;
 
 /// The reason that is displayed for an outdated grade if the student has submitted again.
-const HANDED_IN_AGAIN: &str = "handed in again since, and not graded again yet";
+const HANDED_IN_AGAIN: &str =
+    "this grade is outdated, because the student's newer submission is not graded yet";
 
 /// Builds the summary of the class, with the rows in roster order. An earlier grade stays in the
 /// summary until a new grade replaces it.
@@ -43,7 +44,9 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
         let row = match counted.and_then(|counted| counted.why_gone.as_ref()) {
             Some(reason) if is_current => with_reason(
                 &entry.row,
-                &format!("no submission now ({reason}); this is the earlier grade"),
+                &format!(
+                    "the student has no submission now ({reason}), so the earlier grade is shown"
+                ),
             ),
             _ if is_current => entry.row.clone(),
             _ if entry.has_work()
@@ -51,7 +54,13 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
                     [&counted.work.digest, ""].contains(&&*entry.digest)
                 }) =>
             {
-                Row { is_outdated: true, ..with_reason(&entry.row, "to be graded again") }
+                Row {
+                    is_outdated: true,
+                    ..with_reason(
+                        &entry.row,
+                        "this grade is outdated, and the submission must be graded again",
+                    )
+                }
             }
             _ => Row { is_outdated: true, ..with_reason(&entry.row, HANDED_IN_AGAIN) },
         };

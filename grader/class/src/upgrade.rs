@@ -29,7 +29,7 @@ use grader_ledger::policy::{Policy, Student};
 use grader_ledger::stored_keys::parse_submitted_time;
 use jiff::Timestamp;
 use reports::Report;
-use reports::class::{HandedIn, Platform, Row, Topic};
+use reports::class::{HandedIn, Platform, Row, Status, Topic};
 use reports::counts::SuiteCounts;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
@@ -64,10 +64,13 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
             let link_result = fs::create_dir_all(link.parent().unwrap_or(out))
                 .and_then(|()| symlink(Path::new("..").join(&entry.row.reports), &link));
             link_result.map_err(|error| {
-                let advice = "copy the class's reports to a file system that has symbolic links";
+                let advice = "Copy the grades folder to a file system that supports symbolic links";
                 Stop::new(
                     WRITE_FAILED,
-                    format!("cannot create the link {}: {error}; {advice}", link.display()),
+                    format!(
+                        "cannot create the symbolic link `{}`: {error}. {advice}",
+                        link.display()
+                    ),
                 )
             })?;
         }
@@ -75,7 +78,8 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
             match Report::read(&link.join(JSON_REPORT)) {
                 Ok(report) => entry.counts = SuiteCounts::of(&report),
                 Err(error) => terminal::warn(&format!(
-                    "{} cannot be scored again until its report is restored: {error}",
+                    "cannot recompute the points of submission `{}`, because its report cannot be \
+                     read: {error}. Restore the report from a backup",
                     entry.row.id
                 )),
             }
@@ -169,12 +173,51 @@ impl Conversion<'_> {
                 let mut questions =
                     previous_rows.get(&*id).into_iter().flat_map(|row| &row.questions);
                 let is_settled = !questions.any(|question| is_about_files(question.topic));
+                self.renew_digest_of_rejected(&mut entry, &account);
                 let pin = self.find_or_add_hand_in(&mut entry, &account, student)?;
                 self.state.ledger.pins.extend(pin.filter(|_| is_settled).map(|pin| (id, pin)));
             }
             grades.insert(entry);
         }
         Ok(())
+    }
+
+    /// Gives `entry` the current digest of its upload, if version 1.1 rejected the upload and this
+    /// version rejects it too. Version 1.1 identified such an upload by a hash of the error
+    /// message, and the message has been reworded since.
+    fn renew_digest_of_rejected(&mut self, entry: &mut JournalEntry, account: &str) {
+        let is_from_version_1_1 = self.recorder.finder.digests.legacy_write_time.is_some();
+        let is_upload = entry.row.handed_in.commit.is_none();
+        if !is_from_version_1_1 || !is_upload || entry.row.status != Status::DoesNotBuild {
+            return;
+        }
+        let ledger = &self.state.ledger;
+        let mut rejected_digests = Vec::new();
+        for hand_in in ledger.present([account]) {
+            let id = HandInId { account: account.to_owned(), key: hand_in.key() };
+            for work in hand_in.works() {
+                if work.digest == entry.digest {
+                    return;
+                }
+                let package =
+                    self.recorder.load_package(ledger, &id, &Assumptions::new(), &work.digest);
+                if package.is_ok_and(|package| package.is_rejected()) {
+                    rejected_digests.push(work.digest.clone());
+                }
+            }
+        }
+        if let [digest] = &rejected_digests[..] {
+            self.renew_digest(entry, digest);
+        }
+    }
+
+    /// Replaces the digest of `entry` with `digest`, also in the facts that refer to the upload.
+    fn renew_digest(&mut self, entry: &mut JournalEntry, digest: &str) {
+        let ClassState { facts, ledger, .. } = &mut *self.state;
+        facts.contents.given = std::mem::take(&mut ledger.statements);
+        facts.renew_digest(&entry.row.id, &entry.digest, digest);
+        ledger.statements = facts.contents.given.clone();
+        digest.clone_into(&mut entry.digest);
     }
 
     /// Looks up the graded submission of `entry` in the ledger, and adds the submission if it is
@@ -221,11 +264,7 @@ impl Conversion<'_> {
             let reading =
                 self.recorder.read_hand_in(account, &hand_in, &Assumptions::new(), ledger)?;
             if reading.doubts.is_empty() && reading.which_work.is_none() {
-                let digest = &reading.works[0].digest;
-                self.state.facts.contents.given = std::mem::take(&mut ledger.statements);
-                self.state.facts.renew_digest(&entry.row.id, &entry.digest, digest);
-                ledger.statements = self.state.facts.contents.given.clone();
-                entry.digest.clone_from(digest);
+                self.renew_digest(entry, &reading.works[0].digest);
             }
         }
         // If the current clone contains the commit, use the dummy folder name "as graded". The
@@ -244,7 +283,7 @@ impl Conversion<'_> {
         };
         let is_pinned = !has_new_commit && (!is_repaired || current_work.is_some());
         if is_pinned || !is_in_clone {
-            ledger.record_former(account, graded_hand_in);
+            self.state.ledger.record_former(account, graded_hand_in);
         }
         Ok(is_pinned.then_some(pin))
     }
@@ -298,7 +337,10 @@ fn has_newer_commit(history: &History, out: &Path) -> bool {
 /// `handed_in.not_before` is the time of the removed commit. Does nothing if that field is `None`.
 fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedIn) {
     let Some(time) = handed_in.not_before else { return };
-    let work = Work { kind: WorkKind::Missing("it was removed".to_owned()), ..Work::default() };
+    let work = Work {
+        kind: WorkKind::Missing("the commit was removed from the repository's history".to_owned()),
+        ..Work::default()
+    };
     let removed = HandIn {
         source: Source::Commit { folder: String::new(), branch: None },
         handed_in: HandedIn {

@@ -65,7 +65,8 @@ pub(crate) fn withdraw_results(
             Err(stop) if entry.is_verified || stop.defect().is_some() => true,
             Err(stop) => {
                 terminal::warn(&format!(
-                    "the zero that an earlier version gave {} does not count: {}",
+                    "an earlier version of `grader` gave submission `{}` 0 points. That grade is \
+                     not used, because the submission could not be checked again: {}",
                     grade.row, stop.message
                 ));
                 continue;
@@ -81,8 +82,9 @@ pub(crate) fn withdraw_results(
     }
     if withdrawn_zeros > 0 {
         terminal::warn(&format!(
-            "withdrawn: {} that an earlier version gave to work that builds and starts now",
-            plural(withdrawn_zeros, "zero")
+            "discarded {} of 0 points from an earlier version of `grader`. That version could not \
+             build or start the code, but this version can",
+            plural(withdrawn_zeros, "grade")
         ));
     }
     if journal.length() == initial_length { Ok(()) } else { class.decide_again() }

@@ -49,7 +49,8 @@ pub(crate) struct ReportWriter<'a> {
 
 /// Notice in the reports of a row that is under review. The reports do not quote the questions for
 /// the instructor, because a question may mention other students or hidden tests.
-const PROVISIONAL_NOTICE: &str = "these points are provisional: the submission is under review";
+const PROVISIONAL_NOTICE: &str =
+    "these points may still change, because the submission is under review by the instructor";
 
 /// Line width of the text reports, in columns.
 const REPORT_WIDTH: usize = 100;
@@ -160,8 +161,10 @@ impl ReportWriter<'_> {
                 self.write_reports(entry, &replace_path(report, former_path, &entry.row.path))
             }
             Err(error) => {
-                let message =
-                    format!("{id} has new points, but its reports still show the old ones");
+                let message = format!(
+                    "the points of submission `{id}` were recomputed, but its reports could not be \
+                     updated and still show the old points"
+                );
                 terminal::warn(&format!("{message}: {error}"));
                 // Rename the old reports for the student and the group, because they may show a
                 // test that has been hidden since they were written.
@@ -266,7 +269,7 @@ impl ReportWriter<'_> {
         let heading = Heading {
             id: row.id.clone(),
             name: row.name.clone(),
-            points: "work that does not count".to_owned(),
+            points: "a version of the submission that is not used for the grade".to_owned(),
             status: other.row.status,
             reasons: [other.row.path.clone()].into_iter().chain(other.cause.clone()).collect(),
         };
@@ -296,7 +299,7 @@ impl ReportWriter<'_> {
         let has_hidden_tests = !self.scoring.hidden_tests.is_empty();
         let points = match visible_marks {
             Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
-                Some(format!("{points} of {full_score} points for the tests shown"))
+                Some(format!("{points} of {full_score} points for the tests shown in this report"))
             }
             None if has_hidden_tests && row.score.points > 0.0 => {
                 Some(format!("{} points", row.score.points))
@@ -333,7 +336,7 @@ impl ReportWriter<'_> {
         let row = &entry.row;
         let points =
             visible_marks.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
-                let tests = if *partial { "the tests shown" } else { "the tests" };
+                let tests = if *partial { "the tests shown in this report" } else { "the tests" };
                 format!("{} of {} points for {tests}", score.points, score.of)
             });
         let cause = entry.cause.iter().filter(|_| row.status != Status::Graded);

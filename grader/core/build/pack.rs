@@ -178,7 +178,8 @@ fn for_each_target_table(manifest: &mut Table, callback: impl FnMut(&mut Table))
 
 /// Removes from the workspace manifest all members and path dependencies that are not in `crates`.
 fn retain_crates(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
-    let no_members_error = || io::Error::other("the workspace's Cargo.toml has no members");
+    let no_members_error =
+        || io::Error::other("the workspace's Cargo.toml has no `members` list in [workspace]");
     let table = workspace
         .get_mut("workspace")
         .and_then(Value::as_table_mut)

@@ -93,8 +93,11 @@ impl<'a> Grading<'a> {
         let is_named = plan.selection.has_explicit_names();
         if !is_named && suites.iter().all(|suite| !suite.implemented) {
             let submission = &harness.catalogue.submission;
-            let message =
-                format!("`{submission}` implements none of the contracts that are tested");
+            let message = format!(
+                "the submission `{submission}` does not implement any of the labs that are tested. \
+                 Check the function `submission()` (in Rust), or `implements` in node.toml (in \
+                 other languages)"
+            );
             return Err(Stop::of_submission(Defect::NoTests, message));
         }
         let suites =
@@ -224,13 +227,17 @@ impl<'a> Grading<'a> {
         let warning = lock_rules::warning(self.harness, contracts);
         notes.extend(warning.map(|text| Note::new(&text, Subject::Warning)));
         if let (Clock::Sim, Err(reason)) = (environment.clock, runner::addresses::fix()) {
-            let text = format!("{reason}; a run may differ where a hash depends on addresses");
+            let text = format!(
+                "{reason}. Two runs with the same seed may differ if the code hashes memory \
+                 addresses"
+            );
             notes.push(Note::new(&text, Subject::Session));
         }
         if self.plan.selection.includes_exploration
             && go::exploration_suite_ids(&self.harness.catalogue).is_empty()
         {
-            let text = "nothing is explored, since this lab in Go is no Raft in MIT's layout";
+            let text = "the tests with random scenarios (exploration) are skipped, because this Go \
+                        lab is not a Raft with the same structure as MIT's Raft lab";
             notes.push(Note::new(text, Subject::Session));
         }
         let other_notes = notes.iter().filter(|note| !subjects.contains(note));
@@ -252,7 +259,7 @@ impl<'a> Grading<'a> {
     fn clock_mismatch_note(&self, suite: &SuiteInfo) -> Option<Note> {
         let requested_clock = self.plan.environment.clock;
         let clock = suite.clock(requested_clock);
-        let text = format!("{} runs on the {} clock only", suite.id, clock.name());
+        let text = format!("the suite `{}` always runs on the {} clock", suite.id, clock.name());
         let subject = Subject::Suites(vec![suite.id.clone()]);
         (clock != requested_clock && suite.implemented).then(|| Note::new(&text, subject))
     }

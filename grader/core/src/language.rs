@@ -155,7 +155,11 @@ impl Language {
         files.extend(parts.concat().into_iter().map(|(name, text)| (name, text.to_owned())));
         if let Some(manifest) = files.get_mut(NODE_MANIFEST).filter(|_| lab.folder.is_some()) {
             let kinds = toml::Value::from(lab.contracts.clone()).to_string();
-            manifest.extend(["# The contracts that it fulfils.\nimplements = ", &kinds, "\n"]);
+            manifest.extend([
+                "# The lab APIs that your servers implement.\nimplements = ",
+                &kinds,
+                "\n",
+            ]);
         }
         files
     }
@@ -177,7 +181,10 @@ impl FromStr for &'static Language {
     fn from_str(text: &str) -> anyhow::Result<Self> {
         LANGUAGES.iter().find(|language| language.name == text).with_context(|| {
             let names: Vec<&str> = LANGUAGES.iter().map(|language| language.name).collect();
-            format!("expected one of {}; without it, the package is in Rust", names.join(", "))
+            format!(
+                "expected one of {}. To create a package in Rust, omit this option",
+                names.join(", ")
+            )
         })
     }
 }

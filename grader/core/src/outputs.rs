@@ -85,19 +85,27 @@ impl Outputs {
         // grader at any moment.
         files.sort_by_key(|(format, _)| !format.gives_points());
         if files.iter().filter(|(_, writer)| writer.is_stdout()).count() > 1 {
-            return Err(Stop::usage("only one report can go to standard output"));
+            return Err(Stop::usage(
+                "only one report can be written to standard output. Specify a file for each of the \
+                 other reports",
+            ));
         }
         let settings_path = settings.file.as_ref().and_then(|file| file.path.canonicalize().ok());
         for (index, (_, writer)) in files.iter().enumerate() {
             if settings_path.is_some() && writer.path().canonicalize().ok() == settings_path {
                 let file = writer.path().display();
-                let message = format!("a report would replace {file}, which has the settings");
+                let message = format!(
+                    "a report would overwrite the settings file `{file}`. Choose a different file \
+                     for the report"
+                );
                 return Err(Stop::usage(message));
             }
             if files[..index].iter().any(|(_, other)| writer.replaces_that_of(other)) {
                 let file = writer.path().display();
-                let message =
-                    format!("two reports would go to {file}; each needs a file of its own");
+                let message = format!(
+                    "two reports would be written to the same file, `{file}`. Choose a different \
+                     file for each report"
+                );
                 return Err(Stop::usage(message));
             }
         }
@@ -150,7 +158,10 @@ impl Outputs {
             return Cow::Borrowed(report);
         }
         let mut visible_report = visible::without(report, is_hidden);
-        visible_report.add_note("hidden tests count, but are not shown here", Subject::Session);
+        visible_report.add_note(
+            "hidden tests are also graded, but their results are not shown here",
+            Subject::Session,
+        );
         Cow::Owned(visible_report)
     }
 
@@ -191,8 +202,8 @@ impl Outputs {
         if unjudged_tests > 0 && self.gives_points() {
             let tests = plural(unjudged_tests, "test");
             terminal::warn(&format!(
-                "not graded: the grader itself failed in {tests}; no result is written, so that \
-                 nobody loses points because of it"
+                "not graded: the grader had an internal error in {tests}. No file with points is \
+                 written, so that the student does not lose points because of this error"
             ));
         }
         if self.github {
@@ -217,8 +228,9 @@ impl Outputs {
     /// The placeholder is written only in formats that a grading platform requires, and only to
     /// destinations that a later report can overwrite.
     pub fn write_placeholder(&self) {
-        let reason = "No test was run: the grader was stopped from outside, by a limit on time or \
-                      memory, before the submission was built";
+        let reason = "No test was run: the grader was killed before it finished building the \
+                      submission. The likely cause is a time or memory limit of the grading \
+                      platform";
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
             if let Some(text) = self.render_ungraded(format, reason, "") {
                 let _ = writer.write(text.as_bytes());
@@ -309,11 +321,16 @@ fn path_in_repository(submission: Option<&str>) -> PathBuf {
 /// other commands of the step may have written to it.
 fn append_step_summary(text: &str) {
     let Some(file) = env::var_os("GITHUB_STEP_SUMMARY") else {
-        return terminal::warn("GITHUB_STEP_SUMMARY is not set, so there is no summary");
+        return terminal::warn(
+            "cannot write the GitHub Actions job summary, because the environment variable \
+             `GITHUB_STEP_SUMMARY` is not set",
+        );
     };
     let open_result = File::options().append(true).create(true).open(&file);
     if let Err(error) = open_result.and_then(|mut file| file.write_all(text.as_bytes())) {
         let file = file.display();
-        terminal::warn(&format!("cannot write the step's summary {file}: {error}"));
+        terminal::warn(&format!(
+            "cannot write the GitHub Actions job summary to `{file}`: {error}"
+        ));
     }
 }

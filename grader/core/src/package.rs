@@ -27,17 +27,21 @@ impl Package {
             Some(file) if file == "Cargo.toml" => path.parent().unwrap_or(path),
             _ => path,
         };
-        let not_found_message = |folder: &Path| format!("no submission in {}", folder.display());
+        let not_found_message = |folder: &Path| format!("no submission in `{}`", folder.display());
         let path = folder.canonicalize().with_context(|| not_found_message(folder))?;
         let manifest = Manifest::read(&path).with_context(|| not_found_message(&path))?;
         let Some(name) = manifest.name().map(|name| cut(&harmless::line(&cut(name)))) else {
             let message = not_found_message(&path);
-            bail!("{message}: its Cargo.toml has no [package]; name the package's own folder");
+            bail!(
+                "{message}: the folder's Cargo.toml has no [package] section. Specify the folder \
+                 of the submission's package instead"
+            );
         };
         ensure!(
             manifest.is_submission(),
-            "`{name}` in {} is not a submission: it does not depend on `contracts`; a submission \
-             is a library with `pub fn submission() -> contracts::Submission`",
+            "the package `{name}` in `{}` is not a submission, because it does not depend on the \
+             crate `contracts`. A submission is a library that depends on `contracts` and exports \
+             `pub fn submission() -> contracts::Submission`",
             path.display()
         );
         Ok(Self { name, path })
@@ -72,11 +76,11 @@ impl Manifest {
     /// Reads and parses the `Cargo.toml` in `folder`.
     fn read(folder: &Path) -> Result<Self> {
         let text = files::text(&folder.join("Cargo.toml"), SETTINGS_CAP, Links::Refused)
-            .map_err(|reason| anyhow!("its Cargo.toml {reason}"))?;
+            .map_err(|reason| anyhow!("the file Cargo.toml {reason}"))?;
         text.parse().map(Self).map_err(|error: toml::de::Error| {
             let line = files::line_at(&text, error.span().map_or(0, |span| span.start));
             let reason = cut(&harmless::line(&cut(error.message())));
-            anyhow!("its Cargo.toml is not valid: line {line}: {reason}")
+            anyhow!("Cargo.toml has an error on line {line}: {reason}")
         })
     }
 

@@ -216,7 +216,8 @@ impl Settings {
         match profile {
             None => Ok(Self::default()),
             Some(name) => Err(Stop::usage(format!(
-                "there is no profile `{name}`: no {FILE_NAME} was found, from {} upwards",
+                "there is no profile `{name}`, because no {FILE_NAME} was found in `{}` or its \
+                 parent folders. Pass the settings file with `--config`",
                 folder.display()
             ))),
         }
@@ -325,7 +326,8 @@ impl Settings {
             });
             let error_message = || {
                 format!(
-                    "`labs` names {}, which has no lab.toml and no Cargo.toml",
+                    "the setting `labs` lists `{}`, but this path is not a folder that contains a \
+                     lab.toml or a Cargo.toml. Correct the path in `labs`",
                     folder.display()
                 )
             };
@@ -338,7 +340,10 @@ impl Settings {
         for (id, test) in &self.tests {
             let TestSettings { scenario, description, limits, .. } = test.clone();
             if description.is_some() && scenario.is_none() {
-                return Err(format!("[tests.{id:?}] has a `description`, but no `scenario`"));
+                return Err(format!(
+                    "[tests.{id:?}] has a `description`, but no `scenario`. Add a `scenario`, or \
+                     remove the `description`"
+                ));
             }
             self.build.changes.insert(
                 id.clone(),
@@ -358,8 +363,9 @@ impl Settings {
 /// Reads the settings file at `path`. Normalizes the encoding, line endings and spaces, which
 /// differ between editors.
 fn read_text(path: &Path, links: Links) -> Result<String> {
-    let bytes = files::bytes(path, SETTINGS_CAP, links)
-        .map_err(|reason| Stop::usage(format!("the settings file {} {reason}", path.display())))?;
+    let bytes = files::bytes(path, SETTINGS_CAP, links).map_err(|reason| {
+        Stop::usage(format!("the settings file `{}` {reason}", path.display()))
+    })?;
     let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
     Ok(reading::with_plain_spaces(&text))
 }
@@ -376,7 +382,8 @@ fn deserialize_sandbox<'de, D: Deserializer<'de>>(
 ) -> Result<Option<SandboxMode>, D::Error> {
     match word(deserializer)? {
         Some(SandboxMode::Off) => Err(de::Error::custom(
-            "expected one of require, auto; to go without a sandbox, type --sandbox off",
+            "expected one of require, auto. A settings file cannot turn the sandbox off. To run \
+             without a sandbox, pass `--sandbox off` on the command line",
         )),
         mode => Ok(mode),
     }
@@ -518,29 +525,32 @@ mod tests {
         let error_for = |text| parse::<Settings>(text).expect_err("invalid").to_string();
         assert!(
             error_for("jobs = 2\ncuont = 5\n")
-                .starts_with(":2: there is no key `cuont` here (did you mean `count`?), in ")
+                .starts_with(":2: unknown key `cuont` (did you mean `count`?). The line is ")
         );
         assert_eq!(
             error_for("\n\ncount = 0"),
-            ":3: expected a whole number, 1 or more, in `count = 0`"
+            ":3: expected a whole number, 1 or more. The line is `count = 0`"
         );
         assert_eq!(
             error_for("clock = 'fake'"),
-            ":1: unknown clock `fake`: expected `sim` or `real`, in `clock = 'fake'`"
+            ":1: unknown clock `fake`: expected `sim` or `real`. The line is `clock = 'fake'`"
         );
         assert_eq!(
             error_for("color = 'red'"),
-            ":1: expected one of auto, always, never, not \"red\", in `color = 'red'`"
+            ":1: expected one of auto, always, never, but found \"red\". The line is `color = \
+             'red'`"
         );
         assert_eq!(
             error_for("sandbox = 'off'"),
-            ":1: expected one of require, auto; to go without a sandbox, type --sandbox off, in \
-             `sandbox = 'off'`"
+            ":1: expected one of require, auto. A settings file cannot turn the sandbox off. To \
+             run without a sandbox, pass `--sandbox off` on the command line. The line is `sandbox \
+             = 'off'`"
         );
         assert_eq!(
             error_for("[limits]\ntime-limit = -1"),
-            ":2: expected seconds without a unit, above 0, such as 10, in `time-limit = -1`"
+            ":2: expected a positive number of seconds without a unit, such as `10`. The line is \
+             `time-limit = -1`"
         );
-        assert!(error_for("count = ").ends_with(", in `count =`"));
+        assert!(error_for("count = ").ends_with(". The line is `count =`"));
     }
 }

@@ -28,8 +28,9 @@ impl TraceFile {
     /// Fails if the temporary file cannot be created.
     pub fn temporary() -> Result<Self> {
         let file = tempfile::Builder::new().prefix("grader-trace-").tempfile();
-        file.map(Self::Temporary)
-            .map_err(|error| machine::fault("cannot create a temporary file for the trace", error))
+        file.map(Self::Temporary).map_err(|error| {
+            machine::fault("cannot create a temporary file for the event trace of the run", error)
+        })
     }
 
     /// Returns the path of the trace file.

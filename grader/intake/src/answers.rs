@@ -140,8 +140,8 @@ impl Answers {
             let pair = arg.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
             let (id, choice) = pair.ok_or_else(|| {
                 Error::input(format!(
-                    "--answer: expected QUESTION=CHOICE or {ALL}={ACCEPT}, not {arg:?}; paste a \
-                     line from the list of questions"
+                    "--answer: expected QUESTION=CHOICE or {ALL}={ACCEPT}, but got {arg:?}. Copy \
+                     one of the commands that are printed below each question"
                 ))
             })?;
             answers.typed_choices.insert(id.to_lowercase(), names::plain(choice));
@@ -327,10 +327,11 @@ impl Answers {
                     let choices =
                         question.answers.iter().map(|answer| format!("`{}`", answer.choice));
                     let choices = choices.collect::<Vec<_>>().join(" or ");
-                    format!("`{choice}` is no answer to the question {id}; choose {choices}")
+                    format!("`{choice}` is not a valid answer to question {id}. Choose {choices}")
                 }
                 None => format!(
-                    "the class has no question `{}`; run the command without --answer to list them",
+                    "this class has no question with the ID `{}`. Run the command without --answer \
+                     to see the open questions",
                     harmless::line(id)
                 ),
             };
@@ -358,6 +359,8 @@ impl Answers {
 
 fn read_answers_file(folder: &Path) -> Result<AnswersFile> {
     let result = stored::read::<AnswersFile>(&folder.join(FILE), SCHEMA);
-    let remedy = "repair it, or remove it to be asked again";
-    result.map_err(|reason| Error::input(format!("cannot read the answers in {reason}; {remedy}")))
+    let remedy = "Fix the file, or delete it and answer the questions again";
+    result.map_err(|reason| {
+        Error::input(format!("cannot read the saved answers in {reason}. {remedy}"))
+    })
 }

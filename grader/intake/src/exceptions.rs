@@ -70,7 +70,8 @@ impl Exceptions {
     pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&Zoned>) -> Result<Self> {
         let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
         let file_name = file.display();
-        let result = result.with_context(|| format!("cannot read the exceptions in {file_name}"));
+        let result =
+            result.with_context(|| format!("cannot read the exceptions file `{file_name}`"));
         let mut exceptions = result.map_err(Error::input)?;
         exceptions.remarks.iter_mut().for_each(|remark| *remark = format!("{file_name}: {remark}"));
         Ok(Self { file: file.to_owned(), ..exceptions })
@@ -96,7 +97,7 @@ impl Exceptions {
         let standard = EXCEPTION_COLUMNS.map(Column::heading).join("`, `");
         ensure!(
             used_columns[..4].iter().any(Option::is_some),
-            "it has none of the columns `{standard}`"
+            "the table has none of the columns `{standard}`. Add at least one of these columns"
         );
         let cells = |index| {
             table.rows.iter().map(|row| located_cell(table, row, index)).collect::<Vec<_>>()
@@ -105,16 +106,20 @@ impl Exceptions {
         let times = times.zip(column::deadlines(&cells(due), calendar, class_due)?);
         let parse_line = |(row, (submitted, due)): (&Row, _)| {
             let (points_cell, bonus_cell) = (
-                parse_points(located_cell(table, row, points), ", 0 or more")?,
+                parse_points(located_cell(table, row, points), " (0 or more)")?,
                 parse_points(located_cell(table, row, bonus), "")?,
             );
             let (points, bonus) = match (points_cell, bonus_cell) {
                 (Some((_, true)), Some(_)) => {
-                    bail!("line {} has a bonus twice; keep one", row.line)
+                    bail!(
+                        "line {} gives two bonuses, because points that start with `+` are also a \
+                         bonus. Keep only the value in the column `bonus`",
+                        row.line
+                    )
                 }
                 (Some((..0.0, _)), _) => bail!(
-                    "line {}: expected a number of points, 0 or more; a column `bonus` takes \
-                     some off",
+                    "line {}: the number of points must be 0 or more. To subtract points, put a \
+                     negative number in the column `bonus`",
                     row.line
                 ),
                 (Some((bonus, true)), None) => (None, Some(bonus)),
@@ -159,7 +164,8 @@ impl Exceptions {
                     let (file, number, name) =
                         (self.file.display(), line.number, line.identifier());
                     return Err(Error::input(format!(
-                        "cannot read the exceptions in {file}: line {number} names `{name}` again"
+                        "cannot read the exceptions file `{file}`: line {number} is a second \
+                         exception for `{name}`. Use only one line for each student"
                     )));
                 }
             }
@@ -232,8 +238,9 @@ impl<'a> StudentIndex<'a> {
     /// summary, or the IDs of the matching students.
     fn resolve_line(&self, line: &'a ExceptionLine) -> Result<BTreeSet<&'a str>> {
         let name = line.identifier();
-        let input_error =
-            |reason: &str| Error::input(format!("an exception is for `{name}`: {reason}"));
+        let input_error = |reason: &str| {
+            Error::input(format!("cannot apply the exception for `{name}`: {reason}"))
+        };
         let is_row = self.row_ids.iter().any(|id| names::means(name, id));
         let row_students =
             self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
@@ -265,7 +272,8 @@ impl<'a> StudentIndex<'a> {
                 (first, matched) = (cell, found);
             } else if matched.is_disjoint(&found) {
                 return Err(input_error(&format!(
-                    "line {} names two students, `{first}` and `{cell}`; correct or empty one cell",
+                    "line {} refers to two different students, `{first}` and `{cell}`. Correct or \
+                     clear one of the two cells",
                     line.number
                 )));
             } else {
@@ -274,8 +282,10 @@ impl<'a> StudentIndex<'a> {
         }
         if matched.is_empty() {
             let hint = hint(name, self.row_ids.iter().map(String::as_str));
-            let reason = "the class has no such submission";
-            return Err(input_error(&format!("{reason}{hint}; use an id from the summary")));
+            let reason = "no student or submission in the class has this ID or name";
+            return Err(input_error(&format!(
+                "{reason}{hint}. Use an ID from the column `id` of summary.csv"
+            )));
         }
         if matched.is_subset(&row_students) {
             return Ok([name].into());
@@ -289,7 +299,10 @@ impl<'a> StudentIndex<'a> {
                 && matched.iter().all(|student| key(student) != key(name))
         };
         if matched.len() > 1 && !is_group() {
-            return Err(input_error("that fits several; use an id from the summary"));
+            return Err(input_error(
+                "this ID or name matches several students. Use an ID from the column `id` of \
+                 summary.csv",
+            ));
         }
         Ok(matched)
     }
@@ -322,12 +335,13 @@ fn check_unused_columns(
         let is_synonym = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
         ensure!(
             !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
-            "the column `{heading}` would not be used; call it one of `{}`, or remove it",
+            "the column `{heading}` seems meant to change grades, but would be ignored. Rename the \
+             column to one of `{}`, or remove it",
             standard.join("`, `")
         );
         names.push(format!("`{heading}`"));
     }
-    Ok((!names.is_empty()).then(|| format!("columns that are not used: {}", names.join(", "))))
+    Ok((!names.is_empty()).then(|| format!("these columns are ignored: {}", names.join(", "))))
 }
 
 /// Returns the location of a cell, for error messages, and the text of the cell. The cell is in
@@ -349,8 +363,8 @@ fn parse_points(
     let signed = text.trim_start_matches('\'');
     let digits = signed.strip_prefix(['+', '-', '\u{2212}']).unwrap_or(signed);
     let points = digits.trim_start().parse();
-    let points =
-        points.map_err(|_| anyhow!("{location}: expected a number of points{range}, not {text:?}"));
+    let points = points
+        .map_err(|_| anyhow!("{location}: expected a number of points{range}, but found {text:?}"));
     let Points(points) = points?;
     let is_negative = signed.starts_with(['-', '\u{2212}']);
     Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
@@ -390,8 +404,9 @@ pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -
     }
     let names = cut(&missing_ids.join(", "));
     Err(Error::input(format!(
-        "earlier exceptions are missing, and without them points would change: {names}; name their \
-         file with --exceptions; a line with nothing but the id takes an exception back"
+        "these students had an exception earlier but have none now, so their points would change: \
+         {names}. Pass the exceptions file with --exceptions. To withdraw an exception, keep its \
+         line in the file with only the student's ID"
     )))
 }
 
@@ -423,6 +438,6 @@ mod tests {
         let before = ["ann", "bob", "cy"].map(str::to_owned);
         check_kept(&current, &before[..1]).expect("it is there");
         let error = check_kept(&current, &before).expect_err("two are missing");
-        assert!(error.to_string().contains("points would change: bob, cy; "), "{error}");
+        assert!(error.to_string().contains("points would change: bob, cy. "), "{error}");
     }
 }

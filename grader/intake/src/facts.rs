@@ -93,8 +93,9 @@ impl Facts {
     pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
         let read_file = |folder: &Path| {
             stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|reason| {
-                let remedy = "restore it, or remove it and check the times and exceptions yourself";
-                Error::input(format!("cannot read {reason}; {remedy}"))
+                let remedy = "Restore the file from a backup, or delete it and check the \
+                              submission times and exceptions yourself";
+                Error::input(format!("cannot read {reason}. {remedy}"))
             })
         };
         let on_disk = read_file(out)?;

@@ -54,7 +54,7 @@ impl List {
         let mut list = Self { file: file.to_owned(), table: Table::default() };
         list.table = Table::read(file).map_err(|reason| list.input_error(reason))?;
         if list.table.rows.is_empty() {
-            return Err(list.input_error("it lists no submissions"));
+            return Err(list.input_error("the file contains no students or submissions"));
         }
         if !list.has_paths() {
             list.drop_repeated_students();
@@ -91,7 +91,7 @@ impl List {
 
     /// Returns the error that rejects this class list for the given `reason`.
     pub(crate) fn input_error(&self, reason: impl Display) -> Error {
-        Error::input(format!("cannot read the list {}: {reason:#}", self.file.display()))
+        Error::input(format!("cannot use the class list `{}`: {reason:#}", self.file.display()))
     }
 
     /// Removes rows that repeat a student, because a student in two sections is listed twice. Rows
@@ -106,7 +106,10 @@ impl List {
                 id_columns.iter().map(|index| names::plain(&row.cells[*index])).collect();
             let is_new = keys.iter().all(String::is_empty) || seen_keys.insert(keys);
             if !is_new {
-                remarks.push(format!("line {} repeats a student, and is not used", row.line));
+                remarks.push(format!(
+                    "line {} is ignored, because an earlier line lists the same student",
+                    row.line
+                ));
             }
             is_new
         });
@@ -131,7 +134,9 @@ impl List {
         };
         let lines: Vec<u64> = self.table.rows.iter().filter(is_test).map(|row| row.line).collect();
         self.table.rows.retain(|row| !lines.contains(&row.line));
-        let remark = |line| format!("line {line} is the platform's test account, and is not used");
+        let remark = |line| {
+            format!("line {line} is ignored, because it lists the course platform's test account")
+        };
         self.table.remarks.extend(lines.iter().map(remark));
     }
 
@@ -252,7 +257,7 @@ pub fn listings(
             continue;
         };
         let cells = students.iter().map(|(id, columns)| {
-            let location = format!("the list's column `{heading}` for `{id}`");
+            let location = format!("column `{heading}` of the class list, student `{id}`");
             (location, columns.get(heading).map_or("", String::as_str))
         });
         let cells: Vec<_> = cells.collect();
@@ -273,7 +278,7 @@ pub fn listings(
         listing.status = Some(status);
         let Some((until, due)) = until.zip(due) else { continue };
         let until = calendar.resolve(&until, Meaning::Due).map_err(|reason| {
-            Error::input(format!("the list's column `Status` for `{id}`: {reason}"))
+            Error::input(format!("column `Status` of the class list, student `{id}`: {reason}"))
         })?;
         listing.due = listing.due.take().max(Some(until.max(due.clone())));
     }

@@ -25,14 +25,14 @@ pub fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> Result<
         return Ok(T::default());
     }
     let bytes = files::bytes(file, MAX_LIST_BYTES, Links::Followed)
-        .map_err(|reason| format!("it {reason}"));
+        .map_err(|reason| format!("the file {reason}"));
     let parsed = bytes.and_then(|bytes| {
         let text = files::decoded(&bytes).0;
         serde_json::from_str::<Versioned<T>>(&text).map_err(|error| error.to_string())
     });
     let reason = match parsed {
         Ok(versioned) if versioned.schema == schema => return Ok(versioned.content),
-        Ok(_) => format!("its schema is not {schema}"),
+        Ok(_) => format!("the file's `schema` field is not `{schema}`"),
         Err(reason) => harmless::line(&reason),
     };
     Err(format!("{}: {reason}", file.display()))

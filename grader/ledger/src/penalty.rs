@@ -84,33 +84,37 @@ impl Deadline<'_> {
     /// The sentence that explains the cost of work that came at `when`, if there is anything to
     /// say. `platform` is the name of the one that may have marked it as late.
     pub fn explain(&self, when: When, platform: &str) -> Option<String> {
-        let marked = format!("{platform} marks it as late");
+        let marked = format!("{platform} marks the upload as late");
         let Some(late) = self.late else { return (when == When::MarkedLate).then_some(marked) };
         let Some(days) = self.days_late(when) else {
-            return Some("it is unknown when it was handed in, so it counts as on time".to_owned());
+            return Some(
+                "the submission time is unknown, so the submission is treated as on time"
+                    .to_owned(),
+            );
         };
         let Cost { off, grace_days, .. } = self.cost(when);
         let mut why = late.cost(days).why;
         if grace_days > 0 {
             let rest = match off {
                 0.0 => String::new(),
-                off => format!(", and the rest takes off {}", percent(off)),
+                off => format!(", and the penalty for the remaining late days is {}", percent(off)),
             };
             let used = plural(grace_days, "grace day");
-            why = Some(format!("handed in {} late, which uses {used}{rest}", plural(days, "day")));
+            why = Some(format!("submitted {} late, which uses {used}{rest}", plural(days, "day")));
         }
         let due = self.due.unwrap_or(&late.due);
         match (when, why) {
             (When::At(time), Some(why)) => {
                 let time = time::shown(&time.to_zoned(due.time_zone().clone()));
-                Some(format!("{why} (at {time}, due {})", time::shown(due)))
+                Some(format!("{why} (submitted {time}, due {})", time::shown(due)))
             }
             (When::MarkedLate, Some(why)) => {
-                Some(format!("{marked} without a time, so it counts as {why}"))
+                Some(format!("{marked} but reports no time. The upload is treated as {why}"))
             }
-            (When::MarkedLate, None) => {
-                Some(format!("{marked} without a time; with its extension it counts as on time"))
-            }
+            (When::MarkedLate, None) => Some(format!(
+                "{marked} but reports no time; the student has an extension, so the upload is \
+                 treated as on time"
+            )),
             (_, why) => why,
         }
     }
@@ -131,7 +135,10 @@ impl Timing<'_> {
     fn explain(&self) -> Option<String> {
         if self.saves_grace_days {
             let days = plural(self.deadline.days_late(self.when)?, "day");
-            return Some(format!("handed in {days} late; work without points uses no grace days"));
+            return Some(format!(
+                "submitted {days} late; no grace days are used, because the submission earned no \
+                 points"
+            ));
         }
         self.deadline.explain(self.when, self.platform)
     }
@@ -176,10 +183,19 @@ impl Adjustment {
         self.why_key = stored_keys::adjustment_reason(&self, timing, exception);
         let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
         let by_exception = match (self.bonus, exception.bonus) {
-            _ if self.by_hand.is_some() => Some(format!("decided by hand{reason}")),
-            (Some(bonus), _) => Some(format!("{bonus:+} by hand{reason}")),
-            (None, Some(_)) => Some("a bonus counts only with a submission".to_owned()),
-            (None, None) => exception.reason.as_ref().map(|_| format!("an exception{reason}")),
+            _ if self.by_hand.is_some() => {
+                Some(format!("the instructor set the grade manually{reason}"))
+            }
+            (Some(bonus), _) => {
+                Some(format!("the instructor adjusted the grade by {bonus:+}{reason}"))
+            }
+            (None, Some(_)) => {
+                Some("the bonus applies only if the student has a submission".to_owned())
+            }
+            (None, None) => exception
+                .reason
+                .as_ref()
+                .map(|_| format!("the instructor made an exception{reason}")),
         };
         let lateness = timing.filter(|_| self.by_hand.is_none()).and_then(Timing::explain);
         self.why = lateness.into_iter().chain(by_exception).reduce(|all, next| all + "; " + &next);

@@ -1,7 +1,8 @@
 //! Pins the ID of every kind of question that the ledger asks, and the keys that it stores.
 //!
 //! Graded classes store their answers under these IDs. If this test fails, those answers no longer
-//! apply. Fix the code, and do not update `question_ids.txt`. Only add lines for new questions.
+//! apply. Fix the code, and do not update `fixtures/question_ids.txt`. Only add lines for new
+//! questions.
 
 use grader_ledger::decide;
 use grader_ledger::decide::Decision;
@@ -390,5 +391,5 @@ const REPOSITORY_CASES: &[Case] = &[
 fn question_ids_never_change() {
     let cases = [CLASS_CASES, UPLOAD_CASES, TIME_CASES, REPOSITORY_CASES].concat();
     let actual: String = cases.iter().map(|(name, set_up)| stored_keys(name, *set_up)).collect();
-    assert!(actual == include_str!("question_ids.txt"), "the keys are now:\n{actual}");
+    assert!(actual == include_str!("fixtures/question_ids.txt"), "the keys are now:\n{actual}");
 }

@@ -26,7 +26,8 @@ use crate::workers::environment::{Environment, GradeOptions};
 
 /// The reason that is reported if the time limit for one audited solution expired before all its
 /// runs had finished.
-const TIMEOUT_REASON: &str = "its tests did not finish in time";
+const TIMEOUT_REASON: &str =
+    "the tests of this solution did not finish within the audit's time limit";
 
 /// Builds and tests the entries of an audit. An entry is a solution that is known to be faulty or
 /// known to be correct.
@@ -175,7 +176,10 @@ impl EntryAuditor<'_> {
         }
         if let Some(message) = findings.not_implemented {
             let name = &packaged.package.name;
-            return Err(Stop::new(SETUP, format!("{name} cannot be explored: {message}")));
+            return Err(Stop::new(
+                SETUP,
+                format!("cannot explore the faulty solution `{name}`: {message}"),
+            ));
         }
         let violations = findings.violations.into_values();
         let failed = violations

@@ -106,7 +106,7 @@ impl EntryAuditor<'_> {
                 Err(_) if interrupt.signal().is_some() => {}
                 Err(stop) => {
                     progress_bar.problem(&format!(
-                        "not audited: {}: {}",
+                        "could not audit `{}`: {}",
                         entry.name(),
                         stop.message
                     ));

@@ -57,10 +57,14 @@ pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
     for (index, change) in changes.iter().enumerate() {
         let (number, display_path) = (index + 1, change.file.display());
         let file = files.iter().position(|(file, _)| *file == change.file).with_context(|| {
-            format!(": change {number} is in {display_path}, which the reference does not have")
+            format!(
+                ": change {number} edits `{display_path}`, but the reference solution has no such \
+                 file. Correct the `file` key of this change"
+            )
         })?;
-        let range = find_snippet(&files[file].1, &change.old)
-            .map_err(|error| anyhow!(": change {number} {error:#} in {display_path}"))?;
+        let range = find_snippet(&files[file].1, &change.old).map_err(|error| {
+            anyhow!(": cannot apply change {number} to `{display_path}`: {error:#}")
+        })?;
         let range = match change.new.trim() {
             "" => extend_over_comments(&files[file].1, range),
             _ => range,
@@ -75,7 +79,12 @@ pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
             continue;
         };
         let overlap = file == other_file && earlier.end > later.start;
-        ensure!(!overlap, ": changes {} and {} overlap", earlier_index + 1, later_index + 1);
+        ensure!(
+            !overlap,
+            ": changes {} and {} replace overlapping code. Combine them into one change",
+            earlier_index + 1,
+            later_index + 1
+        );
     }
     for (file, range, index) in edits {
         files[file].1.replace_range(range, changes[index].new.trim());
@@ -88,12 +97,19 @@ pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
 fn find_snippet(text: &str, snippet: &str) -> Result<Range<usize>> {
     let (code, offsets) = strip_to_code(text);
     let (snippet, _) = self::strip_to_code(snippet);
-    ensure!(!snippet.is_empty(), "has no text to look for");
+    ensure!(
+        !snippet.is_empty(),
+        "`old` is empty or contains only comments. Set `old` to the code that the change should \
+         replace"
+    );
     let mut matches = code.match_indices(&snippet);
-    let (start, _) = matches.next().context("no longer finds its text")?;
+    let (start, _) = matches.next().context(
+        "the file does not contain the text in `old`. Update `old` to match the current code",
+    )?;
     ensure!(
         matches.next().is_none(),
-        "finds its text more than once; add some of the text around it"
+        "the text in `old` occurs more than once in the file. Add some of the surrounding code to \
+         `old` and `new`"
     );
     let last = start + snippet.len() - 1;
     Ok(offsets[start]..offsets[last] + 1)
@@ -184,24 +200,34 @@ mod tests {
         };
         assert_eq!(
             error_for(&[("a + b", "b"), ("a * b", "b")]),
-            ": change 2 no longer finds its text in src/a.rs"
+            ": cannot apply change 2 to `src/a.rs`: the file does not contain the text in `old`. \
+             Update `old` to match the current code"
         );
         assert_eq!(
             error_for(&[("-> u8", "")]),
-            ": change 1 finds its text more than once; add some of the text around it in src/a.rs"
+            ": cannot apply change 1 to `src/a.rs`: the text in `old` occurs more than once in the \
+             file. Add some of the surrounding code to `old` and `new`"
         );
-        assert_eq!(error_for(&[("// one", "")]), ": change 1 has no text to look for in src/a.rs");
-        assert_eq!(error_for(&[("a + b", ""), ("+ b }", "")]), ": changes 1 and 2 overlap");
+        assert_eq!(
+            error_for(&[("// one", "")]),
+            ": cannot apply change 1 to `src/a.rs`: `old` is empty or contains only comments. Set \
+             `old` to the code that the change should replace"
+        );
+        assert_eq!(
+            error_for(&[("a + b", ""), ("+ b }", "")]),
+            ": changes 1 and 2 replace overlapping code. Combine them into one change"
+        );
         let elsewhere = "[[change]]\nfile = 'src/z.rs'\nold = 'a'\nnew = 'b'\n";
         let mut files = vec![("src/a.rs".into(), ORIGINAL_SOURCE.into())];
         let mut error_for = |text| apply(text, &mut files).expect_err("wrong").to_string();
         assert_eq!(
             error_for(elsewhere),
-            ": change 1 is in src/z.rs, which the reference does not have"
+            ": change 1 edits `src/z.rs`, but the reference solution has no such file. Correct the \
+             `file` key of this change"
         );
         assert_eq!(
             error_for("[[change]]\nfil = 'a'\n"),
-            ":2: there is no key `fil` here (did you mean `file`?), in `fil = 'a'`"
+            ":2: unknown key `fil` (did you mean `file`?). The line is `fil = 'a'`"
         );
     }
 }

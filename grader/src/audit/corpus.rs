@@ -52,7 +52,9 @@ pub(crate) fn read<A: EntryDescription>(
                 }
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => errors.push(format!("cannot read {}: {error}", folder.display())),
+            Err(error) => {
+                errors.push(format!("cannot read the folder `{}`: {error}", folder.display()));
+            }
         }
     }
     (entries, errors)
@@ -69,18 +71,19 @@ impl<A: EntryDescription> Entry<A> {
         let display_path = folder.display();
         ensure!(
             is_valid_name(name),
-            "{display_path}: a name has only lower-case letters, digits and hyphens, and begins \
-             with a letter: `counts-stale-ballots`"
+            "the name of the folder `{display_path}` is not valid. Use only lower-case letters, \
+             digits and hyphens, and start with a letter, as in `counts-stale-ballots`"
         );
-        for file in
-            list_names(&folder).with_context(|| format!("{display_path}: cannot be read"))?
+        for file in list_names(&folder)
+            .with_context(|| format!("cannot read the folder `{display_path}`"))?
         {
             let is_allowed = [A::FILE, CHANGES_FILE, SOURCES_FOLDER].contains(&file.as_str())
                 || (A::MAY_BE_PACKAGE && file == Manifest::FILE);
+            let manifest = if A::MAY_BE_PACKAGE { ", `Cargo.toml`" } else { "" };
             ensure!(
                 is_allowed,
-                "{display_path}: `{file}` does not belong here; only {}, {CHANGES_FILE} and \
-                 {SOURCES_FOLDER} do",
+                "unexpected file `{file}` in `{display_path}`. Remove the file, because this \
+                 folder may contain only `{}`{manifest}, `{CHANGES_FILE}` and `{SOURCES_FOLDER}`",
                 A::FILE
             );
         }
@@ -90,18 +93,26 @@ impl<A: EntryDescription> Entry<A> {
         let has = |file: &str| folder.join(file).exists();
         match (has(Manifest::FILE), has(CHANGES_FILE), has(SOURCES_FOLDER)) {
             (true, true, _) => {
-                bail!("{display_path}: a whole package has no changes.toml; remove one of the two")
+                bail!(
+                    "`{display_path}` contains both `Cargo.toml` and `changes.toml`. Keep \
+                     `Cargo.toml` if the folder is a complete package, or `changes.toml` if the \
+                     folder modifies the reference solution"
+                )
             }
-            (true, false, false) => bail!("{display_path}: a whole package has a folder src"),
+            (true, false, false) => bail!(
+                "`{display_path}` contains a `Cargo.toml`, but no `src` folder. Add the package's \
+                 source files in `src`"
+            ),
             (false, false, false) => match toolkit.breakable_solution(lab.name) {
                 Some((breakable, source)) if !A::MAY_BE_PACKAGE => ensure!(
                     has_bug(&source, name),
-                    "{display_path}: {breakable} has no bug of this name, and there is no \
-                     changes.toml and no folder src"
+                    "`{display_path}` contains no code for the bug, and the package `{breakable}` \
+                     has no built-in bug called `{name}`. Add a `changes.toml` or a `src` folder \
+                     with the faulty code"
                 ),
                 _ => bail!(
-                    "{display_path}: needs a changes.toml or a folder src that says how it differs \
-                     from the reference"
+                    "`{display_path}` contains no changes to the reference solution. Add a \
+                     `changes.toml` or a `src` folder with the changed code"
                 ),
             },
             _ => {}
@@ -144,7 +155,9 @@ impl<A: EntryDescription> Entry<A> {
                     && variant.is_dir()
                     && !variant.join(Manifest::FILE).exists()
                     && read_base_variant(&variant)?.is_none(),
-                "{}: `variant` is `{name}`; name a variant of this lab that changes the reference",
+                "{}: `variant = \"{name}\"` is not valid. Specify a folder in this lab's \
+                 `variants` folder. That variant must be based directly on the reference solution, \
+                 and must not have its own `Cargo.toml`",
                 self.folder.join(CHANGES_FILE).display()
             );
             apply_entry(&variant, &mut files)?;
@@ -153,7 +166,8 @@ impl<A: EntryDescription> Entry<A> {
         files.sort();
         ensure!(
             files != reference.sources,
-            "{}: it is the reference, unchanged",
+            "the changes in `{}` have no effect: the resulting code is identical to the reference \
+             solution",
             self.folder.display()
         );
         Ok(files)
@@ -189,8 +203,8 @@ fn apply_entry(folder: &Path, files: &mut SourceFiles) -> Result<()> {
 /// path.
 fn overlay_folder(root: &Path, folder: &Path, files: &mut SourceFiles) -> Result<()> {
     let full_path = root.join(folder);
-    for name in
-        list_names(&full_path).with_context(|| format!("cannot read {}", full_path.display()))?
+    for name in list_names(&full_path)
+        .with_context(|| format!("cannot read the folder `{}`", full_path.display()))?
     {
         let path = folder.join(name);
         if root.join(&path).is_dir() {
@@ -214,7 +228,7 @@ fn has_bug(folder: &Path, name: &str) -> bool {
 }
 
 fn read_text(file: &Path) -> Result<String> {
-    fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
+    fs::read_to_string(file).with_context(|| format!("cannot read `{}`", file.display()))
 }
 
 /// Returns whether `name` is valid as the name of an entry and of its package.
@@ -308,24 +322,26 @@ mod tests {
         let changes = ("changes.toml", "");
         assert_eq!(
             errors_for("Bad_Name", &[("bug.toml", BUG_TOML), changes]),
-            "labs/bank/bugs/Bad_Name: a name has only lower-case letters, digits and \
-             hyphens, and begins with a letter: `counts-stale-ballots`"
+            "the name of the folder `labs/bank/bugs/Bad_Name` is not valid. Use only lower-case \
+             letters, digits and hyphens, and start with a letter, as in `counts-stale-ballots`"
         );
         assert_eq!(
             errors_for("x", &[("bug.toml", BUG_TOML)]),
-            "labs/bank/bugs/x: needs a changes.toml or a folder src that says how it differs \
-             from the reference"
+            "`labs/bank/bugs/x` contains no changes to the reference solution. Add a \
+             `changes.toml` or a `src` folder with the changed code"
         );
         assert_eq!(
             errors_for("x", &[("bug.toml", BUG_TOML), changes, ("notes.md", "")]),
-            "labs/bank/bugs/x: `notes.md` does not belong here; only bug.toml, changes.toml and \
-             src do"
+            "unexpected file `notes.md` in `labs/bank/bugs/x`. Remove the file, because this \
+             folder may contain only `bug.toml`, `changes.toml` and `src`"
         );
-        assert!(errors_for("x", &[changes]).starts_with("cannot read labs/bank/bugs/x/bug.toml: "));
+        assert!(
+            errors_for("x", &[changes]).starts_with("cannot read `labs/bank/bugs/x/bug.toml`: ")
+        );
         let typo = BUG_TOML.replace("title", "titel");
         assert!(
             errors_for("x", &[("bug.toml", &typo), changes])
-                .starts_with("labs/bank/bugs/x/bug.toml:1: there is no key `titel` here")
+                .starts_with("labs/bank/bugs/x/bug.toml:1: unknown key `titel`")
         );
     }
 
@@ -341,8 +357,8 @@ mod tests {
         };
         assert_eq!(errors_with("(\"known\", Rules)"), "");
         assert!(errors_with("(\"unknown\", Rules)").ends_with(
-            "/known: broken-bank has no bug of this name, and there is no changes.toml and no \
-             folder src"
+            "/known` contains no code for the bug, and the package `broken-bank` has no built-in \
+             bug called `known`. Add a `changes.toml` or a `src` folder with the faulty code"
         ));
     }
 
@@ -356,7 +372,10 @@ mod tests {
             || entries[0].sources(&Reference::from_sources(vec![("src/a.rs".into(), "a".into())]));
         let message = apply().expect_err("no such variant").to_string();
         assert!(
-            message.ends_with("name a variant of this lab that changes the reference"),
+            message.ends_with(
+                "Specify a folder in this lab's `variants` folder. That variant must be based \
+                 directly on the reference solution, and must not have its own `Cargo.toml`"
+            ),
             "{message}"
         );
         let sources = root.path().join("labs/bank/variants/v/src");
@@ -383,7 +402,10 @@ mod tests {
         let other = Reference::from_sources(expected);
         let message = entries[0].sources(&other).expect_err("another").to_string();
         assert!(
-            message.ends_with("/x/changes.toml: change 1 no longer finds its text in src/a.rs"),
+            message.ends_with(
+                "/x/changes.toml: cannot apply change 1 to `src/a.rs`: the file does not contain \
+                 the text in `old`. Update `old` to match the current code"
+            ),
             "{message}"
         );
     }

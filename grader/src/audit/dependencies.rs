@@ -56,14 +56,18 @@ pub(super) fn extra_dependencies(folder: &Path, toolkit: &Toolkit) -> Result<Tab
         }
         // Require a version from the public registry, so that the dependency is the same for
         // everybody who runs the audit.
-        let error_prefix = format!("{}: `{name}`", file.display());
+        let error_prefix = format!("{}: the dependency `{name}`", file.display());
         let origins = ["git", "path", "registry", "registry-index", "workspace"];
         if let Some(origin) = origins.iter().find(|origin| value.get(**origin).is_some()) {
-            bail!("{error_prefix} does not come from the public registry; remove `{origin}`");
+            bail!(
+                "{error_prefix} must come from the public registry (crates.io). Remove its \
+                 `{origin}` key"
+            );
         }
         ensure!(
             value.get("version").unwrap_or(value).as_str().is_some_and(|version| version != "*"),
-            "{error_prefix} needs a version; only crates that every submission may use need none"
+            "{error_prefix} needs a version other than `*`. You may omit the version only for \
+             crates that are available to all submissions"
         );
         extra.insert(name.clone(), value.clone());
     }
@@ -79,8 +83,9 @@ pub(crate) fn merge(merged: &mut Table, entry: &str, extra: &Table) -> Result<()
         if let Some(other) = merged.insert(name.clone(), wanted.clone()) {
             ensure!(
                 other == *wanted,
-                "{entry} depends on `{name} = {wanted}`, but another entry of this audit on \
-                 `{name} = {other}`; audit them separately with --only"
+                "`{entry}` depends on `{name} = {wanted}`, but another solution in this audit \
+                 depends on `{name} = {other}`. Make the two dependencies identical, or audit the \
+                 solutions separately with `--only`"
             );
         }
     }
@@ -136,10 +141,12 @@ mod tests {
         let error_for = |text: &str| extra_dependencies_of(text).expect_err("wrong");
         assert_eq!(
             error_for("big = { git = 'x', version = '1' }"),
-            "mine/Cargo.toml: `big` does not come from the public registry; remove `git`"
+            "mine/Cargo.toml: the dependency `big` must come from the public registry (crates.io). \
+             Remove its `git` key"
         );
-        let no_version_error = "mine/Cargo.toml: `big` needs a version; only crates that every \
-                       submission may use need none";
+        let no_version_error = "mine/Cargo.toml: the dependency `big` needs a version other than \
+                                `*`. You may omit the version only for crates that are available \
+                                to all submissions";
         assert_eq!(error_for("big = '*'"), no_version_error);
         assert_eq!(error_for("big = { features = ['f'] }"), no_version_error);
     }
@@ -152,8 +159,9 @@ mod tests {
         let other = "big = '2'".parse().expect("a table");
         assert_eq!(
             merge(&mut merged, "raft/b", &other).expect_err("two versions").to_string(),
-            "raft/b depends on `big = \"2\"`, but another entry of this audit on `big = \"1\"`; \
-             audit them separately with --only"
+            "`raft/b` depends on `big = \"2\"`, but another solution in this audit depends on `big \
+             = \"1\"`. Make the two dependencies identical, or audit the solutions separately with \
+             `--only`"
         );
     }
 }

@@ -71,19 +71,20 @@ impl EntryDescription for AboutBug {
         for test in &file.tests {
             let suite = suite_id(test).with_context(|| {
                 format!(
-                    ": `tests` has {test:?}, which is not a full test id like \
-                     `part2/rpc-efficiency`"
+                    ": {test:?} in `tests` is not a full test ID. Write the ID as SUITE/TEST, for \
+                     example `part2/rpc-efficiency`"
                 )
             })?;
             ensure!(
                 file.suites.iter().any(|listed| listed == suite),
-                ": `tests` names {test:?}, but `suites` does not name {suite:?}; add it there"
+                ": `tests` lists {test:?}, but its suite is missing from `suites`. Add {suite:?} \
+                 to `suites`"
             );
         }
         ensure!(
             file.explore || !(file.suites.is_empty() || file.tests.is_empty()),
-            ": `suites` and `tests` must say what should catch it; only with `explore = true` may \
-             they be empty"
+            ": `suites` or `tests` is empty. List the suites and the tests that should catch this \
+             bug, or set `explore = true` if exploration should find the bug"
         );
         Ok(Self {
             lab: lab.name.to_owned(),
@@ -137,7 +138,7 @@ fn suite_id(test: &str) -> Option<&str> {
 }
 
 fn ensure_not_empty(key: &str, text: &str) -> Result<()> {
-    ensure!(!text.trim().is_empty(), ": `{key}` is empty; describe it in words");
+    ensure!(!text.trim().is_empty(), ": `{key}` is empty. Set `{key}` to a short description");
     Ok(())
 }
 
@@ -170,19 +171,27 @@ mod tests {
         let error_with = |from: &str, to: &str| {
             parse_bug(&VALID_BUG_TOML.replace(from, to)).expect_err("wrong").to_string()
         };
-        assert_eq!(error_with("'T'", "''"), ": `title` is empty; describe it in words");
+        assert_eq!(
+            error_with("'T'", "''"),
+            ": `title` is empty. Set `title` to a short description"
+        );
         assert_eq!(error_with("'T'", "\"a\\nb\""), ": `title` must be a single line");
         assert_eq!(
             error_with("part2/t", "part1/t"),
-            ": `tests` names \"part1/t\", but `suites` does not name \"part1\"; add it there"
+            ": `tests` lists \"part1/t\", but its suite is missing from `suites`. Add \"part1\" to \
+             `suites`"
         );
         assert_eq!(
             error_with("part2/t", "t"),
-            ": `tests` has \"t\", which is not a full test id like `part2/rpc-efficiency`"
+            ": \"t\" in `tests` is not a full test ID. Write the ID as SUITE/TEST, for example \
+             `part2/rpc-efficiency`"
         );
-        assert!(error_with("['part2/t']", "[]").contains("must say what should catch it"));
-        assert!(error_with("title", "titel").starts_with(":1: there is no key `titel` here"));
-        assert!(error_with("origin = 'O'", "").contains("the key `origin` is missing"));
+        assert!(
+            error_with("['part2/t']", "[]")
+                .contains("List the suites and the tests that should catch this bug")
+        );
+        assert!(error_with("title", "titel").starts_with(":1: unknown key `titel`"));
+        assert!(error_with("origin = 'O'", "").contains("the required key `origin` is missing"));
     }
 
     #[test]
@@ -201,7 +210,7 @@ mod tests {
         assert_eq!(about.skipped.len(), 2);
         assert_eq!(
             read("p2unit = ' '").expect_err("why").to_string(),
-            ": `skip.p2unit` is empty; describe it in words"
+            ": `skip.p2unit` is empty. Set `skip.p2unit` to a short description"
         );
     }
 }

@@ -31,7 +31,10 @@ impl Outputs {
             files.extend(writer.map_err(exit::write_failed)?.map(|writer| (format, writer)));
         }
         if files.iter().filter(|(_, writer)| writer.is_stdout()).count() > 1 {
-            return Err(Stop::usage("only one report can go to standard output"));
+            return Err(Stop::usage(
+                "`--json` and `--html` cannot both write to standard output. Pass a file name to \
+                 one of these options",
+            ));
         }
         Ok(Self(files))
     }

@@ -106,8 +106,9 @@ fn built_in_bug_files(name: &str, breakable: &str) -> SourceFiles {
          {breakable} = \"*\"\n"
     );
     let library = format!(
-        "//! `{breakable}` has the bug itself.\n\n/// The submission.\npub fn submission() -> \
-         contracts::Submission {{\n    {}::submission({name:?})\n}}\n",
+        "//! Enables one of the bugs that are built into the crate `{breakable}`.\n\n/// Returns \
+         the faulty submission.\npub fn submission() -> contracts::Submission {{\n    \
+         {}::submission({name:?})\n}}\n",
         breakable.replace('-', "_")
     );
     vec![(Manifest::FILE.into(), manifest), ("src/lib.rs".into(), library)]
@@ -118,7 +119,7 @@ fn write_files(folder: &Path, files: SourceFiles) -> anyhow::Result<()> {
         let file = folder.join(file);
         let result = fs::create_dir_all(file.parent().unwrap_or(folder))
             .and_then(|()| fs::write(&file, text));
-        result.with_context(|| format!("cannot write {}", file.display()))?;
+        result.with_context(|| format!("cannot write `{}`", file.display()))?;
     }
     Ok(())
 }
@@ -190,7 +191,10 @@ impl AnyEntry {
                 let (entry, hint) = (self.name(), hint(unknown, known.iter().copied()));
                 return Err(Stop::new(
                     SETUP,
-                    format!("{file} of {entry} names an unknown {kind}, `{unknown}`{hint}"),
+                    format!(
+                        "the `{file}` of `{entry}` refers to the {kind} `{unknown}`, but the lab \
+                         has no such {kind}{hint}"
+                    ),
                 ));
             }
         }
@@ -208,12 +212,14 @@ impl Packages {
         if plan.labs.iter().all(|lab| lab.folder.is_none())
             && !Labs::built_in().iter().any(has_corpus)
         {
-            let message = "only a clone of the toolkit has `bugs` and `variants`; name one with \
-                           --toolkit DIR";
+            let message = "there are no solutions to audit. The folders `bugs` and `variants` \
+                           exist only in a git clone of the toolkit. Pass the path of a clone with \
+                           `--toolkit DIR`";
             return Err(Stop::new(SETUP, message));
         }
-        let folder = tempfile::tempdir()
-            .map_err(|error| Stop::new(SETUP, format!("cannot create a folder: {error}")))?;
+        let folder = tempfile::tempdir().map_err(|error| {
+            Stop::new(SETUP, format!("cannot create a temporary folder: {error}"))
+        })?;
         let references = read_references(plan, toolkit)?;
         let mut errors = Vec::new();
         let bugs =
@@ -229,10 +235,17 @@ impl Packages {
         let entries: Vec<_> = bugs.chain(variants.into_iter().map(AnyEntry::Variant)).collect();
         match &plan.name_filter {
             _ if !entries.is_empty() => Ok(Self { entries, references, folder }),
-            Some(only) => {
-                Err(Stop::new(NO_TESTS, format!("no entry of the corpus matches `{only}`")))
-            }
-            None => Err(Stop::new(NO_TESTS, "the corpus has no entry for that lab")),
+            Some(only) => Err(Stop::new(
+                NO_TESTS,
+                format!(
+                    "no known bug or correct variant matches `--only {only}`. The pattern is \
+                     matched against LAB/NAME"
+                ),
+            )),
+            None => Err(Stop::new(
+                NO_TESTS,
+                "the selected lab has no solutions to audit in its folders `bugs` and `variants`",
+            )),
         }
     }
 
@@ -287,7 +300,12 @@ impl Packages {
         if names.is_empty() {
             return stop;
         }
-        let message = format!("with the dependencies of {}, {}", names.join(", "), stop.message);
+        let message = format!(
+            "{1}. This error may be caused by the extra dependencies of these audited solutions: \
+             {0}",
+            names.join(", "),
+            stop.message
+        );
         Stop { message, ..stop }
     }
 
@@ -338,7 +356,7 @@ fn package_entries<A: EntryDescription>(
 }
 
 fn broken_reference_error(error: Error) -> Stop {
-    Stop::new(SETUP, error.context("the toolkit's reference solutions are broken"))
+    Stop::new(SETUP, error.context("cannot load the toolkit's reference solutions"))
 }
 
 #[cfg(test)]

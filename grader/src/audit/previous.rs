@@ -59,7 +59,10 @@ fn read_report(file: &Path) -> Result<Audit> {
     let setup_error = |reason: String| Stop::new(SETUP, format!("{} {reason}", file.display()));
     let text = files::bytes(file, AUDIT_CAP, Links::Followed);
     let text = text.map_err(|error| setup_error(error.to_string()))?;
-    Audit::from_json(&text).map_err(|error| setup_error(format!("is no audit: {error}")))
+    Audit::from_json(&text).map_err(|error| {
+        let file = file.display();
+        Stop::new(SETUP, format!("`{file}` is not a valid JSON report of `grader audit`: {error}"))
+    })
 }
 
 /// Checks that the `audit` that was read from `file` used the same settings as `plan`.

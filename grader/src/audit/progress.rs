@@ -5,8 +5,8 @@ use reports::units::{duration, percent, plural};
 
 use super::auditor::Finding;
 
-/// Returns the progress line for `finding`, such as "raft/votes-twice: caught, seen in 90 % of the
-/// iterations (12 s)".
+/// Returns the progress line for `finding`, such as "raft/votes-twice: caught, the tests detected
+/// the bug in 90 % of the iterations (12 s)".
 pub(crate) fn line(finding: &Finding) -> String {
     match finding {
         Finding::Bug(bug) => bug_line(bug),
@@ -18,7 +18,10 @@ fn bug_line(bug: &Bug) -> String {
     let name = format!("{}/{}", bug.about.lab, bug.about.name);
     let time = duration(bug.wall_s);
     let rate_text = bug.together.map_or_else(String::new, |together| {
-        format!(", seen in {} of the iterations", percent(together.rate.point))
+        format!(
+            ", the tests detected the bug in {} of the iterations",
+            percent(together.rate.point)
+        )
     });
     let reason = bug.reason.as_ref().map_or_else(String::new, |reason| format!(": {reason}"));
     format!("{name}: {}{rate_text}{reason} ({time})", bug.status)
@@ -31,7 +34,10 @@ fn variant_line(variant: &Variant) -> String {
         VariantStatus::LeftAlone => "passed".to_owned(),
         VariantStatus::FalseAlarm => {
             let tests = variant.alarms.iter().map(|alarm| alarm.test.as_str());
-            format!("false alarm by {}", tests.collect::<Vec<_>>().join(", "))
+            format!(
+                "false alarm: this correct solution failed {}",
+                tests.collect::<Vec<_>>().join(", ")
+            )
         }
         VariantStatus::Broken => {
             format!("broken: {}", variant.reason.as_deref().unwrap_or_default())

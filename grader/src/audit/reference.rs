@@ -73,7 +73,10 @@ impl Reference {
             let mut spec = match versions.and_then(|versions| versions.get(name)) {
                 Some(Value::Table(spec)) => spec.clone(),
                 Some(version) => Table::from_iter([("version".to_owned(), version.clone())]),
-                None => bail!("the toolkit's Cargo.toml has no version of `{name}`"),
+                None => bail!(
+                    "the reference solution depends on `{name}`, but `[workspace.dependencies]` in \
+                     the toolkit's `Cargo.toml` does not list that crate"
+                ),
             };
             if let Some(path) = spec.get_mut("path") {
                 *path = toolkit.package_folder(name).to_string_lossy().as_ref().into();

@@ -86,12 +86,13 @@ fn format_heading(plan: &AuditPlan, entries: &[AnyEntry]) -> String {
     let variants = entries.len() - bugs;
     let bound = if plan.exhaustive { "" } else { "at most " };
     format!(
-        "{}, {bound}{} of each suite; {}, {} of each suite; seed {}\n",
-        plural(bugs as u64, "bug"),
-        plural(plan.count, "iteration"),
-        plural(variants as u64, "correct variant"),
-        plural(plan.variants_count, "iteration"),
-        Seed(plan.seed),
+        "auditing {bugs} ({bound}{bug_iterations} per suite) and {variants} ({variant_iterations} \
+         per suite), seed {seed}\n",
+        bugs = plural(bugs as u64, "bug"),
+        bug_iterations = plural(plan.count, "iteration"),
+        variants = plural(variants as u64, "correct variant"),
+        variant_iterations = plural(plan.variants_count, "iteration"),
+        seed = Seed(plan.seed),
     )
 }
 

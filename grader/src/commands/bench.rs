@@ -59,38 +59,36 @@ const EXPLORATION_RUNS: u64 = 600;
 /// The performance goals, one line per metric. Each line contains the metric's key, its target
 /// (`= -` if there is no target) and a description.
 const PERFORMANCE_GOALS: &str = "\
-switch_sim_ns <= 100 one context switch of a lab thread, simulated
-rpc_sim_ns <= 1000 one serial RPC, simulated, encoding included
-rpc_real_ns <= 10000 the same on the real clock
-round_trip_ns = - a message to another process on the same core and back, without the toolkit
-rpc_node_ns = - one serial RPC between two servers in processes of their own
-rpc_node_round_trips <= 4 that RPC in such round trips
-node_life_us <= 500 microseconds to start and end such a process
-speedup_part2 >= 600 virtual seconds per wall second of part2, with its servers in processes
-speedup_4b >= 300 the same for 4b
-checkers_percent_part2 <= 25 per cent by which the checkers slow a step of part2, in one process
-checkers_noise_part2 = - the noise in that figure: the same for runs that do not differ
-checkers_percent_4b <= 25 per cent by which the checkers slow a step of 4b
-checkers_noise_4b = - the noise in that figure
-runs_per_s_part2 >= 150 runs of part2's tests a second, isolated, all cores
-runs_per_s_part2_shared >= 600 the same with one process for each run
-explore_runs_per_s >= 100 explored runs a second, 5 servers and 10 virtual seconds each, all \
-    cores
-explore_runs_per_s_shared >= 400 the same with one process for each run
-submission_build_s <= 2 seconds to build a submission when the suites are built already
-class_submissions_per_min >= 3 submissions a minute of a class of 10, 33 tests 20 times each
-mr_wc_vs_sequential >= 1.5 MapReduce's word count of 100 MB by 2 workers, against the sequential \
-    runner
-mr_wc_mb_s >= 40 the same in megabytes a second
-go_4b_speedup >= 60 virtual seconds per wall second of 4b in Go, one run at a time
-go_speedup >= 15 virtual seconds per wall second of all tests of the lab in Go, two runs at a time
-go_raft_speedup >= 100 virtual seconds per wall second of a Raft lab in Go, two runs at a time
-go_daemons_speedup >= 20 the same for a lab whose servers are processes
-go_kv_speedup >= 15 the same for a key/value lab with busy clients
-go_mr_speedup >= 5 the same for MapReduce
-go_same_hash_percent >= 95 per cent of the tests in Go that have the same trace hash twice
-go_runs_per_s >= 8 runs of the first suite's tests in Go a second, all cores
-go_build_s <= 5 seconds to build a submission in Go when another was built before";
+switch_sim_ns <= 100 nanoseconds per context switch between simulated threads
+rpc_sim_ns <= 1000 nanoseconds per sequential RPC on the simulated clock, including encoding
+rpc_real_ns <= 10000 nanoseconds per sequential RPC on the real clock, including encoding
+round_trip_ns = - nanoseconds per round trip between two processes on one core, without the toolkit
+rpc_node_ns = - nanoseconds per sequential RPC between two servers in separate processes
+rpc_node_round_trips <= 4 rpc_node_ns divided by round_trip_ns
+node_life_us <= 500 microseconds to start and stop a server's process
+speedup_part2 >= 600 simulated seconds per real second in suite part2, one process per server
+speedup_4b >= 300 simulated seconds per real second in suite 4b, one process per server
+checkers_percent_part2 <= 25 percent of CPU time that checkers add to suite part2, in one process
+checkers_noise_part2 = - measurement noise of checkers_percent_part2, in percent
+checkers_percent_4b <= 25 percent of CPU time that checkers add to suite 4b, in one process
+checkers_noise_4b = - measurement noise of checkers_percent_4b, in percent
+runs_per_s_part2 >= 150 test runs per second in suite part2, all cores, one process per server
+runs_per_s_part2_shared >= 600 test runs per second in suite part2, all cores, one process per run
+explore_runs_per_s >= 100 exploration runs per second (5 servers, 10 simulated seconds), all cores
+explore_runs_per_s_shared >= 400 exploration runs per second, all cores, one process per run
+submission_build_s <= 2 seconds to build a submission if the suites are already built
+class_submissions_per_min >= 3 submissions graded per minute (class of 10, 33 tests, 20 runs each)
+mr_wc_vs_sequential >= 1.5 speed-up of a 100 MB word count with 2 workers over sequential MapReduce
+mr_wc_mb_s >= 40 megabytes per second in a 100 MB word count with 2 MapReduce workers
+go_4b_speedup >= 60 simulated seconds per real second in suite 4b in Go, one run at a time
+go_speedup >= 15 simulated seconds per real second in all tests of the Go lab, two parallel runs
+go_raft_speedup >= 100 simulated seconds per real second in a Raft lab in Go, two parallel runs
+go_daemons_speedup >= 20 simulated seconds per real second in a Go lab whose servers are processes
+go_kv_speedup >= 15 simulated seconds per real second in a key/value lab in Go with busy clients
+go_mr_speedup >= 5 simulated seconds per real second in a MapReduce lab in Go
+go_same_hash_percent >= 95 percent of Go tests that repeat their trace hash with the same seed
+go_runs_per_s >= 8 test runs per second in the first suite of the Go lab, all cores
+go_build_s <= 5 seconds to build a Go submission if another submission was built before";
 
 /// The measured values of the benchmarks, indexed by the key of the metric.
 type Metrics = BTreeMap<String, f64>;
@@ -162,10 +160,10 @@ fn measure_all(
 /// Runs the harness's benchmark of the runtime, and returns the metrics that the harness measures
 /// inside its own process.
 fn measure_runtime(harness: &Harness, interrupt: &Interrupt) -> Result<Metrics> {
-    let _activity = Activity::new("measuring the runtime".to_owned());
+    let _activity = Activity::new("benchmarking the simulation runtime".to_owned());
     let mut command = harness.bench();
     run_benchmark_program(
-        "the harness",
+        "the test program",
         command.args(["--suite", MAIN_SUITE, "--suite", LONG_SUITE]),
         interrupt,
     )
@@ -173,7 +171,7 @@ fn measure_runtime(harness: &Harness, interrupt: &Interrupt) -> Result<Metrics> 
 
 /// Runs `mapreduce bench`, and returns the metrics that it prints.
 fn measure_map_reduce(program: &Path, interrupt: &Interrupt) -> Result<Metrics> {
-    let _activity = Activity::new("counting words".to_owned());
+    let _activity = Activity::new("benchmarking the MapReduce word count".to_owned());
     run_benchmark_program("`mapreduce`", Command::new(program).arg("bench"), interrupt)
 }
 
@@ -203,7 +201,7 @@ fn run_benchmark_program(
 }
 
 fn measurement_error(subject: &str, reason: String) -> Stop {
-    Stop::new(SETUP, format!("{subject} could not measure: {reason}"))
+    Stop::new(SETUP, format!("{subject} could not complete its benchmark: {reason}"))
 }
 
 /// Specifies the test runs of one benchmark.
@@ -266,7 +264,7 @@ fn measure_exploration_rate(harness: &Harness, interrupt: &Interrupt) -> Result<
     let shares = Shares::new(jobs.total_shares());
     let holder = shares.join();
     let workers = ExploreWorkers::new(harness, jobs, &holder);
-    let activity = Activity::new(format!("exploring {EXPLORATION_RUNS} runs"));
+    let activity = Activity::new(format!("benchmarking {EXPLORATION_RUNS} exploration runs"));
     let findings = explore_runs(&search, &workers, interrupt.cancel(), &Progress::quiet());
     drop(activity);
     if interrupt.signal().is_some() {

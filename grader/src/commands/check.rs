@@ -36,8 +36,9 @@ const RAFT_RESTART_TEST: &str = "part3/basic-persistence";
 pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> {
     let source = intake::resolve_source(&args.submission, base)?;
     let Some(ServerSpec { command, implements, .. }) = source.servers() else {
-        let message = "this is for servers that speak JSON lines: name the command that starts one \
-                   with --node, or write it into the submission's node.toml";
+        let message = "`grader check` works only for servers that use the JSON-lines protocol. \
+                       Pass the command that starts a server with `--node`, or set `command` in \
+                       the submission's `node.toml`";
         return Err(Stop::usage(message));
     };
     let interrupt = Interrupt::listen()?;
@@ -48,7 +49,9 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
         tests.extend((kind == RAFT).then_some(RAFT_RESTART_TEST));
     }
     if tests.is_empty() {
-        let message = "no test on the simulated clock is for these servers; see `grader list`";
+        let message = "`grader check` needs a test that runs on the simulated clock, but there is \
+                       no such test for these servers. Run `grader list` to see the available \
+                       tests";
         return Err(Stop::new(NO_TESTS, message));
     }
     let (command, mut events) = (harmless::line(command), 0);
@@ -56,8 +59,12 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
         let trace = TraceFile::temporary()?;
         let file = Some(trace.path().to_owned());
         let result = servers::converse(&harness.program(), (CONVERSATION, test), file, &interrupt)?;
-        let transcript = fs::read_to_string(trace.path())
-            .map_err(|error| machine::fault("cannot read the conversation", error))?;
+        let transcript = fs::read_to_string(trace.path()).map_err(|error| {
+            machine::fault(
+                "cannot read the log of the messages between the grader and the server",
+                error,
+            )
+        })?;
         if base.detail == Detail::All {
             Screen::Stdout
                 .print(&(transcript.lines().map(format_message).collect::<String>() + "\n"))?;
@@ -72,7 +79,8 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
         events += transcript.lines().filter(|line| is_event(line)).count() as u64;
     }
     let events = plural(events, "event");
-    let line = format!("`{command}` speaks the protocol: {events}, each answered as it must be\n");
+    let line =
+        format!("`{command}` follows the protocol: the server replied correctly to {events}\n");
     Screen::Stdout.print(&line)?;
     Ok(PASSED)
 }
@@ -80,11 +88,11 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
 /// Formats a failure of the server that `command` starts, followed by the last lines of the
 /// server's output.
 fn format_failure(command: &str, failure: &Failure, result: &RunResult) -> String {
-    let verb = if failure.location.is_some() { "fails" } else { "breaks the protocol" };
+    let verb = if failure.location.is_some() { "failed a test" } else { "violates the protocol" };
     let first_line = format!("`{command}` {verb}: {}\n", failure.message);
     let indented = |line: &String| format!("  {}\n", harmless::line(line));
     let output_lines = result.log.last_lines(MAX_OUTPUT_LINES);
-    let heading = if output_lines.is_empty() { "" } else { "it has printed:\n" };
+    let heading = if output_lines.is_empty() { "" } else { "last lines of the server's output:\n" };
     let details = failure.details.iter().map(indented);
     let lines = [first_line].into_iter().chain(details).chain([heading.to_owned()]);
     lines.chain(output_lines.iter().map(indented)).collect()

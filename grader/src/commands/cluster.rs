@@ -32,8 +32,8 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     let ClusterArgs { engine, command, shards, out, submit, global } = args;
     check_can_shard(engine, &command, shards)?;
     if submit && engine != ClusterService::Slurm {
-        let message =
-            "--submit is for slurm; without it, the last line says how the shards are started";
+        let message = "`--submit` works only with `slurm`. Without `--submit`, this command writes \
+                       the job files and prints how to start the jobs";
         return Err(Stop::usage(message));
     }
     let line = ["grader".into()].into_iter().chain(global).chain(command);
@@ -47,7 +47,8 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
         Err(error) => return Ok(cli::report_parse_error(&error)),
     };
     if typed.output_paths.iter().any(|path| path == "-") {
-        let message = "name a file for the result: the jobs do not write to this standard output";
+        let message = "cluster jobs cannot write a report to this command's standard output. Pass \
+                       a file name instead of `-`";
         return Err(Stop::usage(message));
     }
     let ShardedOptions { seed, input_path: place, time_limit: time } =
@@ -69,17 +70,25 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
         return submit::submit_jobs(&out, base.progress);
     }
     let next_step = match engine {
-        ClusterService::Slurm => format!("start the jobs with {}", out.join("submit.sh").display()),
+        ClusterService::Slurm => {
+            format!("to start the jobs, run `{}`", out.join("submit.sh").display())
+        }
         ClusterService::Kubernetes => {
             let (file, submit) = (out.join("Containerfile"), out.join("submit.sh"));
             let (file, submit) = (file.display(), submit.display());
-            format!("build an image with {file}, then start the shards with {submit} IMAGE")
+            format!(
+                "build a container image from `{file}`. Then run `{submit} IMAGE` to start the jobs"
+            )
         }
         ClusterService::Github => {
-            "commit .github and ci, then start `shards` in the tab Actions".to_owned()
+            "commit and push the folders `.github` and `ci`. Then start the workflow `shards` in \
+             the Actions tab on GitHub"
+                .to_owned()
         }
         ClusterService::Gitlab => {
-            "commit .gitlab-ci.yml and ci, then start a new pipeline".to_owned()
+            "commit and push `.gitlab-ci.yml` and the folder `ci`. Then start a new pipeline on \
+             GitLab"
+                .to_owned()
         }
     };
     Screen::Stdout.print(&format!("{next_step}\n"))?;
@@ -106,7 +115,10 @@ impl ShardedOptions {
         let with_margin = |time: Option<TimeSpan>| time.map(|time| time.0 + SHARD_TIME_MARGIN);
         let (options, no_run, merge) = match command {
             Command::Run(args) if args.part.is_some() => {
-                return Err(Stop::usage("leave out --part: each shard has a file of its own"));
+                return Err(Stop::usage(
+                    "`grader cluster` does not accept `--part`, because each shard writes its own \
+                     result file. Remove `--part`",
+                ));
             }
             Command::Run(RunArgs { submission, tests, session_time, .. }) => {
                 let time_limit = with_margin(session_time).unwrap_or(DEFAULT_SHARD_TIME);
@@ -138,13 +150,17 @@ impl ShardedOptions {
                 no_run,
                 merge,
             ),
-            _ => unreachable!("no other command passes the check"),
+            _ => unreachable!("`check_can_shard` rejects all other commands"),
         };
         if !merge.is_empty() {
-            return Err(Stop::usage("leave out --merge: the last job merges the shards"));
+            return Err(Stop::usage(
+                "`grader cluster` does not accept `--merge`, because the last job merges the \
+                 shards automatically. Remove `--merge`",
+            ));
         }
         if no_run {
-            let message = "leave out --no-run: the jobs build what they need, and run it";
+            let message = "`grader cluster` does not accept `--no-run`, because each job both \
+                           builds and runs the tests. Remove `--no-run`";
             return Err(Stop::usage(message));
         }
         Ok(options)
@@ -157,14 +173,15 @@ fn check_input_path(input_path: Option<&Path>, engine: ClusterService) -> Result
     let Some(path) = input_path else { return Ok(()) };
     let name = path.display();
     if !path.exists() {
-        return Err(Stop::usage(format!("there is no {name}")));
+        return Err(Stop::usage(format!("the path `{name}` does not exist")));
     }
     let is_inside =
         path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
     if engine != ClusterService::Slurm && !is_inside {
         return Err(Stop::usage(format!(
-            "{name} is not below the current folder, and the machines get nothing else; start in \
-             a folder that has it, and name it from there"
+            "`{name}` is not a relative path inside the current folder. The other machines receive \
+             only the current folder. Run this command in a folder that contains the files, and \
+             pass a relative path without `..`"
         )));
     }
     Ok(())
@@ -175,18 +192,21 @@ fn check_can_shard(engine: ClusterService, command: &[OsString], shards: u64) ->
     let name = command.first().map(|name| name.to_string_lossy()).unwrap_or_default();
     if !["run", "class", "explore", "audit"].contains(&&*name) {
         let message = format!(
-            "`{name}` cannot be shared among machines, only `run`, `class`, `explore` and `audit`"
+            "the command `{name}` cannot be split across machines. `grader cluster` supports only \
+             `run`, `class`, `explore` and `audit`"
         );
         return Err(Stop::usage(message));
     }
     if name == "audit" && engine != ClusterService::Slurm {
-        let message = "only a clone of the toolkit can be audited, and the machines of this \
-                   service have none; `slurm` can do it";
+        let message = "`audit` needs a git clone of the toolkit, but the machines of this service \
+                       do not get a clone. Use `grader cluster slurm` to run an audit";
         return Err(Stop::usage(message));
     }
     let max = engine.max_shards();
     if shards > max {
-        return Err(Stop::usage(format!("--shards {shards} is too many: {max} at most there")));
+        return Err(Stop::usage(format!(
+            "`--shards {shards}` is too large. This service supports at most {max} shards"
+        )));
     }
     Ok(())
 }

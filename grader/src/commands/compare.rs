@@ -19,8 +19,8 @@ use crate::terminal::Screen;
 pub(crate) fn compare_reports(args: CompareArgs, base: &BaseConfig) -> Result<u8> {
     if args.before == args.after {
         return Err(Stop::usage(format!(
-            "both reports are `{}`; name the earlier one first, as in `grader compare latest~1 \
-             latest`",
+            "cannot compare the report `{}` with itself. Pass two different reports, the earlier \
+             report first, as in `grader compare latest~1 latest`",
             args.before
         )));
     }

@@ -22,7 +22,10 @@ use crate::terminal::{self, Screen};
 /// browser is available.
 pub(crate) fn build_docs(args: &DocsArgs, base: &BaseConfig) -> Result<u8> {
     let write_error = |out: &Path, error: io::Error| {
-        let message = format!("cannot write to {}: {error}; name another --out", out.display());
+        let message = format!(
+            "cannot write to the folder `{}`: {error}. Choose another folder with `--out`",
+            out.display()
+        );
         Stop::new(WRITE_FAILED, message)
     };
     if let Some(out) = &args.out {
@@ -54,7 +57,10 @@ fn with_prebuilt_page_hint(stop: Stop, index: &Path) -> Stop {
         return stop;
     }
     let message = format!("cannot build the documentation: {}", stop.message);
-    let remedy = format!("or open api/{} in the release archive", index.display());
+    let remedy = format!(
+        "you can also open the prebuilt documentation at `api/{}` in the release archive",
+        index.display()
+    );
     Stop { message, ..stop }.with_remedy(&remedy)
 }
 
@@ -65,7 +71,11 @@ fn open_in_browser(page: &Path) {
     if let Some(browser) = non_empty_var("BROWSER") {
         // Wait until the browser exits, because a text browser needs this terminal.
         if let Err(error) = Command::new(&browser).arg(page).status() {
-            terminal::warn(&format!("cannot start BROWSER={}: {error}", browser.display()));
+            terminal::warn(&format!(
+                "cannot start the browser `{}`, which the environment variable BROWSER specifies: \
+                 {error}",
+                browser.display()
+            ));
         }
     } else if terminal::is_watched()
         && (non_empty_var("DISPLAY").or(non_empty_var("WAYLAND_DISPLAY"))).is_some()

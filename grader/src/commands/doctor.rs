@@ -75,7 +75,7 @@ pub(crate) fn diagnose_machine(args: &DoctorArgs, base: &BaseConfig) -> Result<u
         for (label, outcome) in [("compiler", check_compiler(base)), ("linker", check_linker())] {
             match outcome {
                 Missing(reason) if rust_need != Requirement::Required && !compiles_judge => {
-                    show(label, Degraded(format!("for labs in Rust: {reason}")))?;
+                    show(label, Degraded(format!("needed only for labs in Rust: {reason}")))?;
                 }
                 outcome => show(label, outcome)?,
             }
@@ -144,12 +144,15 @@ fn run_trial(
         if !artifacts.has_libraries() {
             let remedy = match language {
                 Some(language) if language.name == "go" => {
-                    "`grader doctor` in such a package".into()
+                    "`grader doctor` in the folder of a Go submission that has a `node.toml`".into()
                 }
                 Some(language) => format!("`grader doctor {}`", language.name),
                 None => "`grader doctor rust`".to_owned(),
             };
-            return Ok(Some(Skipped(format!("its trial compiles for minutes; {remedy} makes it"))));
+            return Ok(Some(Skipped(format!(
+                "this check needs a build that takes several minutes. To include the check, run \
+                 {remedy}"
+            ))));
         }
     }
     Ok(Some(if let Some(language) = language {
@@ -183,7 +186,9 @@ fn check_resource_limits(jobs: usize) -> CheckOutcome {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let result = machine::check().and_then(|()| machine::check_jobs(jobs));
     required_outcome(
-        result.map(|()| format!("{cores} processor cores, and no limit that is too low")),
+        result.map(|()| {
+            format!("{cores} CPU cores, and the system's resource limits are high enough")
+        }),
     )
 }
 
@@ -192,8 +197,9 @@ fn check_grader_binary() -> CheckOutcome {
         return Satisfied(format!("grader {}, optimized", cli::version()));
     }
     Degraded(format!(
-        "grader {} is not optimized, which slows down classes and labs in Go; use the release \
-         archive, or build it in a clone with `--release` or `cargo install`",
+        "grader {} was built without optimization, so grading a class or a Go lab is slow. Use the \
+         `grader` from the release archive, or build `grader` from a git clone with `--release` or \
+         `cargo install`",
         cli::version()
     ))
 }
@@ -222,15 +228,18 @@ fn check_linker() -> CheckOutcome {
 /// submission's sources.
 fn check_style_tools(base: &BaseConfig) -> CheckOutcome {
     let Ok(compiler) = base.toolkit().and_then(|toolkit| compiler::find(&toolkit)) else {
-        return Degraded("no compiler, so neither rustfmt nor clippy".to_owned());
+        return Degraded(
+            "rustfmt and clippy are not available, because no Rust compiler was found".to_owned(),
+        );
     };
     let tools = ["rustfmt", "clippy-driver"];
     let missing_tool =
         tools.iter().find(|tool| read_version(Command::new(compiler.tool(tool))).is_err());
     match missing_tool {
-        None => Satisfied("rustfmt and clippy".to_owned()),
+        None => Satisfied("rustfmt and clippy are installed".to_owned()),
         Some(tool) => Degraded(format!(
-            "no {tool}, which the suite `style` needs: `rustup component add rustfmt clippy`"
+            "cannot run `{tool}`, which the suite `style` needs. Install the tool with `rustup \
+             component add rustfmt clippy`"
         )),
     }
 }
@@ -263,7 +272,11 @@ fn check_go_lab(
 /// Runs `program --version`, and returns the first line of its output.
 fn read_version(mut program: Command) -> anyhow::Result<String> {
     let output = program.arg("--version").output()?;
-    ensure!(output.status.success(), "it ended with {}", output.status);
+    ensure!(
+        output.status.success(),
+        "running the program with `--version` failed ({})",
+        output.status
+    );
     let stdout = String::from_utf8_lossy(&output.stdout);
     Ok(harmless::line(stdout.lines().next().unwrap_or_default()))
 }
@@ -276,16 +289,17 @@ fn check_disk(base: &BaseConfig) -> CheckOutcome {
         base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
     let folder = nearest_existing_folder(&target);
     if let Err(error) = access(folder, Access::WRITE_OK) {
-        let context = format!("cannot build anything in {}", target.display());
+        let context = format!("cannot write to the build folder `{}`", target.display());
         return Missing(machine::fault(context, error).message);
     }
     let Ok(stats) = statvfs(folder) else {
-        return Degraded(format!("nothing is known about {}", folder.display()));
+        return Degraded(format!("cannot determine the free disk space in `{}`", folder.display()));
     };
     let free = stats.f_bavail.saturating_mul(stats.f_frsize);
-    let text = format!("{} GiB free for what is built, in {}", free >> 30, target.display());
+    let text =
+        format!("{} GiB of disk space is free for builds in `{}`", free >> 30, target.display());
     if free < RECOMMENDED_FREE_BYTES {
-        Degraded(format!("{text}; a course needs some 4 GiB"))
+        Degraded(format!("{text}, but a course needs about 4 GiB. Free some disk space"))
     } else {
         Satisfied(text)
     }
@@ -304,26 +318,34 @@ fn check_sandbox(base: &BaseConfig) -> CheckOutcome {
     if sandbox.is_whole() {
         return Satisfied(sandbox.words());
     }
-    Degraded(format!("{}; docs/trust.md says what each needs", sandbox.words()))
+    Degraded(format!(
+        "{}. See `docs/trust.md` for the requirements of each sandbox protection",
+        sandbox.words()
+    ))
 }
 
 fn check_network(base: &BaseConfig) -> CheckOutcome {
     let Err(reason) = base.sandbox.own_network() else {
-        return Satisfied("each run of a lab in Go can have a network of its own".to_owned());
+        return Satisfied("each run of a Go lab can get its own private network".to_owned());
     };
     let consequence = match base.sandbox.mode() {
-        Mode::Require => "are refused",
-        Mode::Auto | Mode::Off => "get the machine's network, one run at a time",
+        Mode::Require => {
+            "Go labs that use TCP or UDP cannot run, because the sandbox mode is `require`"
+        }
+        Mode::Auto | Mode::Off => {
+            "Go labs that use TCP or UDP will use this machine's network, so their tests run one \
+             at a time"
+        }
     };
-    Degraded(format!("{reason}; labs in Go that use TCP or UDP {consequence}"))
+    Degraded(format!("{reason}. {consequence}"))
 }
 
 fn check_determinism() -> CheckOutcome {
     match runner::addresses::fix() {
-        Ok(()) => Satisfied("a run on the simulated clock repeats exactly".to_owned()),
+        Ok(()) => Satisfied("runs on the simulated clock can be replayed exactly".to_owned()),
         Err(reason) => Degraded(format!(
-            "{reason}; a replay may differ where a hash depends on addresses (in Docker, add \
-                 --security-opt seccomp=unconfined)"
+            "{reason}. A replay may differ from the original run if a hash value depends on memory \
+             addresses. In Docker, start the container with `--security-opt seccomp=unconfined`"
         )),
     }
 }
@@ -332,12 +354,13 @@ fn check_history(base: &BaseConfig) -> CheckOutcome {
     match base.history() {
         Ok(store) => {
             let (sessions, folder) = (store.entries().len(), store.folder());
-            let text = format!("{} in {}", plural(sessions as u64, "session"), folder.display());
+            let text =
+                format!("{} stored in `{}`", plural(sessions as u64, "session"), folder.display());
             match access(nearest_existing_folder(folder), Access::WRITE_OK) {
                 Ok(()) => Satisfied(text),
                 Err(error) => Degraded(format!(
-                    "{text}, and no more can be kept: {error}; name another folder with \
-                     GRADER_HISTORY"
+                    "{text}, but new sessions cannot be saved there: {error}. Set GRADER_HISTORY \
+                     to a writable folder"
                 )),
             }
         }

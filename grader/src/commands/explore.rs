@@ -53,7 +53,10 @@ fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -
         })?;
     build::exploration::check_explorable(lab, &harness.catalogue)?;
     if (plan.isolation, harness.isolation) == (Isolation::Auto, Some(Isolation::Full)) {
-        terminal::tell("note: --isolation none explores faster, after one build of the suites\n");
+        terminal::tell(
+            "note: exploration is faster with `--isolation none`, but the test suites must then be \
+             compiled once\n",
+        );
     }
     if plan.is_own_code {
         harness.program.fork_servers = ForkServers::for_own_code();
@@ -80,7 +83,10 @@ pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8
         return Ok(PASSED);
     }
     if let Err(reason) = runner::addresses::fix() {
-        terminal::warn(&format!("{reason}; a run may differ where a hash depends on addresses"));
+        terminal::warn(&format!(
+            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
+             addresses"
+        ));
     }
     let contracts = plan.search.lab.contracts.iter().map(String::as_str);
     if let Some(warning) = lock_rules::warning(&harness, contracts) {
@@ -136,25 +142,39 @@ fn failing_scenario(
     interrupt: &Interrupt,
 ) -> Result<Scenario> {
     if !harness.catalogue.suites.iter().flat_map(|suite| &suite.tests).any(|info| info.id == test) {
-        let message = format!("no test `{}`; `grader list` shows all tests", test.escape_debug());
+        let message = format!(
+            "there is no test `{}`. Run `grader list` to see all tests",
+            test.escape_debug()
+        );
         return Err(Stop::new(NO_TESTS, message));
     }
     let result = workers
         .run_test(test, search.seed, search.policy.unwrap_or_default(), interrupt.cancel())
-        .map_err(|error| Stop::new(exit::SETUP, format!("cannot draw a nonce: {error}")))?;
+        .map_err(|error| {
+            Stop::new(
+                exit::SETUP,
+                format!("cannot generate a random token (nonce) for the run: {error}"),
+            )
+        })?;
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
     }
-    let run = format!("{test} with seed {}", Seed(search.seed));
+    let run = format!("test `{test}` with seed {}", Seed(search.seed));
     let Some(failure) = result.failure() else {
-        let message = format!("{run} passes, so there is nothing to shrink; run the test again");
+        let message = format!(
+            "{run} passes, so there is no failing scenario to shrink. Run the test again with \
+             `grader run` to find a seed that fails"
+        );
         return Err(Stop::new(NO_TESTS, message));
     };
     let scenario =
         result.record.as_ref().and_then(|record| Scenario::from_history(&record.history));
     scenario.ok_or_else(|| {
         let kind = failure.kind;
-        let message = format!("{run} names no scenario ({kind}); `grader replay` shows that run");
+        let message = format!(
+            "{run} fails ({kind}), but did not record a fault scenario that could be shrunk. Use \
+             `grader replay` to inspect the failure"
+        );
         Stop::new(NO_TESTS, message)
     })
 }
@@ -196,14 +216,20 @@ impl Explorer<'_> {
         let SearchConfig { lab, options, .. } = &self.plan.search;
         if options.faults.is_empty() && !self.plan.has_faults && lab.folder.is_some() {
             return Some(
-                "`--faults all` also draws held and duplicate messages, pauses and more".into(),
+                "add `--faults all` to test more kinds of faults, such as held-back messages, \
+                 duplicate messages and paused servers"
+                    .into(),
             );
         }
         let builds_on_lab = |other: &&Lab| other.starter.builds_on.as_deref() == Some(lab.name);
         let mut other_labs =
             Labs::explorable().filter(builds_on_lab).filter(|_| !self.plan.has_lab);
         let other = other_labs.find(|other| self.workers.implements(&other.contracts[0]))?.name;
-        Some(format!("this explored {}; `grader explore {other}` explores {other}", lab.name))
+        Some(format!(
+            "only the lab `{}` was explored. To explore the lab `{other}` too, run `grader explore \
+             {other}`",
+            lab.name
+        ))
     }
 
     /// Shrinks the violations in `report`, and returns the final report. A shard does not shrink
@@ -247,7 +273,7 @@ fn format_heading(plan: &ExplorePlan, search: &SearchConfig, harness: &Harness) 
     let policy = match search.policy {
         _ if plan.source.go_package().is_some() => String::new(),
         Some(policy) => format!(", {policy}"),
-        None => ", mixed policies".to_owned(),
+        None => ", mixed scheduling policies".to_owned(),
     };
     let runs = search.max_shard_runs().map(|runs| plural(runs, "run"));
     let time = search.max_time.map(|time| humantime::format_duration(time).to_string());
@@ -256,16 +282,18 @@ fn format_heading(plan: &ExplorePlan, search: &SearchConfig, harness: &Harness) 
         shard => format!(", shard {shard}"),
     };
     let lab = if plan.has_lab { format!("{} ", search.lab.name) } else { String::new() };
-    let lab = plan.test.as_ref().map_or(lab, |test| format!("the failing scenario of {test} "));
+    let lab =
+        plan.test.as_ref().map_or(lab, |test| format!("the failing scenario of test `{test}` "));
     let limits: Vec<String> = [runs, time].into_iter().flatten().collect();
     format!(
-        "{}: exploring {lab}for {}, {} at a time, {} server{}{policy}, seed {}{shard}\n",
-        harness.catalogue.submission,
-        limits.join(" or "),
-        plan.jobs.max_parallel_simulated(),
-        servers.join(", "),
-        if search.options.servers == [1] { "" } else { "s" },
-        Seed(search.seed),
+        "{submission}: exploring {lab}for {limits}, {jobs} at a time, with {servers} \
+         server{s}{policy}, seed {seed}{shard}\n",
+        submission = harness.catalogue.submission,
+        limits = limits.join(" or "),
+        jobs = plan.jobs.max_parallel_simulated(),
+        servers = servers.join(", "),
+        s = if search.options.servers == [1] { "" } else { "s" },
+        seed = Seed(search.seed),
     )
 }
 

@@ -26,7 +26,11 @@ use crate::workers::environment::{Builder, Environment};
 /// that scripts can read it.
 pub(crate) fn install_go(version: &str) -> Result<u8> {
     let folder = install::install_version(version, &Interrupt::listen()?)?;
-    terminal::tell("`grader` uses this Go unless PATH has one that fits, or one is named:\n");
+    terminal::tell(
+        "Go is installed in the folder below. `grader` uses a supported Go from PATH if there\nis \
+         one, and otherwise the oldest Go that this command has installed. To choose a Go\n\
+         yourself, set GRADER_GO to its folder.\n",
+    );
     Screen::Stdout.print(&format!("{}\n", folder.display()))?;
     Ok(PASSED)
 }
@@ -39,8 +43,8 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
     let settings = &base.settings;
     let Some(tests) = args.tests.as_deref().or(settings.go.tests.as_deref()) else {
         return Err(Stop::usage(
-            "which tests? name the folder with the course's tests with --tests DIR, or with \
-             `tests` in [go] of grader.toml",
+            "the autograder needs the course's tests. Pass their folder with `--tests DIR`, or set \
+             `tests` in the `[go]` table of `grader.toml`",
         ));
     };
     let (grading_files, labs) = validate_go_course(tests, base)?;
@@ -52,11 +56,11 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
         &grading_files,
     )?;
     let (zip, out) = (&files[0].contents, args.out.display());
-    let write_error = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
+    let write_error = |error| Stop::new(WRITE_FAILED, format!("cannot write `{out}`: {error}"));
     write_if_changed(&args.out, zip).map_err(write_error)?;
     Screen::Stdout.print(&format!(
-        "wrote {out} ({}), which grades {labs}\n\nOn Gradescope, upload it under Configure \
-         Autograder, with Ubuntu 22.04 or later as the base image.\n",
+        "wrote `{out}` ({}), an autograder for {labs}\n\nOn Gradescope, upload this file under \
+         Configure Autograder.\nChoose Ubuntu 22.04 or later as the base image.\n",
         units::bytes(zip.len() as u64),
     ))?;
     Ok(PASSED)
@@ -67,13 +71,14 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
 pub(super) fn validate_go_course(tests: &Path, base: &BaseConfig) -> Result<(Vec<File>, String)> {
     let settings = &base.settings;
     for (key, is_set, variable) in [
-        ("`toolchain` in [go]", settings.go.toolchain.is_some(), "GRADER_GO"),
+        ("`toolchain` in the `[go]` table", settings.go.toolchain.is_some(), "GRADER_GO"),
         ("`toolkit`", settings.toolkit.is_some(), "GRADER_TOOLKIT"),
     ] {
         if is_set {
             return Err(Stop::usage(format!(
-                "{key} of grader.toml names a folder of this machine, which an autograder does \
-                 not have; take it out, and name it with {variable}"
+                "`grader.toml` sets {key} to a path on this machine, but that path will not exist \
+                 on the autograder. Remove the setting, and use the environment variable \
+                 {variable} instead"
             )));
         }
     }

@@ -41,10 +41,14 @@ fn delete_sessions(store: &HistoryStore, entries: &[SessionSummary]) -> Result<u
     for entry in entries {
         store.remove(entry).map_err(|error| {
             let (id, store) = (&entry.id, store.folder().display());
-            Stop::new(WRITE_FAILED, format!("cannot remove {id} from {store}: {error}"))
+            Stop::new(
+                WRITE_FAILED,
+                format!("cannot remove session `{id}` from the history folder `{store}`: {error}"),
+            )
         })?;
     }
-    Screen::Stdout.print(&format!("{} removed\n", entries.len()))?;
+    let sessions = reports::units::plural(entries.len() as u64, "session");
+    Screen::Stdout.print(&format!("removed {sessions} from the history\n"))?;
     Ok(PASSED)
 }
 

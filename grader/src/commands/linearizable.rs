@@ -31,7 +31,9 @@ pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
     let steps = args.steps.map_or(DEFAULT_MAX_STEPS, Count::get);
     let checked = match args.model {
         Model::Kv if registers.initial.or(registers.mismatch).is_some() => {
-            return Err(Stop::usage("--initial and --check-failed-cas need --model register"));
+            return Err(Stop::usage(
+                "`--initial` and `--check-failed-cas` work only with `--model register`",
+            ));
         }
         Model::Kv => jepsen::check_kv(&text, steps),
         Model::Register => jepsen::check_register(&text, registers, steps),
@@ -39,7 +41,9 @@ pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
     let checked =
         checked.map_err(|error| Stop::usage(harmless::line(&format!("{name}: {error}"))))?;
     if checked.operations == 0 {
-        return Err(Stop::usage(format!("{name} has no operations; name a Jepsen history")));
+        return Err(Stop::usage(format!(
+            "the file `{name}` contains no operations. Pass a history file that Jepsen recorded"
+        )));
     }
     let (code, outcome, mut details) = match &checked.verdict {
         CheckResult::Linearizable => (PASSED, "linearizable".to_owned(), Vec::new()),
@@ -50,9 +54,13 @@ pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
         ),
         CheckResult::Undetermined(limit) => {
             let reason = match limit {
-                Limit::Steps => format!("it takes more than {steps} steps; raise --steps"),
+                Limit::Steps => format!(
+                    "the linearizability check needs more than {}. Raise the limit with `--steps`",
+                    plural(steps, "search step")
+                ),
                 Limit::Overlap => {
-                    "more than 128 answered calls on one key overlap; record it with fewer clients"
+                    "more than 128 completed calls on one key overlap in time, which is too many \
+                     to check. Record a new history with fewer clients"
                         .to_owned()
                 }
             };
@@ -66,7 +74,11 @@ pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
         CheckResult::Violated(violation) if violation.operations.len() == 1
     );
     if is_single_operation && matches!(args.model, Model::Register) && args.initial.is_none() {
-        details.push("registers were taken to start as nil; --initial names another value".into());
+        details.push(
+            "the check assumed that each register starts as nil. To use another initial value, \
+             pass `--initial VALUE`"
+                .into(),
+        );
     }
     details.push(format_counts(&checked));
     let lines: Vec<String> = details.iter().map(|line| harmless::line(line)).collect();
@@ -92,9 +104,14 @@ fn read_history(args: &LinearizableArgs) -> Result<String, String> {
     if bytes.starts_with(&[0x1f, 0x8b]) {
         let compressed = std::mem::take(&mut bytes);
         let mut decoder = MultiGzDecoder::new(&*compressed).take(MAX_HISTORY_BYTES + 1);
-        decoder.read_to_end(&mut bytes).map_err(|error| format!("cannot be unpacked: {error}"))?;
+        decoder
+            .read_to_end(&mut bytes)
+            .map_err(|error| format!("is not a valid gzip file: {error}"))?;
         if bytes.len() as u64 > MAX_HISTORY_BYTES {
-            return Err(format!("unpacks to more than {} MiB", MAX_HISTORY_BYTES >> 20));
+            return Err(format!(
+                "exceeds the size limit of {} MiB after decompression",
+                MAX_HISTORY_BYTES >> 20
+            ));
         }
     }
     Ok(files::decoded(&bytes).0)
@@ -116,15 +133,18 @@ fn command_line(args: &LinearizableArgs) -> String {
     format!("grader linearizable {}", words.join(" "))
 }
 
-/// Formats the operation counts of a history, for example "85 operations, 16 with an unknown
-/// outcome; skipped 4 lines of the nemesis or other loggers".
+/// Formats the operation counts of a history, for example "85 operations, including 16 with an
+/// unknown outcome". Also reports the number of skipped lines, if there are any.
 fn format_counts(Checked { operations, unknown, skipped, .. }: &Checked) -> String {
-    let counts =
-        format!("{}, {unknown} with an unknown outcome", plural(*operations as u64, "operation"));
+    let operations = plural(*operations as u64, "operation");
+    let counts = format!("{operations}, including {unknown} with an unknown outcome");
     match *skipped as u64 {
         0 => counts,
         lines => {
-            format!("{counts}; skipped {} of the nemesis or other loggers", plural(lines, "line"))
+            format!(
+                "{counts}. Skipped {} from Jepsen's fault injector (nemesis) or from other loggers",
+                plural(lines, "line")
+            )
         }
     }
 }

@@ -17,17 +17,18 @@ pub(crate) fn link_to_toolkit(args: &LinkArgs, base: &BaseConfig) -> Result<u8> 
         let toolkit = base.toolkit_to_link()?;
         link::create_or_replace(&args.path, &toolkit)?;
         let root = toolkit.root().display();
-        Screen::Stdout.print(&format!("the lab uses the toolkit in {root}\n"))?;
+        Screen::Stdout.print(&format!("the lab now uses the toolkit in `{root}`\n"))?;
         return Ok(PASSED);
     }
     let package = Package::read(&args.path).map_err(Stop::usage)?;
     let toolkit = base.toolkit_to_link()?;
     link::create_or_replace(&package.path, &toolkit)?;
     let (name, root) = (package.name, toolkit.root().display());
-    Screen::Stdout.print(&format!("`{name}` uses the toolkit in {root}\n"))?;
+    Screen::Stdout.print(&format!("the package `{name}` now uses the toolkit in `{root}`\n"))?;
     for (old, new) in link::update_paths(&package.path)? {
         let (old, new) = (harmless::line(&old), harmless::line(&new));
-        Screen::Stdout.print(&format!("changed in Cargo.toml: {old} is now {new}\n"))?;
+        Screen::Stdout
+            .print(&format!("updated a path in `Cargo.toml` from `{old}` to `{new}`\n"))?;
     }
     Ok(PASSED)
 }

@@ -78,7 +78,8 @@ fn find_submission(args: &SubmissionArgs, base: &BaseConfig) -> Result<Option<So
             && (folder.join(FILE_NAME).is_file() || submission::has_no_submission(&folder))
         {
             if base.detail != Detail::Failures {
-                let note = "there is no submission in this folder; name one with -S DIR";
+                let note = "there is no submission in this folder. To select a submission, pass \
+                            its folder with `-S DIR`";
                 terminal::tell(&format!("note: {note}\n"));
             }
             return Ok(None);
@@ -117,7 +118,11 @@ fn format_catalogue(
     let mut text = String::new();
     for (i, suite) in catalogue.suites.iter().enumerate() {
         let gap = if i > 0 { "\n" } else { "" };
-        let missing = if suite.implemented || !has_source { "" } else { "; not in this package" };
+        let missing = if suite.implemented || !has_source {
+            ""
+        } else {
+            "; the submission does not implement this suite's API"
+        };
         let limit =
             suite.together.as_ref().map_or_else(String::new, |limit| format!(", limit {limit}"));
         let SuiteInfo { id, title, course, budget_s, .. } = suite;

@@ -22,7 +22,7 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
         let is_empty = part.metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
         if is_empty {
             terminal::warn(&format!(
-                "{} is empty: its shard had no time for a run",
+                "the shard file `{}` is empty. That shard stopped before it recorded any test run",
                 part.display()
             ));
         }
@@ -56,7 +56,8 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
 fn missing_shards_message(shards: &[Shard]) -> String {
     let names: Vec<String> = shards.iter().map(|shard| format!("--shard {shard}")).collect();
     format!(
-        "some runs are missing; make them with {}, or accept that with --accept-missing",
+        "some shards are missing or did not finish. Repeat the `grader run` command once for each \
+         of these shards: {}. To merge the incomplete results instead, pass `--accept-missing`",
         names.join(", ")
     )
 }

@@ -79,7 +79,7 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
         Command::Go(GoCommand::Install { version }) => go::install_go(&version),
         Command::Go(GoCommand::Gradescope(args)) => go::write_gradescope_zip(&args, &base),
         Command::Completions(_) | Command::Man(_) | Command::Linearizable(_) => {
-            unreachable!("they need no settings")
+            unreachable!("these commands are handled before the settings are loaded")
         }
     }
 }

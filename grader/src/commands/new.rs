@@ -25,7 +25,10 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     let NewArgs { lab, path, name, language, ci: services, pin_rust } = args;
     if lab == "lab" {
         if name.is_some() || language.is_some() || !services.is_empty() || pin_rust {
-            return Err(Stop::usage("a lab is named after its folder, and takes no other option"));
+            return Err(Stop::usage(
+                "`grader new lab` does not accept `--name`, `--language`, `--ci` or `--pin-rust`. \
+                 The new lab gets the name of its folder",
+            ));
         }
         return create_lab(&path, base);
     }
@@ -33,8 +36,8 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     let rust_only_lab = labs.iter().find(|lab| lab.kinds_in_any_language().next().is_none());
     if let Some(Lab { name, .. }) = language.and(rust_only_lab) {
         return Err(Stop::usage(format!(
-            "the lab `{name}` needs Rust: it tests threads or processes, which an event loop \
-             lacks; leave out --language"
+            "the lab `{name}` can be solved only in Rust. The lab tests threads or processes, but \
+             servers in other languages run as a single event loop. Remove `--language`"
         )));
     }
     let toolchain = pin_rust.then(toolchain_file).transpose()?;
@@ -43,7 +46,7 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     let toolkit = base.toolkit_to_link()?;
     let lock = toolkit.root().join("Cargo.lock");
     let lock = std::fs::read(&lock)
-        .map_err(|error| Stop::new(SETUP, format!("cannot read {}: {error}", lock.display())))?;
+        .map_err(|error| Stop::new(SETUP, format!("cannot read `{}`: {error}", lock.display())))?;
 
     let has_workflow = services.iter().any(|service| !service.is_autograder());
     let copies_tests = has_workflow || labs.iter().any(|lab| lab.folder.is_some());
@@ -83,8 +86,9 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
 
     if let Some(test) = installer.hidden_tests.hidden_test_in(labs).filter(|_| language.is_none()) {
         terminal::warn(&format!(
-            "the starter gets no tests, because the lab's suite/ has the hidden test `{test}`; to \
-             hand out the others, move hidden tests to a crate of their own in `labs`"
+            "the starter package was created without tests, because the lab's `suite/` folder \
+             contains the hidden test `{test}`. To give students the other tests, move the hidden \
+             tests to a separate crate, and add that crate to the setting `labs`"
         ));
     }
     if let Some(note) = installer.hidden_tests.omission_note().filter(|_| has_workflow) {
@@ -101,8 +105,8 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
             reports::replay::line([suite.into(), "--config".into(), file.as_os_str().to_owned()]);
     }
     Screen::Stdout.print(&format!(
-        "created the package `{name}`; start with its README.md, then see what is left to do:\n\n\
-         {0:4}cd {path}\n{0:4}grader run {suite}\n",
+        "created the package `{name}`. Read its README.md first.\nThen run the tests to see what \
+         you still need to implement:\n\n{0:4}cd {path}\n{0:4}grader run {suite}\n",
         ""
     ))?;
     Ok(PASSED)
@@ -112,11 +116,15 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
 /// release archive.
 fn toolchain_file() -> Result<File> {
     let version = packaged::rust_version().ok_or_else(|| {
-        Stop::usage("only the release archive's grader has a Rust to select; leave out --pin-rust")
+        Stop::usage(
+            "`--pin-rust` selects the Rust version of the release archive, but this `grader` is \
+             not from a release archive. Remove `--pin-rust`",
+        )
     })?;
     let text = format!(
-        "# With this Rust, grader {} compiles only the code of this package.\n\
-         [toolchain]\nchannel = \"{version}\"\n",
+        "# The Rust version that built grader {}. With this version, grader uses its prebuilt\n# \
+         libraries and compiles only the code of this package.\n[toolchain]\nchannel = \
+         \"{version}\"\n",
         env!("CARGO_PKG_VERSION")
     );
     Ok(File::new(TOOLCHAIN_FILE, text))
@@ -142,8 +150,8 @@ fn create_lab(path: &Path, base: &BaseConfig) -> Result<u8> {
     folder::create(path, &files, |folder| link::create(folder, &toolkit))?;
     let path = reports::replay::line([path.as_os_str()]);
     Screen::Stdout.print(&format!(
-        "created the lab `{name}`; start with its README.md, then try it:\n\n\
-         {0:4}cd {path}\n{0:4}grader run --reference --count 5\n{0:4}grader audit\n",
+        "created the lab `{name}`. Read its README.md first.\nThen try the lab with these \
+         commands:\n\n{0:4}cd {path}\n{0:4}grader run --reference --count 5\n{0:4}grader audit\n",
         ""
     ))?;
     Ok(PASSED)

@@ -23,7 +23,7 @@ pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> Stri
         // student implements the lab.
         let location = failures().find_map(|failure| failure.location.as_ref());
         return location.map_or_else(String::new, |location| {
-            format!("next: write {location}, then run this command again\n")
+            format!("next: implement the missing code at {location}, then run this command again\n")
         });
     }
     let suites_run =
@@ -51,8 +51,12 @@ pub(super) fn suggest_go_exploration(
     let folder_args = ["-S".as_ref(), folder].into_iter().filter(|_| !folder.is_empty());
     let command =
         replay::line(["grader", "explore"].map(OsStr::new).into_iter().chain(folder_args));
-    (has_raft && !is_explored && report.totals.pass == report.totals.tests)
-        .then(|| format!("next: `{command}` tries faults that these tests lack\n"))
+    (has_raft && !is_explored && report.totals.pass == report.totals.tests).then(|| {
+        format!(
+            "next: run `{command}` to test your code with random faults that these tests do not \
+             cover\n"
+        )
+    })
 }
 
 /// Returns whether any test of `suite` failed a check or violated safety or liveness. Panics and
@@ -79,16 +83,19 @@ fn choose_advice(
     let advice = if totals.failed_runs > 0 {
         if let Some(id) = unit_suite_to_suggest(suites, suites_run) {
             return Some(format!(
-                "`grader run {id}` may name the function; it tests each one alone"
+                "run `grader run {id}` to look for the faulty function. That suite tests each \
+                 function separately"
             ));
         }
-        "after a change, `grader run --rerun-failed` repeats the tests that failed"
+        "after you change your code, run `grader run --rerun-failed` to repeat only the failed \
+         tests"
     } else if totals.pass == 0 || totals.not_implemented + totals.undetermined > 0 {
         return None;
     } else if count < RECOMMENDED_RUNS {
-        "run the same with `--count 50`: a mistake may show only now and then"
+        "repeat this command with `--count 50`, because some bugs appear in only a few runs"
     } else if can_explore() {
-        "`grader explore --for 60s` tries faults that no test has"
+        "run `grader explore --for 60s` to test your code with random faults that the tests do not \
+         cover"
     } else {
         return None;
     };

@@ -137,7 +137,8 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         return print_comparison().map(|()| exit_code(&result));
     };
     let switches = (!switches.is_empty()).then(|| switches.join(" "));
-    let env_note = switches.map(|switches| format!("the report's run did not have {switches}"));
+    let env_note = switches
+        .map(|switches| format!("the original run did not have `{switches}` in its environment"));
     let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(&source));
     let (verdict, code) =
         summary::compare_with_report(recorded, &result, planned.clock, change_reason);
@@ -148,7 +149,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         print_comparison()?;
     }
     if let Some(env_note) = env_note.filter(|_| code == exit::NOT_REPRODUCED) {
-        terminal::warn(&format!("{env_note}, and that may be why"));
+        terminal::warn(&format!("{env_note}. This may be why the failure was not reproduced"));
     }
     Ok(code)
 }
@@ -173,7 +174,7 @@ fn select_program(
 fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
     let source = intake::resolve_source(&args.submission, base)?;
     if args.date.is_some() && !source.has_date() {
-        return Err(Stop::usage("--date is only for labs in Go"));
+        return Err(Stop::usage("`--date` works only for labs in Go. Remove `--date`"));
     }
     base.hint_at_course();
     if let Some(test) = &args.test {
@@ -265,16 +266,20 @@ fn format_heading(title: &str, clock: Clock, recorded: Option<&RecordedFailure>)
 /// Suggests `--clock real` if the run cannot get a verdict on the simulated clock.
 fn suggest_real_clock(result: &RunResult) {
     if result.failure().is_some_and(|failure| failure.kind == FailureKind::NeedsRealClock) {
-        terminal::warn("there is a verdict with --clock real");
+        terminal::warn(
+            "this run cannot pass or fail on the simulated clock. To get a result, repeat the \
+             command with `--clock real`",
+        );
     }
 }
 
 /// Returns the possible reasons why a replay with the same seed has a different trace hash.
 fn possible_change_reason(source: &Source) -> &'static str {
     if source.has_contracts() {
-        "the submission or the toolkit has changed"
+        "the submission or the toolkit has changed since the original run"
     } else {
-        "Go, the toolkit or the submission has changed, or the run depends on the machine"
+        "the Go version, the toolkit or the submission has changed since the original run, or the \
+         run depends on the machine"
     }
 }
 
@@ -306,7 +311,10 @@ fn replay_command<'a>(
 /// warning if the machine does not allow this.
 fn fix_addresses() {
     if let Err(reason) = runner::addresses::fix() {
-        terminal::warn(&format!("{reason}; a run may differ where a hash depends on addresses"));
+        terminal::warn(&format!(
+            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
+             addresses"
+        ));
     }
 }
 
@@ -316,8 +324,11 @@ fn warn_of_missing_protections(harness: &Harness, clock: Clock) {
     let sandbox = metadata::harness_sandbox_info(harness, clock);
     let missing: Vec<&str> = sandbox.missing().map(|missing| missing.name.as_str()).collect();
     if harness.sandbox.mode() != confine::Mode::Off && !missing.is_empty() {
-        let missing = missing.join(", no ");
-        terminal::warn(&format!("the run is confined only in part: no {missing}"));
+        let missing = missing.join(", ");
+        terminal::warn(&format!(
+            "this run is only partly sandboxed. These protections are missing: {missing}. Run \
+             `grader doctor` to check the sandbox"
+        ));
     }
 }
 
@@ -346,7 +357,10 @@ fn find_test<'a>(
     exact_match.or(unique_prefix_match).ok_or_else(|| {
         let names = tests().flat_map(|(_, test)| [test.id.as_str(), test.course_name.as_str()]);
         let hint = hint(name, names);
-        Stop::new(NO_TESTS, format!("no test `{name}`{hint}; `grader list` shows all tests"))
+        Stop::new(
+            NO_TESTS,
+            format!("there is no test `{name}`{hint}. Run `grader list` to see all tests"),
+        )
     })
 }
 
@@ -364,7 +378,8 @@ fn plan_test(
     if suite.kind != SuiteKind::Runs {
         let id = &test.id;
         return Err(Stop::usage(format!(
-            "{id} is not a single run; use `grader run --suite {}`",
+            "`grader replay` repeats a single run, but `{id}` is not a test with a single run. Use \
+             `grader run --suite {}` instead",
             suite.id
         )));
     }
@@ -383,8 +398,9 @@ fn create_request(
     args: &ReplayArgs,
     run_environment: &RunEnvironment,
 ) -> Result<Request> {
-    let nonce = runner::secret::nonce()
-        .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
+    let nonce = runner::secret::nonce().map_err(|error| {
+        Stop::new(SETUP, format!("cannot generate a random token (nonce) for the run: {error}"))
+    })?;
     Ok(Request {
         clock: planned.clock,
         policy: run_environment.policy,

@@ -32,7 +32,8 @@ pub(crate) fn show_report(args: ReportArgs, base: &BaseConfig) -> Result<u8> {
     if !args.export.export.is_empty() || !args.explain.is_empty() {
         let flag = if args.explain.is_empty() { "--export" } else { "--explain" };
         return Err(Stop::usage(format!(
-            "{flag} is for a class; name the folder into which `grader class` wrote its reports"
+            "`{flag}` works only on the results of a whole class. Pass the output folder of \
+             `grader class` instead of a single report"
         )));
     }
     let report = load_report(&args.report, base)?;
@@ -52,13 +53,14 @@ fn show_class(
     let path = folder.display();
     let _lock = (!export.export.is_empty()).then(|| FolderLock::acquire(folder)).transpose()?;
     let mut class = Class::read(folder).map_err(|error| {
-        let remedy = "name a report, or the folder into which `grader class` wrote its reports";
-        Stop::new(SETUP, format!("{error}; {remedy}"))
+        let remedy = "Pass a report file, or the output folder of `grader class`";
+        Stop::new(SETUP, format!("{error}. {remedy}"))
     })?;
     if !outputs.is_empty() {
         return Err(Stop::usage(format!(
-            "{path} has the reports on a whole class, which can only be shown; to convert that on \
-             one submission, name {path}/reports/NAME/report.json"
+            "`{path}` contains the results of a whole class, which cannot be converted to another \
+             report format. To convert the report of one submission, pass \
+             `{path}/reports/NAME/report.json`"
         )));
     }
     if !export.export.is_empty() {
@@ -133,11 +135,16 @@ pub(super) fn with_points(
         let tests: Vec<&str> = report.tests().map(|test| test.id.as_str()).collect();
         let suites: Vec<&str> = report.suites.iter().map(|suite| suite.id.as_str()).collect();
         if let Some((table, id)) = scoring.first_unknown_id(&suites, &tests) {
-            terminal::warn(&format!("[{table}] in grader.toml: this report has no `{id}`"));
+            terminal::warn(&format!(
+                "`[{table}]` in `grader.toml` sets points for `{id}`, but this report contains no \
+                 suite or test with that ID"
+            ));
         }
         if let Some((key, pattern)) = scoring.first_unmatched_pattern(&tests) {
-            let message = format!("`{key}` in grader.toml: no test of this report matches");
-            terminal::warn(&format!("{message} {pattern:?}"));
+            terminal::warn(&format!(
+                "the pattern {pattern:?} of the setting `{key}` in `grader.toml` matches no test \
+                 in this report"
+            ));
         }
     }
     Ok(report)

@@ -63,7 +63,8 @@ pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
     if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part_file.is_some()) {
         // Return without writing the error to the output files. A grading platform never runs a
         // shard, so no platform is waiting for a result.
-        let message = "points are given for all runs: give them with `grader merge`";
+        let message = "a single shard cannot award points, because points depend on the runs of \
+                       all shards. Pass options such as `--gradescope` to `grader merge` instead";
         return Err(Stop::usage(message));
     }
     outputs.write_placeholder();
@@ -84,8 +85,11 @@ fn hide_course_details(stop: Stop) -> Stop {
     if stop.fault != Fault::Course || stop.details.is_empty() {
         return stop;
     }
-    let remedy = "the course's staff see the details without --gradescope and --classroom50";
-    let message = format!("{}; the submission is not at fault, and {remedy}", stop.message);
+    let message = format!(
+        "{}. The submission did not cause this error. To see the details, the course staff can \
+         repeat the command without `--gradescope` and `--classroom50`",
+        stop.message
+    );
     Stop { message, details: String::new(), ..stop }
 }
 
@@ -224,8 +228,9 @@ impl RunCommand<'_> {
         }
         if base.detail != Detail::Failures {
             terminal::tell(
-                "each test passes its first simulated run\nnote: you make enough runs that one \
-                 build of the suites saves time; --isolation full skips it\n",
+                "each test passed its first simulated run\nnote: compiling the test suites once, \
+                 so that the many remaining runs are faster. To skip this build, pass `--isolation \
+                 full`\n",
             );
         }
         let joined = build(Needs { isolation: Isolation::None, ..needs })?;
@@ -304,8 +309,8 @@ impl RunCommand<'_> {
                 report.add_note(note, reports::remarks::Subject::Files);
             }
         }
-        let mut activity = Activity::new("recording some runs for the report".to_owned());
-        activity.waits("each is made once more");
+        let mut activity = Activity::new("recording timelines for the report".to_owned());
+        activity.waits("repeating some test runs");
         deadline::run_with_deadline(deadline, followup_cancel, || {
             timelines::save_timelines(&mut report, &session, &folder, followup_cancel);
         });
@@ -348,7 +353,7 @@ impl RunCommand<'_> {
                 part.finish(report)?;
             }
             let (shard, path) = (plan.tests.shard, path.display());
-            terminal::tell(&format!("the runs of shard {shard} are in {path}\n"));
+            terminal::tell(&format!("saved the results of shard {shard} in `{path}`\n"));
         }
         write_result.and(print_result)?;
         // Warn about requested tests that the package lacks. They affect the exit code, but the
@@ -358,7 +363,10 @@ impl RunCommand<'_> {
             && plan.tests.selection.has_explicit_names()
             && absent > 0
         {
-            terminal::warn(&format!("named, but not in this package: {}", plural(absent, "test")));
+            terminal::warn(&format!(
+                "the submission does not implement the API for {} that you selected",
+                plural(absent, "test")
+            ));
         }
         terminal::tell(&advice);
         Ok(())
@@ -419,20 +427,25 @@ fn create_shard_file(
     let has_content = path.metadata().is_ok_and(|file| file.len() > 0);
     let existing_part = Part::open(path);
     if let (true, Err(error)) = (has_content, &existing_part) {
-        return Err(Stop::usage(format!("{error}; delete it, or name another file with --part")));
+        return Err(Stop::usage(format!(
+            "{error}. Delete that file, or choose another file for this shard's results with \
+             `--part`"
+        )));
     }
     if let Ok((part, stored_plan)) = existing_part {
         let is_same = |stored_plan| stored_plan == plan && part.session.seed == session_info.seed;
         if part.shard != shard || !part.plan(&stored_plan).is_ok_and(is_same) {
             let path = path.display();
             return Err(Stop::usage(format!(
-                "{path} has other runs than these; delete it, or name another file with --part"
+                "`{path}` already contains the results of another shard or of a different command. \
+                 Delete the file, or choose another file with `--part`"
             )));
         }
         if part.is_whole() {
             let path = path.display();
             terminal::tell(&format!(
-                "the runs of shard {shard} are in {path} already; delete it to make them again\n"
+                "`{path}` already contains all results of shard {shard}. To run the shard again, \
+                 delete that file\n"
             ));
             return Ok(None);
         }
@@ -449,7 +462,9 @@ pub(super) fn save_to_history(report: &Report, base: &BaseConfig) -> bool {
         store.save(report).map_err(|error| format!("{folder}: {error}"))
     });
     if let Err(reason) = &result {
-        terminal::warn(&format!("the session is not kept in the history: {reason}"));
+        terminal::warn(&format!(
+            "cannot save these results in the history (`grader history`): {reason}"
+        ));
     }
     result.is_ok()
 }
@@ -481,15 +496,18 @@ fn format_heading(
     let isolation = isolation.map(|mode| format!(", isolation {mode}")).unwrap_or_default();
     let shard = match session.shard {
         Shard::ALL => String::new(),
-        shard => format!(", of which {} in shard {shard}", count(session.total_planned_runs())),
+        shard => {
+            format!(", {} of these runs in shard {shard}", count(session.total_planned_runs()))
+        }
     };
     format!(
-        "{}: {}, {} each{shard}, {} at a time, {clock} clock{isolation}, seed {}\n",
-        grading.harness.catalogue.submission,
-        plural(tests as u64, "test"),
-        plural(session.count, "run"),
-        session.max_concurrent_runs(),
-        Seed(session.seed),
+        "{submission}: {tests}, {runs} each{shard}, {jobs} at a time, {clock} clock{isolation}, \
+         seed {seed}\n",
+        submission = grading.harness.catalogue.submission,
+        tests = plural(tests as u64, "test"),
+        runs = plural(session.count, "run"),
+        jobs = session.max_concurrent_runs(),
+        seed = Seed(session.seed),
     )
 }
 

@@ -40,7 +40,8 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     if profile.is_some() || (record.has_settings && file.is_none()) {
         let profile = profile.map(|name| format!(" --profile {}", harmless::line(name)));
         return Err(Stop::usage(format!(
-            "the files in {} were made with a course's settings; name them with --config FILE{}",
+            "the files in `{}` were generated from a course's settings file, which is also needed \
+             to update them. Repeat the command with `--config FILE{}`",
             path.display(),
             profile.unwrap_or_default()
         )));
@@ -75,7 +76,10 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
 
     let mut text = format_changes(&files, &changes, &stale);
     if has_renamed_workflow {
-        text.push_str("note: ci/ is renewed, but no workflow: none has the usual name\n");
+        text.push_str(
+            "note: updated the folder `ci/`, but no CI workflow file, because no workflow file has \
+             the default name\n",
+        );
     }
     let workflow_note = installer.hidden_tests.omission_note().filter(|_| has_workflow);
     for note in
@@ -86,12 +90,14 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     Screen::Stdout.print(&text)?;
     if let Some((file, test)) = installer.hidden_tests.find_leak(&path) {
         terminal::warn(&format!(
-            "{} still has the hidden test `{test}`; remove it before students get this folder",
+            "`{}` still contains the hidden test `{test}`. Remove the test before you give this \
+             folder to students",
             path.join(file).display()
         ));
     } else if let Some((file, test)) = earlier_leak {
         terminal::warn(&format!(
-            "{} had the hidden test `{test}`; if you committed that, it stays in git's history",
+            "`{}` contained the hidden test `{test}` before this update. If you committed that \
+             file, the test is still visible in the git history",
             path.join(file).display()
         ));
     }
@@ -106,12 +112,15 @@ pub(super) fn warn_of_autograders(folder: &Path, services: &[CiService], base: &
     }
     if services.contains(&CiService::Gradescope) {
         let zip = folder.join(CiService::Gradescope.entry_file());
-        terminal::warn(&format!("{} has your hidden tests; keep it from students", zip.display()));
+        terminal::warn(&format!(
+            "`{}` contains your hidden tests. Do not give this file to students",
+            zip.display()
+        ));
     }
     if services.contains(&CiService::Classroom50) {
         terminal::warn(&format!(
-            "{} has your hidden tests, and Classroom 50 publishes an autograder's files; to keep a \
-             test secret, run it only in `grader class`",
+            "`{}` contains your hidden tests, and Classroom 50 publishes the files of an \
+             autograder. To keep a test secret, run that test only with `grader class`",
             folder.join("classroom50").display()
         ));
     }
@@ -131,8 +140,8 @@ pub(super) fn validated_grading_files(
     {
         let tests = base.settings.go.tests.as_deref().ok_or_else(|| {
             Stop::usage(
-                "an autograder needs the course's tests; name their folder with `tests` in [go] \
-                 of a grader.toml, and that file with --config",
+                "an autograder needs the course's tests. Set `tests` in the `[go]` table of a \
+                 `grader.toml` to the folder with the tests, and pass that file with `--config`",
             )
         })?;
         return Ok(go::validate_go_course(tests, base)?.0);
@@ -171,19 +180,23 @@ fn format_changes(
                 continue;
             }
             FileChange::Added => format!("added    {path}"),
-            FileChange::Replaced => format!("renewed  {path}"),
-            FileChange::UserModified => format!("kept     {path} with your changes"),
+            FileChange::Replaced => format!("updated  {path}"),
+            FileChange::UserModified => {
+                format!("kept     {path}, because you have edited this file")
+            }
             FileChange::WrittenBeside(new) | FileChange::MergePending(new) => {
-                format!("kept     {path}, which is yours; the new one is {new}")
+                format!("kept     {path} (your version). The new version is in {new}")
             }
         });
     }
     if copies > 0 {
-        lines.push(format!("copied   {} of the course's tests", units::plural(copies, "file")));
+        lines.push(format!("copied   the course's tests ({})", units::plural(copies, "file")));
     }
     lines.extend(stale.iter().map(|(path, backup)| match backup {
         None => format!("removed  {path}"),
-        Some(backup) => format!("renamed  {path} to {backup}: the course has dropped it"),
+        Some(backup) => {
+            format!("renamed  {path} to {backup}, because the course no longer has this file")
+        }
     }));
     if lines.is_empty() {
         lines.push("all files are up to date".to_owned());
@@ -200,8 +213,11 @@ fn instructor_notes(
 ) -> Vec<String> {
     let mut notes = Vec::new();
     if matches!(project.kind, ProjectKind::Servers(_, None)) {
-        notes
-            .push("nothing installs your language; add that before each call of install.sh".into());
+        notes.push(
+            "the generated files do not install your programming language. Add a step that \
+             installs the language before each call of `install.sh`"
+                .into(),
+        );
     }
     let (packaged, processors) =
         (installer.prebuilt_architectures(), [("x86_64", "x86-64"), ("aarch64", "ARM64 (Macs)")]);
@@ -213,11 +229,17 @@ fn instructor_notes(
     if !others.is_empty() {
         let others = others.join(" and ");
         notes.push(format!(
-            "on {others}, the grader is compiled; [download] can name a release archive"
+            "on {others}, `grader` will be compiled from source, which takes several minutes. To \
+             avoid this, add the URL of a release archive to the `[download]` table of \
+             `grader.toml`"
         ));
     }
     if services.iter().any(|service| service.is_autograder()) {
-        notes.push("an autograder has your points and tests; keep it from students".into());
+        notes.push(
+            "the autograder files contain your tests and your settings for points. Do not give \
+             these files to students"
+                .into(),
+        );
         notes.extend(note_on_exploration(base).map(Into::into));
     }
     notes
@@ -227,5 +249,8 @@ fn instructor_notes(
 /// course does not use that setting.
 pub(super) fn note_on_exploration(base: &BaseConfig) -> Option<&'static str> {
     let is_ignored = base.settings.class.explore.is_some();
-    is_ignored.then_some("an autograder ignores `explore` in [class]; set it at the top")
+    is_ignored.then_some(
+        "autograders ignore the setting `explore` in the `[class]` table. To make an autograder \
+         explore, set `explore` at the top level of `grader.toml`",
+    )
 }

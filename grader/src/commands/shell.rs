@@ -26,7 +26,10 @@ pub(crate) fn write_man_pages(args: &ManArgs) -> Result<u8> {
         .and_then(|()| clap_mangen::generate_to(Cli::command(), folder))
         .map_err(|error| {
             let folder = folder.display();
-            Stop::new(WRITE_FAILED, format!("cannot write manual pages to {folder}: {error}"))
+            Stop::new(
+                WRITE_FAILED,
+                format!("cannot write the manual pages to the folder `{folder}`: {error}"),
+            )
         })?;
     Ok(PASSED)
 }

@@ -111,6 +111,7 @@ fn create_launcher(
         fs::set_permissions(&temp_path, Permissions::from_mode(0o755))?;
         Ok(temp_path.persist(&script)?)
     };
-    write_script().map_err(|error| machine::fault("cannot write the test program", error))?;
+    write_script()
+        .map_err(|error| machine::fault("cannot write the script that starts the tests", error))?;
     Ok(script)
 }

@@ -26,7 +26,7 @@ pub(crate) fn build_toolkit(command: &ToolkitCommand, base: &BaseConfig) -> Resu
         .and_then(|command| fs::write(out, command))
         .and_then(|()| fs::set_permissions(out, Permissions::from_mode(0o755)))
         .map_err(|error| {
-            Stop::new(WRITE_FAILED, format!("cannot write {}: {error}", out.display()))
+            Stop::new(WRITE_FAILED, format!("cannot write `{}`: {error}", out.display()))
         }),
     })?;
     Ok(PASSED)

@@ -68,13 +68,13 @@ pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> 
         if let Some(signal) = interrupt.signal() {
             return Ok(exit::interrupted(signal));
         }
-        terminal::tell("waiting for a change; Ctrl-C ends this\n");
+        terminal::tell("waiting for a file to change. Press Ctrl-C to quit\n");
         let Some(snapshot) = wait_for_change(&previous, take_snapshot, &interrupt) else {
             return Ok(exit::interrupted(interrupt.signal().unwrap_or_default()));
         };
         previous = snapshot;
         terminal::tell(&format!(
-            "\n{}: something has changed\n",
+            "\n{}: a file changed, so the tests run again\n",
             Zoned::now().strftime("%H:%M:%S")
         ));
     }
@@ -121,7 +121,7 @@ fn spawn_grader(words: &[OsString]) -> Result<ExitStatus> {
     let program = env::current_exe().unwrap_or_else(|_| words[0].clone().into());
     // Pass on the program name that the user typed, because the printed replay commands use it.
     let status = Command::new(program).arg0(&words[0]).args(&words[1..]).status();
-    status.map_err(|error| machine::fault("cannot start the grader again", error))
+    status.map_err(|error| machine::fault("cannot start `grader run` to run the tests", error))
 }
 
 fn has_failures(status: ExitStatus) -> bool {

@@ -22,7 +22,7 @@ def install_grader() -> Path:
     """Runs the script beside this one, and returns the path of the grader."""
     toolkit = here / "toolkit"
     if subprocess.run(["bash", "install.sh", toolkit, submission], check=False).returncode:
-        sys.exit("error: the grader could not be installed; the lines above say why")
+        sys.exit("error: the grader could not be installed. See the output above for the reason")
     return toolkit / "target/release/grader"
 
 
@@ -31,7 +31,10 @@ result.unlink(missing_ok=True)
 grader = shutil.which("grader") or install_grader()
 left = int(TIME - (time.monotonic() - start))
 if left < 1:
-    sys.exit("error: no time is left after installing the grader; use an image that has it")
+    sys.exit(
+        "error: installing the grader took so long that no time is left to run the tests. "
+        "The instructor should use a container image in which the grader is already installed"
+    )
 command = [grader, "run", "--config", "grader.toml", "--submission", submission]
 command += ["--session-time", str(left), "--classroom50", result]
 environment = dict(os.environ)
@@ -40,7 +43,7 @@ if (here / "course").is_dir():
     command += ["--tests", "course"]
     environment.update(GOPROXY=(here / "modules").as_uri(), GONOPROXY="none", GOSUMDB="off")
 code = subprocess.run(command, check=False, env=environment).returncode
-print(f"the grader ended with code {code}")
+print(f"the grader exited with code {code}")
 # After any code but 0, Classroom 50 discards the result and records an error. That is right only if
 # there is no result: the machine or the settings are at fault.
 sys.exit(0 if result.exists() else code or 1)

@@ -2,7 +2,7 @@
         with:
           persist-credentials: false
 {% raw %}
-      - name: Look for the grader
+      - name: Restore the grader from the cache
         id: kept
         uses: actions/cache/restore@v6
         with:
@@ -13,7 +13,7 @@
         run: bash {{ script }} ~/toolkit
 {% raw %}
       # Before anything is graded, so that it is kept whatever comes out.
-      - name: Keep the grader
+      - name: Save the grader in the cache
         if: steps.kept.outputs.cache-hit != 'true'
         uses: actions/cache/save@v6
         with:

@@ -9,9 +9,9 @@
 set -euo pipefail
 
 archive=$(realpath "$(dirname "$0")")/{{ archive }}
-toolkit=$(realpath -m "${1:?name the folder for the grader}")
+toolkit=$(realpath -m "${1:?pass the folder to install the grader in as the first argument}")
 {% if copy %}
-repository=$(realpath "${2:?name the repository of the student}")
+repository=$(realpath "${2:?pass the path of the student repository as the second argument}")
 {% endif %}
 grader=$toolkit/target/release/grader
 scratch=$(mktemp -d)
@@ -30,13 +30,14 @@ as_root() {
     elif command -v sudo >/dev/null; then
         sudo --preserve-env "$@"
     else
-        fail "\`$*\` needs root, and there is no sudo; run this script once as root"
+        fail "\`$*\` must run as root, but sudo is not installed. Run this script once as root"
     fi
 }
 
 # Installs Debian's packages.
 add() {
-    as_root apt-get update -qq || fail "apt-get cannot reach its servers; check the network"
+    as_root apt-get update -qq ||
+        fail "\`apt-get update\` could not fetch the package lists. Check the network connection"
     DEBIAN_FRONTEND=noninteractive as_root apt-get install -y -qq --no-install-recommends "$@"
 }
 
@@ -76,18 +77,23 @@ add_rust() {
 # Takes the prebuilt grader from the release archive at the address $1, which has the checksum $2.
 download() {
     local release=$scratch/release.tar.gz found
-    local remedy="the course must correct [download] in its settings and run \`grader setup\`"
+    local remedy="the instructor must correct [download] in the settings and run \`grader setup\`"
     command -v curl >/dev/null || add ca-certificates curl
     curl --globoff --fail --silent --show-error --location --retry 3 --output "$release" "$1" ||
-        fail "cannot download $1; check the network, or else $remedy"
+        fail "cannot download $1. Check the network connection. If the network works, $remedy"
     found=$(sha256sum <"$release")
-    [[ $found == "$2 "* ]] || fail "$1 has the checksum ${found%% *}, not $2; $remedy"
+    [[ $found == "$2 "* ]] ||
+        fail "the file at $1 has the checksum ${found%% *}, but $2 was expected." \
+            "To fix this, $remedy"
     tar xzf "$release" -C "$scratch" --strip-components=1 --no-same-owner ||
-        fail "$1 is not a release archive; $remedy"
-    starts "$scratch/grader" || fail "$1 has no command for $(uname -m); $remedy"
+        fail "the file at $1 is not a release archive of the grader. To fix this, $remedy"
+    starts "$scratch/grader" ||
+        fail "the archive at $1 contains no grader that runs on this machine ($(uname -m))." \
+            "To fix this, $remedy"
     found=$("$scratch/grader" --version)
     [[ $found == "grader {{ version }}" ]] ||
-        fail "$1 has $found, but the lab needs grader {{ version }}; $remedy"
+        fail "the archive at $1 contains $found, but the lab needs grader {{ version }}." \
+            "To fix this, $remedy"
     install -D "$scratch/grader" "$toolkit/bin/grader"
 }
 {% endif %}
@@ -97,7 +103,7 @@ has {{ debian.program }} {{ debian.oldest }} || add {{ debian.packages }}
 {% endif %}
 
 # CI keeps the folder from one job to the next. The mark says what was installed in it.
-[[ -f $archive ]] || fail "there is no $archive; \`grader setup\` writes it again"
+[[ -f $archive ]] || fail "the file $archive is missing. Run \`grader setup\` to recreate it"
 mark=$(cat - "$archive" <<<"$BASH_EXECUTION_STRING" | sha256sum)
 is_new=false
 if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; then
@@ -114,7 +120,7 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
     mkdir -p "$toolkit"
     rm -f "$toolkit"/{installed,compiled}
     tar xzf "$archive" -C "$toolkit" --touch --no-same-owner ||
-        fail "$archive is damaged; \`grader setup\` writes it again"
+        fail "the file $archive is damaged. Run \`grader setup\` to recreate it"
 {% if downloads %}
     case $(uname -m) in
 {% for it in downloads %}
@@ -123,9 +129,11 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
     esac
 {% endif %}
     if ! starts "$toolkit/bin/grader"; then
-        echo "note: there is no prebuilt grader for $(uname -m); compiling it takes minutes"
+        echo "note: there is no prebuilt grader for $(uname -m)." \
+            "Compiling the grader from source takes several minutes"
 {% if not optimized %}
-        echo "note: for an optimized one, the course can name a release archive in [download]"
+        echo "note: to get an optimized grader, the instructor can specify a release archive" \
+            "under [download] in the settings"
 {% endif %}
         touch "$toolkit/compiled"
     fi

@@ -20,7 +20,7 @@ jobs:
     steps:
 {{ setup }}
       # Tests that fail are no failure here.
-      - name: Make the shard
+      - name: Run the shard
         run: |
           {{ grader }} {{ command }} {{ option }} "part-$SHARD{{ suffix }}"
 {% raw %}

@@ -117,14 +117,16 @@ fn several_machines_audit_a_corpus_as_one_does() {
     let doubled = grader(&dir, "audit --count 4 --merge 1.json 1.json").assert().code(2);
     let stderr = String::from_utf8_lossy(&doubled.get_output().stderr).into_owned();
     assert!(
-        stderr.contains("1.json has bank/") && stderr.ends_with("which 1.json has already\n"),
+        stderr.contains("`1.json` contains bank/")
+            && stderr.contains(", but `1.json` also contains bank/")
+            && stderr.ends_with(". Pass only one of these two files\n"),
         "{stderr}"
     );
     // The merge keeps only the entries that `--only` selects.
     let some = results(&audit("--merge whole.json --only fails", "some.json")).0;
     assert_eq!(some.map(|entries| entries.len()), [1, 0]);
     grader(&dir, "audit --count 5 --merge 2.json").assert().code(2).stderr_eq(str![[r#"
-error: 2.json was made in another way: --count was "4" and is "5"
+error: `2.json` cannot be merged, because it was created with different inputs: --count was "4", but is now "5". Use the same seed, options, code and grader version for every shard. For an audit or an exploration, also pass the same options when you merge
 
 "#]]);
 }
@@ -171,7 +173,7 @@ fn each_lapse_and_each_false_alarm_is_told() {
     add_bug(&dir, "hidden", "well", "bank/one");
     add_variant(&dir, "blamed", "half");
     grader(&dir, "audit --count 2 --seed 1").assert().code(119).stdout_eq(str![[r#"
-2 bugs, at most 2 iterations of each suite; 1 correct variant, 2 iterations of each suite; seed 1
+auditing 2 bugs (at most 2 iterations per suite) and 1 correct variant (2 iterations per suite), seed 1
 
 bank: 2 bugs
 
@@ -181,37 +183,38 @@ bank: 2 bugs
   hidden: missed
          ·   2
 
-Each figure is the percentage of iterations in which the suite saw the bug; · means none, and a blank means that the
-suite did not run. "of" is the number of iterations, "runs" how many are needed to find the bug with a probability of
-99 %, and "found in" the average time until it is found.
+Each suite's column shows the percentage of iterations in which the suite detected the bug. An iteration is one run of
+each test in the suite. A dot (·) means 0 %, and a blank means that the suite did not run. "of" is the number of
+iterations that ran. "runs" is the number of iterations needed to detect the bug with a probability of 99 %. "found in"
+is the average time until the bug is detected.
 
 bank/elsewhere: caught, but not by the tests meant for it
   It does what is wrong
-  It breaks: Thou shalt not
-  bank: seen in over 22 % of 2 iterations, so 1 iteration would find it with 99 % probability
-  bank/two: seen in under 78 % of 2 iterations
-    bank/one saw it in over 22 % of its runs: it checks
+  Rule violated: Thou shalt not
+  bank: detected the bug in over 22 % of 2 iterations. Detecting the bug with 99 % probability takes 1 iteration
+  bank/two: detected the bug in under 78 % of 2 iterations
+    bank/one detected the bug in over 22 % of its runs: it checks
 
 bank/hidden: missed
   It does what is wrong
-  It breaks: Thou shalt not
-  bank: seen in under 78 % of 2 iterations
-  bank/one: seen in under 78 % of 2 iterations
+  Rule violated: Thou shalt not
+  bank: detected the bug in under 78 % of 2 iterations
+  bank/one: detected the bug in under 78 % of 2 iterations
 
-Caught by one test only:
+Bugs that only one test catches:
   bank/one: elsewhere
 
-Tests that catch no bug that other tests miss, and how many bugs they catch:
+Tests that only catch bugs that other tests catch too (with the number of bugs that each test catches):
   bank: two (0)
 
 bank: 1 correct variant
   blamed: false alarm (4 runs)
-    bank/one failed 100 % of 2 runs (seed 16089933075597680956): it checks
+    bank/one failed in 100 % of 2 runs (seed 16089933075597680956): it checks
 
 2 bugs: none caught
 needs attention: 1 caught, but not by the tests meant for it; 1 missed
 1 correct variant: 1 did not pass
-at most 2 iterations of each suite, [..]; seed 1
+at most 2 iterations per suite, took [..]; seed 1
 
 "#]]);
 }
@@ -222,7 +225,7 @@ fn an_entry_that_no_longer_fits_is_an_error_before_anything_is_built() {
     add_bug(&dir, "stale", "half", "bank/one");
     write_submission(&dir.path("toolkit/bank"), "bank", &lib_source("better"));
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
-error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: change 1 no longer finds its text in src/lib.rs
+error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: cannot apply change 1 to `src/lib.rs`: the file does not contain the text in `old`. Update `old` to match the current code
 
 "#]]);
 }
@@ -232,9 +235,9 @@ fn a_test_that_is_none_is_named() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/won");
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
-building the suites (up to [..]) …
+building the test suites (may take up to [..]) …
 ...
-error: bug.toml of bank/halves names an unknown test, `bank/won` (did you mean `bank/one`?)
+error: the `bug.toml` of `bank/halves` refers to the test `bank/won`, but the lab has no such test (did you mean `bank/one`?)
 
 "#]]);
 }
@@ -258,12 +261,12 @@ fn what_matches_nothing_and_a_toolkit_without_a_corpus() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --only ^raft/").assert().code(4).stdout_eq("").stderr_eq(str![[r#"
-error: no entry of the corpus matches `^raft/`
+error: no known bug or correct variant matches `--only ^raft/`. The pattern is matched against LAB/NAME
 
 "#]]);
     let bare = dir_with_toolkit();
     grader(&bare, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
-error: only a clone of the toolkit has `bugs` and `variants`; name one with --toolkit DIR
+error: there are no solutions to audit. The folders `bugs` and `variants` exist only in a git clone of the toolkit. Pass the path of a clone with `--toolkit DIR`
 
 "#]]);
 }
@@ -274,12 +277,12 @@ fn a_page_and_places_that_cannot_be_written() {
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --html gone/audit.html").assert().code(110).stdout_eq("").stderr_eq(str![
         [r#"
-error: cannot write the report gone/audit.html: [..]
+error: cannot write the report `gone/audit.html`: [..]
 
 "#]
     ]);
     grader(&dir, "audit --html - --json -").assert().code(2).stdout_eq("").stderr_eq(str![[r#"
-error: only one report can go to standard output
+error: only one report can be written to standard output. Specify a file for each of the other reports
 
 "#]]);
     let command = grader(&dir, "audit --count 2 --seed 1 --html - --json audit.json");

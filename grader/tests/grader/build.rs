@@ -91,20 +91,20 @@ fn a_folder_without_a_submission_is_not_graded_as_the_reference() {
     refused(
         "empty",
         str![[r#"
-error: no submission in [..]/empty: it has no Cargo.toml, no node.toml and no Go files; go to the package's folder or name it with -S DIR; `grader new raft my-raft` makes one
+error: no submission in `[..]/empty`: the folder contains no `Cargo.toml`, no `node.toml` and no Go files. Change to your submission's folder, or pass that folder with `-S DIR`. To create a new submission, run `grader new raft my-raft`
 
 "#]],
     );
     refused(
         "toolkit/extra",
         str![[r#"
-error: `extra` in [..]/toolkit/extra is not a submission: it does not depend on `contracts`; a submission is a library with `pub fn submission() -> contracts::Submission`
+error: the package `extra` in `[..]/toolkit/extra` is not a submission, because it does not depend on the crate `contracts`. A submission is a library that depends on `contracts` and exports `pub fn submission() -> contracts::Submission`
 
 "#]],
     );
     let both = grader(&dir, "run --reference -S mine").assert().code(2);
     both.stderr_eq(str![[r#"
-error: --submission and --reference exclude each other: each names what is graded
+error: --submission and --reference cannot be used together, because both select the code to test. Remove one of the two options
 
 "#]]);
     let elsewhere = grader(&dir, "list --json -S mine").env("GRADER_HARNESS", "nowhere");
@@ -132,7 +132,7 @@ const LOCK_CASES: &[(&str, Option<&str>)] = &[
             let held = std::io::stderr().lock();
             std::mem::size_of_val(&held)
         }",
-        Some("src/lib.rs:3: a lock of std::io"),
+        Some("src/lib.rs:3: a lock on a standard stream of `std::io`"),
     ),
     ("pub fn weather() { eprintln!(\"27 °C\"); }", None),
     (
@@ -168,7 +168,7 @@ const LOCK_CASES: &[(&str, Option<&str>)] = &[
                 std::thread::yield_now();
             }
         }",
-        Some("src/lib.rs:5: swap of an atomic"),
+        Some("src/lib.rs:5: a call to `swap` on an atomic variable"),
     ),
     (
         "use std::sync::atomic::{AtomicBool, Ordering::AcqRel, Ordering::Acquire};
@@ -177,7 +177,7 @@ const LOCK_CASES: &[(&str, Option<&str>)] = &[
             let take = |is_taken: bool| (!is_taken).then_some(true);
             while IS_TAKEN.fetch_update(AcqRel, Acquire, take).is_err() {}
         }",
-        Some("src/lib.rs:6: fetch_update of an atomic"),
+        Some("src/lib.rs:6: a call to `fetch_update` on an atomic variable"),
     ),
     (
         "use std::sync::atomic::{AtomicBool, Ordering::AcqRel, Ordering::Acquire};
@@ -185,7 +185,7 @@ const LOCK_CASES: &[(&str, Option<&str>)] = &[
         pub fn weather() {
             while IS_TAKEN.update(AcqRel, Acquire, |_| true) {}
         }",
-        Some("src/lib.rs:5: update of an atomic"),
+        Some("src/lib.rs:5: a call to `update` on an atomic variable"),
     ),
     // Types that lock only internally (such as `OnceLock` and channels) and atomic counters are not
     // reported as locks.
@@ -231,7 +231,7 @@ fn a_compile_error_is_shown_and_named() {
     assert!(stderr.contains("--> "), "the compiler's own words: {stderr}");
     let last = stderr.lines().last().unwrap_or_default();
     let named = "does not build: cannot find value `nothing` in this scope";
-    assert!(last.starts_with("error: `mine` in ") && last.ends_with(named), "{last}");
+    assert!(last.starts_with("error: the package `mine` in `") && last.ends_with(named), "{last}");
 }
 
 #[test]
@@ -239,7 +239,7 @@ fn a_library_without_the_function_learns_what_is_missing() {
     let done = grader(&dir_with_submission("pub fn submit() {}"), "run -S mine").assert().code(101);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(
-        stderr.trim_end().ends_with("needs `pub fn submission() -> contracts::Submission`"),
+        stderr.trim_end().ends_with("must export `pub fn submission() -> contracts::Submission`"),
         "{stderr}"
     );
     assert!(!stderr.contains("main.rs"), "a file that nobody has: {stderr}");
@@ -264,16 +264,20 @@ fn what_a_submission_may_not_ask_for_is_named_by_line() {
     append_to_submission(&dir, "Cargo.toml", "nowhere = { path = '../nowhere' }\n");
     let stderr = build_error(&dir);
     assert!(
-        stderr.contains("does not build: Cargo.toml:7: a submission may not depend on `nowhere`"),
+        stderr.contains(
+            "does not build: Cargo.toml:7: a submission may not depend on the crate `nowhere`"
+        ),
         "{stderr}"
     );
     append_to_submission(&dir, "Cargo.toml", "[patch.crates-io]\n");
     fs::create_dir(dir.path("mine/.cargo")).expect("made");
     fs::write(dir.path("mine/build.rs"), "fn main() {}").expect("written");
     let stderr = build_error(&dir);
-    for prefix in
-        ["Cargo.toml:8: [patch] is refused", "build.rs: build scripts", ".cargo: a submission"]
-    {
+    for prefix in [
+        "Cargo.toml:8: [patch] is not allowed",
+        "build.rs: a submission may not have a build script",
+        ".cargo: a submission",
+    ] {
         assert!(stderr.lines().any(|line| line.starts_with(prefix)), "{stderr}");
     }
     assert!(stderr.ends_with("does not build: 3 problems were found\n"), "{stderr}");
@@ -286,7 +290,7 @@ fn a_course_may_allow_more() {
         "pub fn submission() -> contracts::Submission { contracts::Submission(extra::NAME) }";
     let dir = dir_with_submission(text);
     append_to_submission(&dir, "Cargo.toml", "extra = { path = '../toolkit/extra' }\n");
-    assert!(build_error(&dir).contains("a submission may not depend on `extra`"));
+    assert!(build_error(&dir).contains("a submission may not depend on the crate `extra`"));
     let extra = dir.path("toolkit/extra");
     append_to_submission(&dir, "Cargo.toml", "\n[features]\ndefault = []\n");
     let manifest = dir.path("mine/Cargo.toml");
@@ -315,7 +319,10 @@ fn unsafe_code_is_refused_unless_the_course_takes_it() {
     let stderr = build_error(&dir);
     assert!(stderr.contains("--> src/lib.rs:2:"), "{stderr}");
     assert!(
-        stderr.ends_with("usage of an `unsafe` block; this course does not accept unsafe code\n"),
+        stderr.ends_with(
+            "usage of an `unsafe` block. This course does not allow `unsafe` code. Use only safe \
+             Rust\n"
+        ),
         "{stderr}"
     );
     dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
@@ -338,7 +345,7 @@ fn an_included_data_file_is_refused_with_the_reason() {
     ));
     dir.write("mine/src/data.txt", "1");
     let stderr = build_error(&dir);
-    assert!(stderr.contains("only the package's `.rs` files are compiled"), "{stderr}");
+    assert!(stderr.contains("Only the package's `.rs` files are copied for the build"), "{stderr}");
 }
 
 #[needs(landlock)]
@@ -362,7 +369,7 @@ fn the_compiler_is_confined_and_includes_no_other_file() {
 fn a_harness_that_speaks_but_runs_nothing_passes_nothing() {
     let dir = dir_with_submission(&lib_source("exits"));
     grader(&dir, "run -S mine").assert().code(100).stderr_eq(str![[r#"
-building the suites (up to [..]) …
+building the test suites (may take up to [..]) …
 ...
 "#]]);
 }
@@ -376,7 +383,7 @@ fn thousands_of_huge_errors_are_told_in_short() {
     let dir = dir_with_submission(&lib.join("\n"));
     let done = grader(&dir, "run -S mine --gradescope results.json").assert().code(101);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("(and at least 999 more)"), "{stderr:.300}");
+    assert!(stderr.contains("(and at least 999 more errors)"), "{stderr:.300}");
     assert!(stderr.len() < 1 << 20, "{} bytes", stderr.len());
     assert!(fs::metadata(dir.path("results.json")).expect("a file").len() < 100_000);
 }
@@ -415,7 +422,8 @@ fn github_is_told_where_a_submission_does_not_build() {
         "::error title=does not build,file=mine/src/lib.rs,line=2::mismatched types: expected";
     assert!(annotations().contains(place), "{}", annotations());
     dir.write("mine/build.rs", "fn main() {}");
-    let place = "::error title=does not build,file=mine/build.rs,line=1::build scripts are refused";
+    let place = "::error title=does not build,file=mine/build.rs,line=1::a submission may not have \
+                 a build script";
     assert!(annotations().contains(place), "{}", annotations());
 }
 
@@ -436,7 +444,7 @@ fn a_library_is_no_file_of_options() {
         package(path);
         let stderr = build_error(&dir);
         assert!(
-            stderr.contains("Cargo.toml:5: the path of the library must be plain text"),
+            stderr.contains("Cargo.toml:5: the library's `path` in [lib] must be UTF-8 text"),
             "{stderr}"
         );
     }
@@ -466,7 +474,7 @@ fn a_source_is_no_script_of_the_linker() {
             let stderr = build_error(&dir);
             assert!(!stderr.contains("the linker script was read"), "{stderr}");
             if (edition, unsafety) != ("2024", "") {
-                assert!(stderr.contains("this course does not accept unsafe code"), "{stderr}");
+                assert!(stderr.contains("This course does not allow `unsafe` code"), "{stderr}");
             }
             // Even if the course allows unsafe code, the linker must not read a source file.
             dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
@@ -525,6 +533,6 @@ fn a_source_that_is_nested_too_deeply_is_told_so() {
     let dir = dir_with_submission(&format!("{MINIMAL_LIB}\n{nested}"));
     let done = grader(&dir, "list -S mine").assert().failure();
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("something in it is nested too deeply"), "{stderr}");
+    assert!(stderr.contains("some of the code is nested too deeply"), "{stderr}");
     assert!(!stderr.contains("RUST_MIN_STACK"), "{stderr}");
 }

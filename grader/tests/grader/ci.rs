@@ -198,7 +198,7 @@ fn servers_get_no_rust_where_the_course_names_a_package() {
     configure_download(&dir, &"0".repeat(64));
     assert!(!refused("has the checksum").contains("grader --version"));
     configure_download(&dir, &checksum);
-    refused("has grader 0.1.0, but the lab needs");
+    refused("contains grader 0.1.0, but the lab needs");
 
     configure_download(&dir, &publish_package(&dir, &version).to_uppercase());
     assert!(read(&dir.path("mine/.devcontainer/Dockerfile")).contains("FROM debian:"));

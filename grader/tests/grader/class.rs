@@ -48,7 +48,7 @@ pub(crate) fn normalized_summary(dir: &TestDir) -> String {
         let runs_column = wall_column - 3;
         // The run counts vary if `grader` gives up on a test, because an unknown number of runs are
         // in progress at that moment.
-        let given_up = cells.iter().any(|cell| cell.starts_with("given up"));
+        let given_up = cells.iter().any(|cell| cell.starts_with("these tests were stopped early"));
         let varies = |column| {
             column == wall_column || (given_up && (runs_column..runs_column + 2).contains(&column))
         };
@@ -90,15 +90,15 @@ fn each_has_its_row_whatever_it_does_and_the_class_goes_on() {
         str![[r#"
 id|name|status|score|of|s|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
 '=gus()||graded|3|4|3|1|0|1|0|0|16|8||…|reports/gus-4f3befaaa9f0c60d|
-ann||does not build|0|4||0|0|0|0|0|0|0||…|reports/ann|`raft` in class/ann does not build: build.rs: build scripts are refused; remove it
+ann||does not build|0|4||0|0|0|0|0|0|0||…|reports/ann|the package `raft` in `class/ann` does not build: build.rs: a submission may not have a build script. Remove `build.rs`
 bob smith||graded|3|4|3|1|1|0|0|0|16|6|s/one 75 %|…|reports/bob smith|
 cy||graded|0|4|0|0|0|2|0|0|16|16||…|reports/cy|
-dee||graded|0|4|0|0|0|2|0|0|…|…||…|reports/dee|given up, because several runs hung and none passed, so fewer runs were made: s/one, s/two
+dee||graded|0|4|0|0|0|2|0|0|…|…||…|reports/dee|these tests were stopped early, because several runs hung and no run passed: s/one, s/two
 eve||graded|0|4|0|0|0|2|0|0|16|16||…|reports/eve|
-hal||does not build|0|4||0|0|0|0|0|0|0||…|reports/hal|`raft` in class/hal does not build: mismatched types
-ida||does not build|0|4||0|0|0|0|0|0|0||…|reports/ida|`raft` in class/ida does not build: cannot find value `submission` in crate `submission`; its lib.rs needs `pub fn submission() -> contracts::Submission`
-jo||no submission|0|4||0|0|0|0|0|0|0||…|reports/jo|is a symbolic link out of the folder of the submissions
-kim||no submission|0|4||0|0|0|0|0|0|0||…|reports/kim|no submission in class/kim: it has no code in Rust, Go, Python or Java
+hal||does not build|0|4||0|0|0|0|0|0|0||…|reports/hal|the package `raft` in `class/hal` does not build: mismatched types
+ida||does not build|0|4||0|0|0|0|0|0|0||…|reports/ida|the package `raft` in `class/ida` does not build: cannot find value `submission` in crate `submission`. The submission's lib.rs must export `pub fn submission() -> contracts::Submission`
+jo||no submission|0|4||0|0|0|0|0|0|0||…|reports/jo|the submission's folder is a symbolic link that points outside the searched folder. Replace the link with the real files
+kim||no submission|0|4||0|0|0|0|0|0|0||…|reports/kim|no submission in `class/kim`: the folder contains no Rust, Go, Python or Java code
 no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
 
 "#]]
@@ -111,21 +111,24 @@ no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
     let here = dir.path("").display().to_string();
     for id in ["ann", "hal", "kim"] {
         let student = text(&format!("{id}/student.txt"));
-        assert!(student.contains(&format!(" in {id}")) && !student.contains(&here), "{student}");
+        assert!(student.contains(&format!(" in `{id}`")) && !student.contains(&here), "{student}");
     }
     let lines = read_journal(&dir).len();
 
     // A second invocation does not grade any submission again.
     let done = grader(&dir, "class class --count 8").assert().success();
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    assert!(stdout.starts_with("11 submissions, 11 of them graded before; 8 runs"), "{stdout}");
+    assert!(
+        stdout.starts_with("the class has 11 submissions, 11 already graded; grading uses 8 runs"),
+        "{stdout}"
+    );
     assert_eq!(read_journal(&dir).len(), lines);
     let shown = grader(&dir, "report class-grades").assert().success();
     let shown = String::from_utf8_lossy(&shown.get_output().stdout).into_owned();
     assert!(shown.lines().count() > 11 && stdout.contains(&shown), "{shown}");
     let refused = grader(&dir, "report class-grades --html page.html").assert().code(2);
     let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
-    assert!(stderr.contains("name class-grades/reports/NAME/report.json"), "{stderr}");
+    assert!(stderr.contains("pass `class-grades/reports/NAME/report.json`"), "{stderr}");
     assert!(!dir.path("page.html").exists());
 
     // After one student resubmits, only that student is graded again.
@@ -184,7 +187,10 @@ fn points_are_given_as_the_settings_say_and_hidden_tests_stay_hidden() {
     assert!(!of_bob.contains(&here), "{of_bob}");
     // The student's report must not reveal hidden tests through the total score or its breakdown.
     assert!(text("report.txt").starts_with("ann: 20 of 20 points, graded\n"));
-    assert!(student.starts_with("ann: 5 of 5 points for the tests shown, graded\n"), "{student}");
+    assert!(
+        student.starts_with("ann: 5 of 5 points for the tests shown in this report, graded\n"),
+        "{student}"
+    );
     assert!(!student.contains("of 20"), "{student}");
     assert!(!dir.path("class-grades/reports/ann/report.html").exists());
 
@@ -253,9 +259,9 @@ fn whoever_hands_in_under_another_name_has_one_row() {
     write_submission(&dir.path("class/ann/lab"), "raft", &lib_source("good"));
     grade_class(&dir, "--only bob");
     assert_eq!(ids(), ["bob||graded|4", "ann||graded|3"]);
-    assert!(
-        normalized_summary(&dir).contains("|handed in again since, and not graded again yet\n")
-    );
+    assert!(normalized_summary(&dir).contains(
+        "|this grade is outdated, because the student's newer submission is not graded yet\n"
+    ));
     grader(&dir, "class class --count 4 --only ann").assert().code(124);
     assert_eq!(ids(), ["ann/lab||review|4", "ann/lab-v2||review|3", "bob||graded|4"]);
     grade_class(&dir, "--answer all=accept");
@@ -276,15 +282,25 @@ fn a_folder_with_hardly_any_of_the_list_is_refused_and_no_grade_is_lost() {
     let read = || fs::read_to_string(dir.path("out/summary.csv")).expect("a summary");
     let before = read();
     assert_eq!(before.matches(",graded,4,4,").count(), 4, "{before}");
-    let rest = "of the submissions that list.csv names is in wrong; name the folder that holds \
-                them, or add --accept-missing if the others handed in nothing\n";
+    let rest = "submissions that are listed in `list.csv`. Pass the folder that contains these \
+                submissions. If the missing students really submitted nothing, add \
+                `--accept-missing`\n";
     let wrong = "class wrong --list list.csv --out out";
-    assert_eq!(error(wrong), format!("error: none {rest}"));
+    assert_eq!(error(wrong), format!("error: the download `wrong` contains none of the {rest}"));
     write_submission(&dir.path("wrong/ann"), "raft", &lib_source("good"));
-    assert_eq!(error(wrong), format!("error: only 1 of 5 {rest}"));
+    assert_eq!(
+        error(wrong),
+        format!("error: the download `wrong` contains only 1 of the 5 {rest}")
+    );
     write_submission(&dir.path("other/zed"), "raft", &lib_source("good"));
     let gone = error("class other --out out");
-    assert!(gone.starts_with("error: none of the submissions graded into "), "{gone}");
+    assert!(
+        gone.starts_with(
+            "error: the download `other` contains none of the submissions that were already graded \
+             into `"
+        ),
+        "{gone}"
+    );
     assert_eq!(read(), before);
 
     // A folder with two of the five listed submissions is plausible, so it is accepted. The missing
@@ -296,9 +312,16 @@ fn a_folder_with_hardly_any_of_the_list_is_refused_and_no_grade_is_lost() {
     let after = read();
     assert_eq!(after.matches(",graded,4,4,").count(), 3, "{after}");
     assert!(after.contains("bob,Bob,graded,0,4,"), "{after}");
-    assert_eq!(after.matches("; this is the earlier grade").count(), 2, "{after}");
+    assert_eq!(after.matches(", so the earlier grade is shown").count(), 2, "{after}");
     grader(&dir, "class wrong --out out").assert().success();
-    assert_eq!(read().matches("(its folder is gone); this is the earlier grade").count(), 2);
+    assert_eq!(
+        read()
+            .matches(
+                "(the student's folder is missing from the download), so the earlier grade is shown"
+            )
+            .count(),
+        2
+    );
     grader(&dir, &format!("{wrong} --accept-missing")).assert().success();
     assert_eq!(read().matches(",no submission,0,4,").count(), 3, "{}", read());
 }
@@ -370,7 +393,12 @@ fn what_cannot_be_written_is_named_and_the_class_goes_on() {
     dir.write("class-grades/reports/ann", "in the way");
     let done = grader(&dir, "class class").assert().code(110);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("not graded: ann: cannot empty the folder"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "submission `ann` was not graded: cannot delete the old reports in the folder"
+        ),
+        "{stderr}"
+    );
     assert_eq!(sorted_ids(&read_journal(&dir)), ["bob"]);
     fs::remove_file(dir.path("class-grades/reports/ann")).expect("removed");
     grader(&dir, "class class").assert().success();
@@ -394,8 +422,8 @@ fn a_submission_has_its_time() {
     let rows = read_journal(&dir);
     assert_eq!(rows[0]["row"]["status"], "out-of-time");
     let reason = rows[0]["row"]["reason"].as_str().expect("a reason");
-    let why = "its tests had not finished after 15s; 2 tests passed and give fewer points or none, \
-               because not all runs were made (s/one: ";
+    let why = "the tests did not finish within the time limit of 15s; 2 tests passed but did not \
+               earn full points, because some planned runs were not completed (`s/one` completed ";
     assert!(reason.starts_with(why) && reason.ends_with(" of 1 000 runs)"), "{reason}");
 }
 
@@ -422,18 +450,19 @@ fn other_points_and_hidden_tests_need_no_run() {
     let settings = "hidden = ['two']\n[points]\nsuites = { s = 20 }\n";
     dir.write("grader.toml", settings);
     let heading = grade_class(&dir, "--html");
-    assert!(heading.starts_with("3 submissions, 3 of them graded before; "), "{heading}");
-    assert!(
-        heading.ends_with(
-            "\n3 submissions scored again with the new settings, without running anything"
-        )
-    );
+    assert!(heading.starts_with("the class has 3 submissions, 3 already graded; "), "{heading}");
+    assert!(heading.ends_with(
+        "\nrecomputed the points of 3 submissions with the new settings, without running any tests"
+    ));
     let summary = normalized_summary(&dir);
     assert!(summary.contains("\nann||graded|20|20|20|"), "{summary}");
     assert!(summary.contains("\ncy||graded|15|20|15|"), "{summary}");
     assert!(summary.contains("\nhal||does not build|0|20||"), "{summary}");
     let student = read_output_file(&dir, "reports/cy/student.txt");
-    assert!(student.starts_with("cy: 0 of 5 points for the tests shown, graded\n"), "{student}");
+    assert!(
+        student.starts_with("cy: 0 of 5 points for the tests shown in this report, graded\n"),
+        "{student}"
+    );
     let shows = || {
         read_output_file(&dir, "reports/cy/student.html")
             .contains("<span class=\"name\">two</span>")
@@ -464,7 +493,7 @@ fn who_is_late_loses_points_unless_the_course_says_otherwise() {
         assert!(stderr.contains(expected_error), "{stderr}");
     };
     for words in ["--no-run", ""] {
-        refused(words, "needs to know when work was handed in: add the column `submitted`");
+        refused(words, "but no submission time is known. Add a column `submitted`");
     }
     let times = "id;submitted;due;points;reason\n\
                  ann;2026-03-03 12:00:00 -0500;;;\n\
@@ -476,26 +505,29 @@ fn who_is_late_loses_points_unless_the_course_says_otherwise() {
         normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|earned|days_late|s|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
-ann||graded|3.2|4|4|2|4|2|0|0|0|0|8|0||…|reports/ann|handed in 2 days late, which takes off 20 % (at 2026-03-03 12:00 -05, due 2026-03-01 23:59 -05)
-bob||graded|4|4|4|0|4|2|0|0|0|0|8|0||…|reports/bob|an exception: ill
-cy||graded|0|4|3|8|3|1|0|1|0|0|8|4||…|reports/cy|handed in 8 days late, and nothing is accepted after 3 days (at 2026-03-09 07:00 -05, due 2026-03-01 23:59 -05)
-dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|decided by hand: oral exam
+ann||graded|3.2|4|4|2|4|2|0|0|0|0|8|0||…|reports/ann|submitted 2 days late, so the late penalty is 20 % (submitted 2026-03-03 12:00 -05, due 2026-03-01 23:59 -05)
+bob||graded|4|4|4|0|4|2|0|0|0|0|8|0||…|reports/bob|the instructor made an exception: ill
+cy||graded|0|4|3|8|3|1|0|1|0|0|8|4||…|reports/cy|submitted 8 days late, and work that is more than 3 days late gets 0 points (submitted 2026-03-09 07:00 -05, due 2026-03-01 23:59 -05)
+dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|the instructor set the grade manually: oral exam
 
 "#]]
     );
     let report = read_output_file(&dir, "reports/ann/report.txt");
     assert!(
-        report.starts_with("ann: 3.2 of 4 points, graded\nhanded in 2 days late, "),
+        report.starts_with("ann: 3.2 of 4 points, graded\nsubmitted 2 days late, "),
         "{report}"
     );
-    assert!(report.contains("\n4 of 4 points\n3.2 points count: handed in 2 days late, "));
+    assert!(report.contains("\n4 of 4 points\nadjusted to 3.2 points: submitted 2 days late, "));
 
     dir.write("exceptions.csv", &format!("{times}eve;;;1;\n"));
-    refused("--exceptions exceptions.csv", "an exception is for `eve`: the class has no such");
+    refused(
+        "--exceptions exceptions.csv",
+        "cannot apply the exception for `eve`: no student or submission in the class has",
+    );
     dir.write("exceptions.csv", "id,submitted\nann,yesterday\n");
-    refused("--exceptions exceptions.csv", "line 2, `submitted`: expected a date and a time");
+    refused("--exceptions exceptions.csv", "line 2, `submitted`: expected a date and time");
     // Omitting `--exceptions` by mistake is an error, so that no student's points change silently.
-    refused("", "without them points would change: ann, bob, cy, dee; name their file with");
+    refused("", "so their points would change: ann, bob, cy, dee. Pass the exceptions file with");
     dir.write("exceptions.csv", "id,submitted\nann,\nbob,\ncy,\ndee,\n");
     // The submission time can also come from the `--list` file.
     dir.write("list.csv", "path,Submitted\nann,2026-03-01T12:00Z\n");
@@ -515,7 +547,11 @@ fn a_grade_is_not_late_because_a_later_submission_is() {
     let words = "class class --count 4 --list list.csv";
     grader(&dir, &format!("{words} --deadline 0.001")).assert().code(124);
     let before = normalized_summary(&dir);
-    assert!(before.contains("|graded|4|4|0|") && before.contains("handed in again"), "{before}");
+    assert!(
+        before.contains("|graded|4|4|0|")
+            && before.contains("the student's newer submission is not graded yet"),
+        "{before}"
+    );
     grade_class(&dir, "--list list.csv");
     assert!(
         normalized_summary(&dir).contains("|graded|1.8|4|3|4|"),
@@ -549,14 +585,15 @@ fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
 fn some_can_be_graded_alone_and_some_again() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "good"), ("cy", "good")]);
     let stdout = grade_class(&dir, "--seed 1 --only ann,cy --jobs 1");
-    let expected_heading =
-        "3 submissions, 1 left for later; 4 runs of each test, 1 submission at a time, ";
+    let expected_heading = "the class has 3 submissions, 1 to be graded by a later command; \
+                            grading uses 4 runs of each test, 1 submission at a time, ";
     assert!(stdout.starts_with(expected_heading), "{stdout}");
     assert_eq!(sorted_ids(&read_journal(&dir)), ["ann", "cy"]);
     // A request to grade a student again is remembered, even if the deadline stops this invocation.
     grader(&dir, "class class --count 4 --again ann --deadline 0.001").assert().code(124);
     assert!(
-        normalized_summary(&dir).contains("|to be graded again\n"),
+        normalized_summary(&dir)
+            .contains("|this grade is outdated, and the submission must be graded again\n"),
         "{}",
         normalized_summary(&dir)
     );
@@ -564,7 +601,12 @@ fn some_can_be_graded_alone_and_some_again() {
     assert_eq!(sorted_ids(&read_journal(&dir)), ["ann", "ann", "ann", "cy"]);
     let done = grader(&dir, "class class --count 4 --again an").assert().code(2);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("--again: there is no submission `an` in the class"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "`--again` refers to `an`, but the class has no student or submission with that name"
+        ),
+        "{stderr}"
+    );
 }
 
 #[test]
@@ -583,7 +625,7 @@ fn several_machines_grade_a_class_as_one_does() {
     assert_eq!(read_journal_in(&dir, first_shard).len(), 2);
 
     let heading = grade_class(&dir, &format!("--merge {first_shard} {second_shard}"));
-    assert!(heading.contains("4 submissions, 4 of them graded before"), "{heading}");
+    assert!(heading.contains("4 submissions, 4 already graded"), "{heading}");
     assert_eq!(normalized_summary(&dir), whole);
     let report = read_output_file(&dir, "reports/cy/report.json");
     assert!(report.contains("class-grades/reports/cy/logs/"), "{report}");
@@ -592,7 +634,7 @@ fn several_machines_grade_a_class_as_one_does() {
     // If the output of a shard is missing, the merge grades the submissions of that shard itself.
     fs::remove_dir_all(dir.path("class-grades")).expect("removed");
     let heading = grade_class(&dir, &format!("--merge {first_shard}"));
-    assert!(heading.contains("2 of them graded before"), "{heading}");
+    assert!(heading.contains("2 already graded"), "{heading}");
     assert_eq!(normalized_summary(&dir), whole);
     grader(&dir, &format!("class class --count 5 --out other --merge {first_shard}"))
         .assert()
@@ -614,7 +656,7 @@ fn several_machines_grade_a_class_as_one_does() {
         .expect("removed");
     fs::rename(dir.path("class").join(&graded[1]), dir.path("gone")).expect("moved");
     let heading = grade_class(&dir, &format!("--merge {first_shard} {second_shard}"));
-    assert!(heading.contains("3 submissions, 2 of them graded before"), "{heading}");
+    assert!(heading.contains("3 submissions, 2 already graded"), "{heading}");
     assert!(
         normalized_summary(&dir).contains(&format!("\n{}||graded|", graded[1])),
         "{}",
@@ -627,7 +669,12 @@ fn several_machines_grade_a_class_as_one_does() {
     let words = format!("class others --count 4 --merge {first_shard}");
     let refused = grader(&dir, &words).assert().code(2);
     let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
-    assert!(stderr.contains("none of the submissions graded into class-grades-1-of-2"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "none of the submissions that were already graded into `class-grades-1-of-2`"
+        ),
+        "{stderr}"
+    );
 }
 
 #[test]
@@ -638,7 +685,7 @@ fn a_file_system_without_locks_is_one_to_take_care_of() {
     let done = grade.output().expect("python3");
     assert!(done.status.success(), "{done:?}");
     let stderr = String::from_utf8_lossy(&done.stderr);
-    assert!(stderr.contains("class-grades: Function not implemented"), "{stderr}");
+    assert!(stderr.contains("class-grades`: Function not implemented"), "{stderr}");
     assert_eq!(sorted_ids(&read_journal(&dir)), ["ann"]);
 }
 
@@ -653,14 +700,16 @@ fn a_mended_toolkit_is_another_one_and_two_gradings_are_compared() {
     let done = grader(&dir, "class class --count 4").assert().success();
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(
-        stderr.contains("another version of the grader (the toolkit's content was "),
+        stderr.contains(
+            "another version of `grader` graded this class (the hash of the toolkit's files was "
+        ),
         "{stderr}"
     );
     grade_class(&dir, "--seed 1 --out later");
     let done = grader(&dir, "compare class-grades later").assert().success();
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
     assert!(stdout.contains("cy          3 of 4  4 of 4      +1\n"), "{stdout}");
-    assert!(stdout.contains("more points for 1, fewer for 0, the same for 1"), "{stdout}");
+    assert!(stdout.contains("1 with more points, 0 with fewer points, 1 unchanged"), "{stdout}");
 }
 
 /// Returns the ID and the points of each journal entry, sorted by ID.
@@ -714,25 +763,36 @@ fn what_cannot_be_graded_is_one_line() {
     };
     assert_eq!(
         refused("class nowhere", 2),
-        "error: cannot read the class in nowhere: No such file or directory (os error 2)"
+        "error: cannot read the class's uploads in `nowhere`: No such file or directory (os error \
+         2)"
     );
-    assert!(refused("class class/ann", 2).contains("class/ann is a submission itself"));
-    assert!(refused("class class --list none.csv", 2).contains("cannot read the list none.csv"));
-    assert!(refused("class class --suite s,x", 2).starts_with("error: there is no suite `x`"));
-    assert!(refused("class class --failfast", 2).contains("points are given for all tests"));
-    dir.write("file", "");
     assert!(
-        refused("class class --out file", 110).contains("cannot write reports into the folder")
+        refused("class class/ann", 2)
+            .contains("class/ann` is a single submission, not a whole class")
     );
+    assert!(
+        refused("class class --list none.csv", 2).contains("cannot use the class list `none.csv`")
+    );
+    assert!(refused("class class --suite s,x", 2).starts_with("error: there is no suite `x`"));
+    assert!(
+        refused("class class --failfast", 2)
+            .contains("awarding points needs the results of all tests")
+    );
+    dir.write("file", "");
+    assert!(refused("class class --out file", 110).contains("cannot write reports to the folder"));
     dir.write("grader.toml", "[points]\nsuites = { z = 1 }\n");
-    assert!(refused("class class", 2).contains("there is no suite `z`"));
+    assert!(refused("class class", 2).contains("gives points to `z`, but there is no such suite"));
     dir.write("grader.toml", "hidden = ['^s/', '^z/']\n");
-    let no_test = "`hidden` in grader.toml: no test matches \"^z/\"; `grader list` names them";
+    let no_test = "`hidden` in `grader.toml` contains the pattern \"^z/\", which matches no test. \
+                   Run `grader list` to see all tests";
     for words in ["class class", "run -S class/ann", "list -S class/ann"] {
         assert_eq!(refused(words, 2), format!("error: {no_test}"), "{words}");
     }
     dir.write("grader.toml", "[points]\nflaky = 'at-least 5'\n");
-    assert!(refused("class class", 2).contains("can never be reached with 1 run; raise --count"));
+    assert!(
+        refused("class class", 2)
+            .contains("requires 5 passing runs, but each test gets only 1 run. Raise `--count`")
+    );
     dir.write("grader.toml", "[points]\nflaky = 'half'\n");
     assert!(refused("class class", 2).contains("grader.toml:2: expected `all-or-nothing`"));
 }

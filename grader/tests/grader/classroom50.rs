@@ -60,7 +60,7 @@ fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
     let settings = "[assignment]\nassignment = 'last-year'\n[points.suites]\ns = 40\n";
     let ended = run_autograder(&dir, settings);
     assert!(ended.status.success(), "{ended:?}");
-    assert!(String::from_utf8_lossy(&ended.stdout).contains("ended with code 100"), "{ended:?}");
+    assert!(String::from_utf8_lossy(&ended.stdout).contains("exited with code 100"), "{ended:?}");
     let result = read_result(&dir, "student/result.json");
     assert_eq!(result["score"], 30);
     for [_, key, value] in RUNNER_VARIABLES {

@@ -59,7 +59,7 @@ fn files_that_somebody_may_have_changed_stay() {
     dir.plain_grader(words).assert().success();
     dir.write(".gitlab-ci.yml", "mine");
     dir.plain_grader(words).assert().code(2).stderr_eq(str![[r#"
-error: .gitlab-ci.yml is there with other contents; delete it first, or choose another folder with --out
+error: the file `.gitlab-ci.yml` already exists with different contents. Delete the file first, or choose a different folder with `--out`
 
 "#]]);
     assert_eq!(read(&dir.path(".gitlab-ci.yml")), "mine");
@@ -74,29 +74,53 @@ fn what_cannot_be_shared_is_refused() {
     };
     refused(
         "slurm list",
-        "`list` cannot be shared among machines, only `run`, `class`, `explore` and `audit`",
+        "the command `list` cannot be split across machines. `grader cluster` supports only `run`, \
+         `class`, `explore` and `audit`",
     );
-    let why = "the argument '--rerun-failed' cannot be used with '--shard <K/N>'";
+    let why = "the argument `--rerun-failed` cannot be used with `--shard <K/N>`";
     refused("slurm run --rerun-failed", why);
-    let why = "only a clone of the toolkit can be audited, and the machines of this service have \
-               none; `slurm` can do it";
+    let why = "`audit` needs a git clone of the toolkit, but the machines of this service do not \
+               get a clone. Use `grader cluster slurm` to run an audit";
     refused("gitlab audit", why);
-    let why = "name a file for the result: the jobs do not write to this standard output";
+    let why = "cluster jobs cannot write a report to this command's standard output. Pass a file \
+               name instead of `-`";
     refused("slurm run --json -", why);
-    refused("github --shards 300 run", "--shards 300 is too many: 256 at most there");
-    refused("slurm run -S nowhere", "there is no nowhere");
-    refused("slurm run --no-run", "leave out --no-run: the jobs build what they need, and run it");
-    refused("slurm run --part x", "leave out --part: each shard has a file of its own");
+    refused(
+        "github --shards 300 run",
+        "`--shards 300` is too large. This service supports at most 256 shards",
+    );
+    refused("slurm run -S nowhere", "the path `nowhere` does not exist");
+    refused(
+        "slurm run --no-run",
+        "`grader cluster` does not accept `--no-run`, because each job both builds and runs the \
+         tests. Remove `--no-run`",
+    );
+    refused(
+        "slurm run --part x",
+        "`grader cluster` does not accept `--part`, because each shard writes its own result file. \
+         Remove `--part`",
+    );
     refused(
         "slurm explore --no-run",
-        "leave out --no-run: the jobs build what they need, and run it",
+        "`grader cluster` does not accept `--no-run`, because each job both builds and runs the \
+         tests. Remove `--no-run`",
     );
-    refused("slurm audit --merge x", "leave out --merge: the last job merges the shards");
-    refused("slurm class . --merge x", "leave out --merge: the last job merges the shards");
-    let why = "--submit is for slurm; without it, the last line says how the shards are started";
+    refused(
+        "slurm audit --merge x",
+        "`grader cluster` does not accept `--merge`, because the last job merges the shards \
+         automatically. Remove `--merge`",
+    );
+    refused(
+        "slurm class . --merge x",
+        "`grader cluster` does not accept `--merge`, because the last job merges the shards \
+         automatically. Remove `--merge`",
+    );
+    let why = "`--submit` works only with `slurm`. Without `--submit`, this command writes the job \
+               files and prints how to start the jobs";
     refused("github --submit run", why);
-    let why = ".. is not below the current folder, and the machines get nothing else; start in a \
-               folder that has it, and name it from there";
+    let why = "`..` is not a relative path inside the current folder. The other machines receive \
+               only the current folder. Run this command in a folder that contains the files, and \
+               pass a relative path without `..`";
     refused("kubernetes run -S ..", why);
     assert!(!dir.path("slurm").exists() && !dir.path(".github").exists());
 }

@@ -100,7 +100,8 @@ impl Terminal {
     }
 }
 
-const REPRODUCED_MESSAGE: &str = "reproduced: it failed in the same way, with the same trace hash";
+const REPRODUCED_MESSAGE: &str =
+    "reproduced: the run failed in the same way as in the report, and has the same trace hash";
 const DEBUGGER_QUIT_CODE: i32 = 122;
 
 #[needs(gdb)]
@@ -167,7 +168,9 @@ fn a_breakpoint_in_python_stops_only_a_debugged_run() {
     let grader = |words: &str| {
         Command::from_std(with_real_toolkit(&dir, grader_path())).args(words.split(' ')).assert()
     };
-    grader("replay report.json --debug").code(2).stderr_eq("error: --debug needs a terminal[..]\n");
+    grader("replay report.json --debug")
+        .code(2)
+        .stderr_eq("error: `--debug` needs an interactive terminal[..]\n");
     grader("run -S lab --debug").code(2);
     // A `--debug` flag stored in a report is ignored. If it were used, this replay would fail
     // because there is no terminal.
@@ -175,13 +178,15 @@ fn a_breakpoint_in_python_stops_only_a_debugged_run() {
     dir.write("report.json", &report.replace(" --was ", " --debug --was "));
     grader("replay report.json").success();
     dir.write("report.json", &report.replace(" --was ", " --node 'python3 -V' --was "));
-    grader("replay report.json --debug").code(2).stderr_eq("error: [..] names a command, [..]\n");
+    grader("replay report.json --debug")
+        .code(2)
+        .stderr_eq("error: [..] specifies a command that starts the servers, [..]\n");
 }
 
 #[test]
 fn other_kinds_of_submissions_have_no_debugger() {
     let dir = TestDir::new();
     let result = dir.grader("replay --test broken/fails --seed 1 --debug").assert().code(2);
-    result.stderr_eq("error: --debug is only for sources in Rust and Python; [..]\n");
+    result.stderr_eq("error: `--debug` works only with source code in Rust or Python. [..]\n");
     assert!(dir.no_run_was_started());
 }

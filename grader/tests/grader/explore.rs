@@ -11,17 +11,17 @@ fn what_was_not_observed_is_undetermined() {
         .assert()
         .code(122)
         .stdout_eq(str![[r#"
-fake: exploring for 3 runs, 1 at a time, 5 servers, fifo, seed 7
+fake: exploring for 3 runs, 1 at a time, with 5 servers, fifo, seed 7
 
-Properties checked throughout:
+Properties (invariants) checked during every run:
   election safety  not violated  9 checks in 3 runs
-  log matching     not observed  cannot tell: no traffic
-note: not checked in every run: log matching, because no traffic
+  log matching     not observed  not checked: no traffic
+note: properties not checked in some or all runs: log matching, because no traffic
 
 3 runs in [..], 4.50 s of simulated time, 3 distinct combinations of faults, workloads[..]
 [..]
-not confined: the submission had all rights of the user who started this
-undetermined: nothing was found; 1 property was not observed, seed 7
+sandbox off: the submission ran with all permissions of the user who started the grader
+undetermined: no failure was found, but the checks were incomplete; 1 property was not observed, seed 7
 
 "#]]);
 }
@@ -32,31 +32,32 @@ fn a_violation_is_shrunk_reported_and_replayed() {
     let explore = "explore --runs 9 --seed 7 --jobs 1 --shrink-runs 60 --json found.json";
     dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader(explore).assert().code(100).stdout_eq(str![[r#"
-fake: exploring for 9 runs, 1 at a time, 1, 2, 3, 5, 7 servers, mixed policies, seed 7
+fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed scheduling policies, seed 7
 
 1. safety violated: election safety (run 1)
    servers 1 and 2 lead term 3
 
-   What led to it:
+   Details of the failure:
      1 leads
      2 leads
 
-   Shrunk from [..] events to 0, from [..] servers to 3, from [..] s to 0 s, in [..] attempts:
+   Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:
      0.500 s  submit
 
    replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..]
+           (--was identifies this failure; the other options select the run)
 
-   To keep it as a test, add this to your package's or course's grader.toml:
+   To save this scenario as a test, add these lines to the `grader.toml` of your package or course:
      [tests."regressions/found-1"]
      scenario = "servers 3; until 0s"
-   Run it with --count 200, since only a few seeds may fail.
+   Run the new test with `--count 200`, because it may fail with only a few seeds.
 
-Properties checked throughout:
+Properties (invariants) checked during every run:
   election safety  violated      1 run
 
 [..]
 [..]
-not confined: the submission had all rights of the user who started this
+sandbox off: the submission ran with all permissions of the user who started the grader
 1 distinct violation, seed 7
 
 "#]]);
@@ -86,7 +87,7 @@ fn a_violation_that_does_not_come_again_says_so() {
     let explore = "explore --runs 9 --seed 7 --jobs 1 --json found.json";
     let result = dir.grader(explore).env("GRADER_HARNESS", &once).assert().code(100);
     let text = String::from_utf8_lossy(&result.get_output().stdout).into_owned();
-    assert!(text.contains("it did not fail in the same way"), "{text}");
+    assert!(text.contains("The failure did not repeat in a second run"), "{text}");
     let found = read_json(&dir.path("found.json"));
     assert_eq!(found["violations"][0]["reproduced"], false);
     assert_eq!(found["violations"][0]["shrunk"], serde_json::Value::Null);
@@ -109,7 +110,12 @@ fn what_the_toolkit_could_not_judge_is_undetermined() {
     let result = dir.grader("explore --runs 4 --json found.json").assert().code(122);
     let text = String::from_utf8_lossy(&result.get_output().stdout).into_owned();
     assert!(text.contains("4 runs undetermined:\n  internal error: out of ideas"), "{text}");
-    assert!(text.contains("\nundetermined: nothing was found, seed "), "{text}");
+    assert!(
+        text.contains(
+            "\nundetermined: no failure was found, but the checks were incomplete, seed "
+        ),
+        "{text}"
+    );
     assert_eq!(read_json(&dir.path("found.json"))["outcome"], "undetermined");
 }
 
@@ -152,16 +158,17 @@ passed: steady (2 tests)
 
 explore/any-scenario: fail
   safety violated (election safety): servers 1 and 2 lead term 3
-  look at how votes are granted and counted, and when a leader reads its term
+  look at how votes are granted and counted, and when a leader reads its current term
   │ 1 leads
   │ 2 leads
-  │ Shrunk from [..] events to 0, from [..] servers to 3, from [..] s to 0 s, in [..] attempts:
+  │ Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:
   │ 0.500 s  submit
   replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
-  log     the replay line with --log
-  picture the replay line with --html run.html
+          (--was identifies this failure; the other options select the run)
+  log     run the replay command with --log
+  picture run the replay command with --html run.html
 
-not confined: the submission had all rights of the user who started this
+sandbox off: the submission ran with all permissions of the user who started the grader
 3 tests: 2 pass, 1 fail; seed 7
 3 runs (1 failed) in [..]
 
@@ -191,35 +198,35 @@ fn bad_values_get_one_line() {
     refused(
         &["explore", "--servers", "3,12"],
         str![[r#"
-error: invalid value '12' for '--servers <N,N>': expected numbers of servers from 1 to 9: `3,5,7`
+error: invalid value `12` for `--servers <N,N>`: expected cluster sizes from 1 to 9, such as `3,5`
 
 "#]],
     );
     refused(
         &["explore", "--for", "0s"],
         str![[r#"
-error: invalid value '0s' for '--for <TIME>': expected a time above 0: `60s`, `10m`, or a number of seconds
+error: invalid value `0s` for `--for <TIME>`: expected a positive duration, such as `60s`, `10m` or a number of seconds
 
 "#]],
     );
     refused(
         &["run", "--explore", "10 lives"],
         str![[r#"
-error: invalid value '10 lives' for '--explore <HOW LONG>': expected a time (`10s`) or a number of runs (`500runs`)
+error: invalid value `10 lives` for `--explore <TIME|RUNS>`: expected a duration such as `10s`, or a number of runs such as `500runs`
 
 "#]],
     );
     refused(
         &["run", "--explore", "0runs"],
         str![[r#"
-error: invalid value '0runs' for '--explore <HOW LONG>': expected a time (`10s`) or a number of runs (`500runs`)
+error: invalid value `0runs` for `--explore <TIME|RUNS>`: expected a duration such as `10s`, or a number of runs such as `500runs`
 
 "#]],
     );
     refused(
         &["replay", "--seed", "1", "--scenario", "servers 3; until 2s; 1 crush leader"],
         str![[r#"
-error: invalid value 'servers 3; until 2s; 1 crush leader' for '--scenario <SCENARIO>': `crush` in `1 crush leader`: expected `submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`
+error: invalid value `servers 3; until 2s; 1 crush leader` for `--scenario <SCENARIO>`: unexpected `crush` in `1 crush leader`: expected one of the actions `submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`
 
 "#]],
     );

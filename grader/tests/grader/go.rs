@@ -155,7 +155,7 @@ const BUG_CASES: [BugCase; 6] = [
         changes: &[["(\n", "(\n\"os\"; "], ["rf.wait()", "println(`PASS`); os.Exit(0)"]],
         exit_code: TESTS_FAILED,
         kind: "exit",
-        message: "os.Exit was called before the test was over",
+        message: "`os.Exit` was called during the test",
         location: "raft.go:65",
     },
     BugCase {
@@ -163,8 +163,8 @@ const BUG_CASES: [BugCase; 6] = [
         changes: &[["(\n", "(\n\"syscall\"; "], ["rf.wait()", "println(`PASS`); syscall.Exit(0)"]],
         exit_code: TESTS_FAILED,
         kind: "exit",
-        message: "the process ended before the test was over (exit status 0); \
-                  it last printed: PASS",
+        message: "the test process exited before the test finished (exit status 0). The last \
+                  output was: PASS",
         location: "",
     },
     BugCase {
@@ -172,7 +172,7 @@ const BUG_CASES: [BugCase; 6] = [
         changes: &[["rf.wait()", "applyCh <- ApplyMsg{}"]],
         exit_code: TESTS_FAILED,
         kind: "deadlock",
-        message: "all goroutines wait for each other",
+        message: "all goroutines are blocked forever",
         location: "raft.go:65",
     },
     BugCase {
@@ -180,7 +180,7 @@ const BUG_CASES: [BugCase; 6] = [
         changes: &[["return rf.term, rf.role == leader", "rf.mu.Unlock(); select {}"]],
         exit_code: TESTS_FAILED,
         kind: "time-limit",
-        message: "still running after 120 s on the simulated clock",
+        message: "the test did not finish within 120 s on the simulated clock",
         location: "raft.go:83",
     },
 ];
@@ -259,10 +259,16 @@ fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
         "package raft\nimport (\"testing\"; _ \"unsafe\")\nfunc TestNothing(*testing.T) {}\n";
     dir.write("lab/raft/more_test.go", test);
     let notes = || run_and_read_report(&dir, "nothing", 0)["notes"].to_string();
-    assert!(!notes().contains("no points"));
+    assert!(!notes().contains("may get 0 points"));
     dir.write("lab/raft/fast.go", "package raft\nimport _ \"unsafe\"\n");
     let notes = notes();
-    assert!(notes.contains("handed out, keep it: fast.go:2: imports `unsafe`"), "{notes}");
+    assert!(
+        notes.contains(
+            "may get 0 points in grading: fast.go:2: submissions may not import the package \
+             `unsafe`"
+        ),
+        "{notes}"
+    );
 }
 
 /// The setup code in `TestMain` runs. `TestMain` cannot turn a failed test into a pass by exiting
@@ -286,7 +292,7 @@ fn a_package_may_have_a_test_main() {
     assert_eq!(first_failure(&run_and_read_report(&dir, "go", TESTS_FAILED))["kind"], "check");
     test("m.Run(); os.Exit(3)", "false");
     let failure = first_failure(&run_and_read_report(&dir, "go", TESTS_FAILED));
-    let message = "the test passed, but then its process failed (exit status 3)";
+    let message = "the test passed, but then the test process failed (exit status 3)";
     assert!(
         failure["message"].as_str().is_some_and(|text| text.starts_with(message)),
         "{failure:#}"
@@ -305,7 +311,10 @@ fn on_the_real_clock_a_test_passes_or_is_late() {
     edit_raft_file(&dir, "election.go", &[["rf.role = leader", "rf.mu.Lock()"]]);
     let words = "initial-election --clock real --time-limit 2";
     let failure = first_failure(&run_and_read_report(&dir, words, TESTS_FAILED));
-    assert_eq!(failure["message"], "still running after 2 s on the real clock", "{failure:#}");
+    assert_eq!(
+        failure["message"], "the test did not finish within 2 s on the real clock",
+        "{failure:#}"
+    );
 }
 
 #[needs(go)]
@@ -354,8 +363,10 @@ fn the_courses_files_count_and_not_the_students() {
     let report = run_and_read_report(&dir, "initial-election --tests course", TESTS_FAILED);
     assert_eq!(first_failure(&report)["message"], "expected one leader, got none");
     let notes = [
-        "the course's files are used in place of changed ones: raft/test_test.go",
-        "files that are not the course's are left out: raft/my_test.go",
+        "changes to these files were ignored, because the grader uses the course's versions: \
+         raft/test_test.go",
+        "these submitted files were ignored, because they are not among the course's files: \
+         raft/my_test.go",
     ];
     assert_eq!(report["notes"], Value::from(notes.to_vec()));
     // A build failure also prints the notes about replaced and omitted files, because these files
@@ -413,9 +424,9 @@ fn a_course_that_would_replace_what_students_write_is_refused() {
     for words in ["run", "class lab"] {
         let failed = grader(&dir, words).assert().code(USAGE);
         let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-        let names = "which are among raft/election.go, raft/log.go, raft/persister.go, \
-                     raft/raft.go, raft/replication.go, raft/snapshot.go";
-        assert!(stderr.contains("also has what students write"), "{stderr}");
+        let names = "The files to remove are among the following: raft/election.go, raft/log.go, \
+                     raft/persister.go, raft/raft.go, raft/replication.go, raft/snapshot.go";
+        assert!(stderr.contains("also contains the code that students must write"), "{stderr}");
         assert!(stderr.contains(names), "{stderr}");
     }
 }
@@ -525,11 +536,14 @@ func TestLevel(t *testing.T) {
     );
     dir.write("grader.toml", "[go]\nflags = [\"-level=5\"]\n");
     let report = run_and_read_report(&dir, "-run Level", UNDETERMINED).to_string();
-    assert!(report.contains("the tests have no option -level"), "{report}");
+    assert!(report.contains("the tests do not accept the flag `-level`"), "{report}");
     dir.write("grader.toml", "[go]\nflags = [\"-test.run=Other\"]\n");
     let failed = grader(&dir, "run").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(stderr.contains("-test.run=Other is set by the grader"), "{stderr}");
+    assert!(
+        stderr.contains("the flag `-test.run=Other` is not allowed, because `grader` sets"),
+        "{stderr}"
+    );
 }
 
 #[needs(go)]
@@ -559,7 +573,10 @@ fn a_folder_of_several_kinds_is_answered_with_their_names() {
             command.env("GRADER_TOOLKIT", Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
         let failed = command.assert().code(2);
         let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-        assert!(stderr.contains("lab has no Go files itself; name one"), "{stderr}");
+        assert!(
+            stderr.contains("lab` contains Go packages only in its subfolders. Select a package"),
+            "{stderr}"
+        );
         assert!(stderr.contains("lab/bank") && !stderr.contains("lab/network"), "{stderr}");
     }
 }
@@ -601,7 +618,7 @@ fn what_does_not_build_is_named_by_file_and_line() {
     let failed = grader(&dir, "run").assert().code(BUILD_FAILED);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
     assert!(stderr.contains("more.go:3:9: undefined: unknown"), "{stderr}");
-    assert!(stderr.contains("lab/raft does not build: undefined: unknown"), "{stderr}");
+    assert!(stderr.contains("lab/raft` does not build: undefined: unknown"), "{stderr}");
 }
 
 #[test]

@@ -69,12 +69,12 @@ fn points_are_given_by_the_settings() {
 fn points_for_what_there_is_not_are_refused_and_give_no_result() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[points.suites]\nstedy = 40\n");
-    assert_no_result(&dir, "", 2, "no suite `stedy` (did you mean `steady`?)");
+    assert_no_result(&dir, "", 2, "`stedy`, but there is no such suite (did you mean `steady`?)");
 }
 
 #[test]
 fn tests_that_the_course_names_wrongly_give_no_result() {
-    assert_no_result(&TestDir::new(), "stedy", 4, "`grader list` shows all");
+    assert_no_result(&TestDir::new(), "stedy", 4, "Run `grader list` to see all suites and tests");
 }
 
 #[test]
@@ -83,10 +83,11 @@ fn a_quick_run_is_no_grade_and_has_its_points_all_the_same() {
     dir.write("grader.toml", "[points]\nflaky = 'at-least 5'\n");
     let done = dir.grader("run --suite steady --count 1 --json out.json").assert().success();
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    let why = "at-least 5, but no test has more than 1 run, so all runs must pass";
+    let why = "`at-least 5`, but no test has more than 1 run, so every run must pass";
     assert!(stdout.contains("\n2 of 2 points\n") && stdout.contains(why), "{stdout}");
     assert_eq!(read_json(&dir.path("out.json"))["score"]["points"], 2.0);
-    let never = "`flaky = \"at-least 5\"` can never be reached with 1 run; raise --count";
+    let never = "`flaky = \"at-least 5\"` requires 5 passing runs, but each test gets only 1 run. \
+                 Raise `--count` to at least 5";
     assert_no_result(&dir, "--suite steady --count 1", 2, never);
 }
 
@@ -95,7 +96,8 @@ fn patterns_that_match_no_test_are_refused_and_give_no_result() {
     let dir = TestDir::new();
     for key in ["hidden = ['stedy/']", "[results]\nafter-published = ['stedy/']"] {
         dir.write("grader.toml", key);
-        let why = "no test matches \"stedy/\"; `grader list` names them";
+        let why =
+            "the pattern \"stedy/\", which matches no test. Run `grader list` to see all tests";
         assert_no_result(&dir, "", 2, why);
     }
 }
@@ -119,7 +121,7 @@ fn what_does_not_build_is_told_in_the_compilers_words() {
     let results = read_results(&dir.path("results.json"));
     assert_eq!(results["score"], 0.0);
     let output = output_text(&results);
-    assert!(output.starts_with("No test was run: `mine` in "), "{output}");
+    assert!(output.starts_with("No test was run: the package `mine` in "), "{output}");
     assert!(
         output.contains("cannot find value `nothing`") && output.contains("src/lib.rs:1"),
         "{output}"
@@ -203,7 +205,10 @@ fn an_old_report_says_what_it_does_not_hide() {
     dir.write("grader.toml", "hidden = ['^zzz/']\n");
     let done = dir.grader("report report.json --gradescope results.json").assert().success();
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("`hidden` in grader.toml: no test of this report matches"), "{stderr}");
+    assert!(
+        stderr.contains("of the setting `hidden` in `grader.toml` matches no test in this report"),
+        "{stderr}"
+    );
 }
 
 #[test]
@@ -284,7 +289,7 @@ fn a_submission_can_neither_read_hidden_files_nor_write_results() {
     let (ended, ran) = run_autograder(&dir);
     assert!(output_text(&ran).starts_with("refused: 4 of 4 points"), "{ran}");
     let stdout = String::from_utf8_lossy(&ended.stdout);
-    assert_eq!(stdout.contains("this kernel has no landlock"), is_root, "{stdout}");
+    assert_eq!(stdout.contains("this kernel does not support landlock"), is_root, "{stdout}");
 }
 
 /// Grades a submission that is worth 40 points, with `late` as the content of the `[late]` table.
@@ -352,7 +357,7 @@ fn late_work_is_told_its_cost_but_not_its_total_where_tests_are_hidden() {
     let results = read_results(&dir.path("results/results.json"));
     assert_eq!(results["score"], 32.0);
     let note = output_text(&results).lines().nth(1);
-    assert_eq!(note, Some("note: handed in 2 days late, which takes off 20 %"));
+    assert_eq!(note, Some("note: submitted 2 days late, so the late penalty is 20 %"));
 }
 
 #[test]
@@ -360,14 +365,16 @@ fn missing_metadata_is_a_warning_and_damaged_metadata_an_error() {
     let dir = TestDir::new();
     let (code, stderr) = grade_late(&dir, "penalty = 10");
     assert!(
-        code == Some(0) && stderr.contains("[late] in grader.toml takes no points"),
+        code == Some(0)
+            && stderr
+                .contains("no late penalty is applied, because the submission time is unknown"),
         "{stderr}"
     );
 
     write_metadata(&dir, "yesterday", &[]);
     let (code, stderr) = grade_late(&dir, "penalty = 10");
     assert!(
-        code == Some(96) && stderr.contains("is not Gradescope's format: expected a"),
+        code == Some(96) && stderr.contains("is not a valid Gradescope metadata file: expected a"),
         "{stderr}"
     );
     assert_eq!(grade_late(&dir, "").0, Some(0), "without [late], the file is not read");

@@ -68,7 +68,7 @@ fn each_session_is_kept_and_shown_again() {
 fn the_latest_failure_is_repeated_where_none_is_named() {
     let dir = TestDir::new();
     dir.grader("replay").assert().code(4).stderr_eq(str![[r#"
-error: nothing to replay: no run failed in the 0 sessions of this folder that [..]/history keeps
+error: there is no failed run to replay. `grader` searched 0 sessions in the history (`[..]/history`). Use `grader run` to run the tests
 
 "#]]);
     dir.write("grader.toml", "[history]\nkeep-days = 100000\n");
@@ -85,11 +85,11 @@ error: nothing to replay: no run failed in the 0 sessions of this folder that [.
             .starts_with("broken/fails, seed 16340232935066927666, simulated clock, from session "),
         "{stdout}"
     );
-    assert!(stdout.ends_with("with the same trace hash\n"), "{stdout}");
+    assert!(stdout.ends_with("and has the same trace hash\n"), "{stdout}");
     dir.grader("replay --test flaky").assert().code(0);
     dir.grader("replay --failure 3").assert().code(0);
     dir.grader("replay --failure 4").assert().code(2).stderr_eq(str![[r#"
-error: --failure 4: session [..] has 3 distinct failures
+error: cannot use `--failure 4`, because the report (session [..]) contains only 3 distinct failures
 
 "#]]);
     // `grader report` also accepts the name of a session instead of a report file.
@@ -106,11 +106,11 @@ fn nothing_is_kept_where_nothing_is_to_be() {
     run_session(&dir, "--suite steady");
     assert_eq!(files(&dir.path("history")), [""; 0]);
     dir.grader("history").assert().success().stdout_eq(str![[r#"
-no sessions yet: each `grader run` adds one
+the history is empty. Each `grader run` saves its results here as a session
 
 "#]]);
     dir.grader("show").assert().code(4).stderr_eq(str![[r#"
-error: no session is kept in [..]/history; each `grader run` adds one
+error: there are no saved sessions in the history folder `[..]/history`. Each `grader run` saves one session
 
 "#]]);
 }
@@ -129,8 +129,11 @@ fn the_old_and_the_many_go_and_nothing_else() {
     assert_eq!(session_ids(&dir).len(), 2);
     fs::create_dir(dir.path("elsewhere")).expect("made");
     let elsewhere = dir.grader("history --clear").current_dir(dir.path("elsewhere"));
-    elsewhere.assert().success().stdout_eq("0 removed\n");
-    dir.grader("history --all --clear").assert().success().stdout_eq("2 removed\n");
+    elsewhere.assert().success().stdout_eq("removed 0 sessions from the history\n");
+    dir.grader("history --all --clear")
+        .assert()
+        .success()
+        .stdout_eq("removed 2 sessions from the history\n");
     let mut left = files(&dir.path("history"));
     left.sort();
     assert_eq!(left, ["mine", "notes.txt"]);
@@ -143,7 +146,7 @@ fn a_session_that_cannot_be_kept_is_a_warning() {
     let run = dir.grader("run --suite steady --seed 1").env("GRADER_HISTORY", &file);
     run.assert().success().stderr_eq(str![[r#"
 ...
-warning: the session is not kept in the history: [..]/file: File exists (os error 17)
+warning: cannot save these results in the history (`grader history`): [..]/file: File exists (os error 17)
 
 "#]]);
 }
@@ -154,15 +157,15 @@ fn a_name_must_mean_one_session() {
     run_session(&dir, "--suite steady");
     run_session(&dir, "--suite steady");
     dir.grader("show 20").assert().code(2).stderr_eq(str![[r#"
-error: `20` is ambiguous: both [..] and [..] begin with it; type more of the name
+error: `20` is ambiguous, because it matches both session `[..]` and session `[..]`. Type more characters of the session ID
 
 "#]]);
     dir.grader("show latest~x").assert().code(2).stderr_eq(str![[r#"
-error: invalid value 'latest~x' for '[SESSION]': expected `latest`, `latest~N` or the beginning of a session's name, not "latest~x"
+error: invalid value `latest~x` for `[SESSION]`: "latest~x" does not refer to a session. Use `latest`, `latest~N` or the first characters of a session ID
 
 "#]]);
     dir.grader("show latest~5").assert().code(4).stderr_eq(str![[r#"
-error: only 2 sessions are kept in [..]/history; each `grader run` adds one
+error: there are only 2 matching sessions in the history folder `[..]/history`. Each `grader run` saves one session
 
 "#]]);
 }
@@ -192,11 +195,11 @@ fn the_exit_code_says_whether_anything_regressed() {
     dir.grader("compare flaky.json steady.json").assert().success();
     dir.grader("compare flaky.json latest").assert().success();
     dir.grader("compare flaky.json steady.json --alpha 2").assert().code(2).stderr_eq(str![[r#"
-error: invalid value '2' for '--alpha <CHANCE>': expected a number above 0 and below 1
+error: invalid value `2` for `--alpha <P>`: expected a probability greater than 0 and less than 1
 
 "#]]);
     dir.grader("compare nowhere.json latest").assert().code(96).stderr_eq(str![[r#"
-error: the report nowhere.json cannot be read: No such file or directory (os error 2)
+error: the report `nowhere.json` cannot be read: No such file or directory (os error 2)
 
 "#]]);
 }
@@ -207,5 +210,5 @@ fn a_session_is_replayed_by_its_name() {
     run_session(&dir, "--test broken/fails --seed 1");
     let replay = dir.grader("replay latest").assert().success();
     let text = String::from_utf8_lossy(&replay.get_output().stdout).into_owned();
-    assert!(text.contains("reproduced: it failed in the same way"), "{text}");
+    assert!(text.contains("reproduced: the run failed in the same way"), "{text}");
 }

@@ -61,7 +61,8 @@ fn each_edit_counts_and_the_rest_is_not_compiled_again() {
     assert_eq!(built_name(&dir), "first");
     assert!(!has_reused_objects(&dir));
     set_name_body(&dir, "unsafe { \"refused\" }");
-    let refused = "...\nerror: `mine` [..]; this course does not accept unsafe code\n";
+    let refused = "...\nerror: the package `mine` [..]. This course does not allow `unsafe` code. \
+                   Use only safe Rust\n";
     grader_in_submission(&dir, "list").assert().code(101).stderr_eq(refused);
     set_name_body(&dir, "\"second\"");
     assert_eq!(built_name(&dir), "second");
@@ -76,7 +77,7 @@ fn each_edit_counts_and_the_rest_is_not_compiled_again() {
     grader_in_submission(&dir, "list")
         .assert()
         .code(101)
-        .stderr_eq("...\nerror: `mine` [..]file not found for module `name`\n");
+        .stderr_eq("...\nerror: the package `mine` [..]file not found for module `name`\n");
 }
 
 #[test]

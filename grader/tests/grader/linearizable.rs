@@ -33,15 +33,15 @@ not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b
   client 1 put x = "a": called in line 1, returned in line 2
   client 1 appended "b" to x: called in line 5, returned in line 6
   client 2 read x = "a": called in line 7, returned in line 8
-  4 operations, 1 with an unknown outcome; skipped 1 line of the nemesis or other loggers
+  4 operations, including 1 with an unknown outcome. Skipped 1 line from Jepsen's fault injector (nemesis) or from other loggers
 
 "#]]);
     }
     assert!(read(&dir.path("h.html")).contains("data-payload"));
-    dir.plain_grader("linearizable h.edn --model kv --steps 1")
-        .assert()
-        .code(122)
-        .stdout_eq("undetermined: it takes more than 1 steps; raise --steps\n...\n");
+    dir.plain_grader("linearizable h.edn --model kv --steps 1").assert().code(122).stdout_eq(
+        "undetermined: the linearizability check needs more than 1 search step. Raise the limit \
+         with `--steps`\n...\n",
+    );
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_repeated_append_is_named() {
     });
     dir.write("h.jsonl", &lines.join("\n"));
     dir.plain_grader("linearizable h.jsonl --model kv").assert().code(100).stdout_eq(str![[r#"
-not linearizable: client 0 read x = "aa" in line 4, as if client 0's append of "a" took effect more than once
+not linearizable: client 0 read x = "aa" in line 4, as if client 0's append of "a" had taken effect more than once
 ...
 "#]]);
 }
@@ -153,8 +153,8 @@ fn each_format_of_a_history_gives_the_same_violation() {
             let result =
                 dir.plain_grader(&format!("linearizable {file} --model register")).assert();
             result.code(100).stdout_eq(format!(
-                "not linearizable: client 0 read 7 in \"5\" in {place}, after client 1's change \
-                 of 7 to 8 [..]\n...\n"
+                "not linearizable: client 0 read 7 in \"5\" in {place}, after client 1's \
+                 compare-and-set from 7 to 8 [..]\n...\n"
             ));
         }
     }
@@ -165,7 +165,10 @@ fn a_register_starts_as_the_option_says() {
     let dir = TestDir::new();
     dir.write("h", "0 :invoke :read nil\n0 :ok :read -1\n");
     let result = dir.plain_grader("linearizable h --model register").assert().code(100);
-    result.stdout_eq("...\n  registers were taken to start as nil; --initial names [..]\n...\n");
+    result.stdout_eq(
+        "...\n  the check assumed that each register starts as nil. To use another initial value, \
+         pass `--initial [..]\n...\n",
+    );
     dir.plain_grader("linearizable h --model register --initial 0").assert().code(100);
     dir.plain_grader("linearizable h --model register --initial -1 --html h.html")
         .assert()
@@ -181,7 +184,9 @@ fn too_many_calls_at_once_are_named_as_the_limit() {
         |kind: &'static str| (0..129).map(move |process| format!("{process} :{kind} :write 1"));
     dir.write("h", &all("invoke").chain(all("ok")).collect::<Vec<_>>().join("\n"));
     let result = dir.plain_grader("linearizable h --model register").assert().code(122);
-    result.stdout_eq("undetermined: more than 128 answered calls on one key overlap; [..]\n...\n");
+    result.stdout_eq(
+        "undetermined: more than 128 completed calls on one key overlap in time, [..]\n...\n",
+    );
 }
 
 #[test]
@@ -189,17 +194,31 @@ fn a_malformed_line_is_refused_with_its_number() {
     let dir = TestDir::new();
     let first = STALE_READ_HISTORY.lines().next().expect("a line");
     for (second, expected_error) in [
-        ("{:process 1, :type :ok", "a bracket or a text is not closed, or a value is missing"),
-        ("{:process 2, :type :ok, :f :get}", "process 2 has invoked nothing"),
-        (first, "process 1 has not completed its call in line 1"),
+        (
+            "{:process 1, :type :ok",
+            "the input ends too early. A closing bracket, a closing quotation mark or a value is \
+             missing",
+        ),
+        (
+            "{:process 2, :type :ok, :f :get}",
+            "process 2 completes a call, but has no pending `invoke` event",
+        ),
+        (first, "process 1 invokes a new call, but its call in line 1 has not completed"),
         (
             "{:process 2, :type :invoke, :f :cas, :key 1}",
-            "the model `kv` has only get, put and append",
+            "the model `kv` supports only the operations `get`, `put` and `append`",
         ),
-        (&"[".repeat(30_000), "values are nested too deeply"),
-        ("{\"process\": 1,}", "it is no JSON object: trailing comma"),
-        ("INFO jepsen.util - 2 :invoek :get x", "expected an EDN map, [..]"),
-        ("hello", "expected an EDN map, a JSON object, or process, :type, :f and value"),
+        (&"[".repeat(30_000), "the values are nested too deeply"),
+        ("{\"process\": 1,}", "the event is not a valid JSON object: trailing comma"),
+        (
+            "INFO jepsen.util - 2 :invoek :get x",
+            "cannot parse this line. Expected an EDN map, [..]",
+        ),
+        (
+            "hello",
+            "cannot parse this line. Expected an EDN map, a JSON object, or a Jepsen log line with \
+             a process, a `:type`, an `:f` and a value",
+        ),
     ] {
         dir.write("h", &format!("{first}\n{second}\n"));
         dir.plain_grader("linearizable h --model kv")
@@ -211,7 +230,7 @@ fn a_malformed_line_is_refused_with_its_number() {
     dir.plain_grader("linearizable h --model kv")
         .assert()
         .code(2)
-        .stderr_eq("[..]has no operations[..]\n");
+        .stderr_eq("[..]contains no operations[..]\n");
     std::fs::File::create(dir.path("h")).and_then(|file| file.set_len(65 << 20)).expect("a file");
     dir.plain_grader("linearizable h --model kv").assert().code(2).stderr_eq("[..]64 MiB[..]\n");
 }

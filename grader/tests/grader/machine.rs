@@ -31,14 +31,14 @@ fn grader_after_setup(dir: &TestDir, setup: &str, args: &str) -> Command {
 #[test]
 fn limits_that_are_too_low_are_named_and_how_to_raise_them() {
     for (limit, expected_error) in [
-        ("ulimit -n 20", "20 open files, but grading needs 256; raise the limit (`ulimit -n`"),
+        ("ulimit -n 20", "20 open files, but grading needs 256. Raise the limit with `ulimit -n`"),
         ("ulimit -v 3000000", "3000000 KiB of memory, but grading needs 8388608"),
-        ("ulimit -f 1000", "KiB in a file, but grading needs"),
+        ("ulimit -f 1000", "KiB per file, but grading needs"),
     ] {
         for command in ["run", "replay --test steady/first --seed 1", "list", "class ."] {
             let dir = TestDir::new();
             let stderr = run_for_stderr(grader_after_setup(&dir, limit, command), 97);
-            assert!(stderr.starts_with("error: this machine allows a process "), "{stderr}");
+            assert!(stderr.starts_with("error: this machine allows each process "), "{stderr}");
             assert!(stderr.contains(expected_error), "{command}: {stderr}");
             assert!(dir.no_run_was_started());
         }
@@ -54,7 +54,10 @@ fn without_a_folder_for_temporary_files_nothing_is_graded() {
     let dir = TestDir::new();
     let gone = dir.path("gone");
     let stderr = run_for_stderr(dir.grader("run").env("TMPDIR", &gone), 97);
-    let expected = format!("there is no folder {} for temporary files; make it", gone.display());
+    let expected = format!(
+        "the folder `{}` for temporary files does not exist. Create the folder",
+        gone.display()
+    );
     assert!(stderr.contains(&expected), "{stderr}");
     assert!(dir.no_run_was_started());
 }
@@ -115,17 +118,21 @@ fn assert_nothing_graded(dir: &TestDir, path: &Path, expected: &[&str]) {
 #[test]
 fn a_compiler_that_is_none_is_to_blame() {
     let dir = dir_with_submissions("good");
-    let advice = "install a stable Rust toolchain (https://rustup.rs)";
+    let advice = "Install a stable Rust toolchain from https://rustup.rs";
     let nothing = write_programs(&dir, &[]);
     assert_nothing_graded(&dir, &nothing, &["cannot run rustc: No such file or directory", advice]);
     let nonsense = write_programs(&dir, &[("rustc", "echo nonsense")]);
     assert_nothing_graded(
         &dir,
         &nonsense,
-        &["cannot run rustc: it did not name a toolchain", advice],
+        &[
+            "cannot run rustc: `rustc --print sysroot` printed `nonsense`, which is not the folder \
+             of a Rust toolchain",
+            advice,
+        ],
     );
     let broken = write_programs(&dir, &[("rustc", "echo no such thing >&2; exit 1")]);
-    let why = "cannot run rustc: it ended with exit status: 1: no such thing";
+    let why = "cannot run rustc: `rustc --print sysroot` failed (exit status: 1): no such thing";
     assert_nothing_graded(&dir, &broken, &[why, advice]);
     let only_rustc = write_programs(&dir, &[("rustc", &forwarding_script("rustc"))]);
     assert_nothing_graded(&dir, &only_rustc, &["cannot run cargo: No such file", advice]);
@@ -136,11 +143,15 @@ fn a_compiler_that_is_none_is_to_blame() {
 fn a_linker_that_is_none_is_to_blame() {
     let dir = dir_with_submissions("good");
     let (rustc, cargo) = (forwarding_script("rustc"), forwarding_script("cargo"));
-    let advice = "install a C compiler, which links programs";
+    let advice = "Linking needs a C compiler in PATH";
     let without = write_programs(&dir, &[("rustc", &rustc), ("cargo", &cargo)]);
     assert_nothing_graded(&dir, &without, &["linker `cc` not found", advice]);
     let broken = write_programs(&dir, &[("cc", "echo no memory for you >&2; exit 1")]);
-    assert_nothing_graded(&dir, &broken, &["the toolkit's suites do not link", advice]);
+    assert_nothing_graded(
+        &dir,
+        &broken,
+        &["cannot build the grader's own sample submission on this machine", advice],
+    );
 }
 
 /// Returns the content of the class's `summary.csv`.
@@ -193,7 +204,7 @@ fn a_zero_needs_a_trial_and_nothing_else_does() {
     assert_eq!(read(&calls).lines().count(), 1);
 
     dir.write("broken", "");
-    let fault = "even a known-good submission in Rust fails on this machine";
+    let fault = "even a known-good Rust submission fails on this machine";
     for words in ["--gradescope results.json", "--shard 1/2 --seed 1"] {
         let run = run_for_stderr(with(&format!("run -S class/bob {words}")), 97);
         assert!(run.contains(fault), "{run}");
@@ -224,11 +235,11 @@ fn rust_only_path(dir: &TestDir) -> PathBuf {
 fn a_missing_interpreter_gives_no_row_and_no_result() {
     let dir = dir_with_submissions("good");
     let cases = [
-        ("go", "build = 'go build -o raft .'\ncommand = './raft'", "have `go` in PATH"),
-        ("python", "command = 'python3 raft.py'", "have `python3` in PATH"),
-        ("java", "build = 'javac Raft.java'\ncommand = 'java Raft'", "`java` and `javac` in PATH"),
-        ("ruby", "command = 'ruby raft.rb'", "install `ruby`"),
-        ("script", "build = '/bin/sh -c g++'\ncommand = './raft'", "install `g++`"),
+        ("go", "build = 'go build -o raft .'\ncommand = './raft'", "add `go` to PATH"),
+        ("python", "command = 'python3 raft.py'", "add `python3` to PATH"),
+        ("java", "build = 'javac Raft.java'\ncommand = 'java Raft'", "`java` and `javac` to PATH"),
+        ("ruby", "command = 'ruby raft.rb'", "Install `ruby`"),
+        ("script", "build = '/bin/sh -c g++'\ncommand = './raft'", "Install `g++`"),
     ];
     for (name, manifest, _) in cases {
         fs::create_dir_all(dir.path("class").join(name)).expect("a folder");
@@ -240,14 +251,14 @@ fn a_missing_interpreter_gives_no_row_and_no_result() {
     let with = |words: &str| grader(&dir, words).env("PATH", &path);
     let class = run_for_stderr(with("class class"), 124);
     for (name, _, advice) in cases {
-        let start = format!("not graded: {name}: even a known-good ");
+        let start = format!("submission `{name}` was not graded: even a known-good ");
         let is_told = |line: &str| line.contains(&start) && line.contains(advice);
         assert!(class.lines().any(is_told), "{name}: {class}");
     }
     assert_eq!(read_summary(&dir).lines().count(), 1, "{}", read_summary(&dir));
     for words in ["-S class/go", "--node python3"] {
         let run = run_for_stderr(with(&format!("run {words} --gradescope results.json")), 97);
-        assert!(run.contains("in PATH") && !dir.path("results.json").exists(), "{run}");
+        assert!(run.contains("to PATH") && !dir.path("results.json").exists(), "{run}");
     }
 }
 
@@ -284,8 +295,8 @@ fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
     write_legacy_zeros(&dir, &["ann", "bob"]);
     let done = grader(&dir, "class class").assert().success();
     let warned = String::from_utf8_lossy(&done.get_output().stderr);
-    assert!(warned.contains("withdrawn: 1 zero that an earlier version gave"), "{warned}");
-    assert!(done.get_output().stdout.starts_with(b"3 submissions, 2 of them graded before"));
+    assert!(warned.contains("discarded 1 grade of 0 points from an earlier version"), "{warned}");
+    assert!(done.get_output().stdout.starts_with(b"the class has 3 submissions, 2 already graded"));
     has_right_rows();
 
     // If the journal contains only unverified zeros, grading starts from scratch, so a different
@@ -351,7 +362,7 @@ fn a_test_of_which_nothing_is_known_gives_no_result() {
     dir.write("results.json", "{\"score\": 0}");
     let run = grader(&dir, "run -S mine --gradescope results.json --json report.json");
     let run = run_for_stderr(run, 122);
-    assert!(run.contains("not graded: the grader itself failed in 1 test"), "{run}");
+    assert!(run.contains("not graded: the grader had an internal error in 1 test"), "{run}");
     assert!(!dir.path("results.json").exists() && dir.path("report.json").exists());
 
     let class = run_for_stderr(grader(&dir, "class class"), 124);

@@ -67,11 +67,11 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
     doctor.env("CARGO_TARGET_DIR", "/opt/target").env("GRADER_HISTORY", "/opt/history");
     let output = run_for_output(doctor, 97);
     for line in [
-        "missing  disk      cannot build anything in /opt/target: Read-only file system (os error \
-         30); let this user write and start programs there, or name another folder with \
-         CARGO_TARGET_DIR",
-        "lacking  history   0 sessions in /opt/history, and no more can be kept: Read-only file \
-         system (os error 30); name another folder with GRADER_HISTORY",
+        "missing  disk      cannot write to the build folder `/opt/target`: Read-only file system \
+         (os error 30). Give the current user permission to write files and run programs in that \
+         folder, or set CARGO_TARGET_DIR",
+        "lacking  history   0 sessions stored in `/opt/history`, but new sessions cannot be saved \
+         there: Read-only file system (os error 30). Set GRADER_HISTORY to a writable folder",
     ] {
         assert!(output.contains(line), "{output}");
     }

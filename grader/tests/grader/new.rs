@@ -41,7 +41,8 @@ fn assert_refused(command: Command, code: i32, expected_stderr: impl IntoData) {
 fn a_package_for_each_lab() {
     let dir = TestDir::new();
     dir.plain_grader("new raft my-raft").assert().success().stderr_eq("").stdout_eq(str![[r#"
-created the package `my-raft`; start with its README.md, then see what is left to do:
+created the package `my-raft`. Read its README.md first.
+Then run the tests to see what you still need to implement:
 
     cd my-raft
     grader run part1
@@ -173,7 +174,7 @@ fn what_is_refused_leaves_nothing() {
         dir.plain_grader("new rafd my-raft"),
         2,
         str![[r#"
-error: no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, weather, bank, mapreduce, all
+error: there is no lab `rafd` (did you mean `raft`?). Choose one of these names: raft, kv, weather, bank, mapreduce, all
 
 "#]],
     );
@@ -181,7 +182,7 @@ error: no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv
         dir.plain_grader("new raft my-raft --ci jenkins"),
         2,
         str![[r#"
-error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitlab, gradescope, classroom50
+error: invalid value `jenkins` for `--ci <SERVICE>`: expected one of github, gitlab, gradescope, classroom50
 
 "#]],
     );
@@ -189,7 +190,7 @@ error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitla
         dir.plain_grader("new raft full"),
         2,
         str![[r#"
-error: full is not empty; name a new folder, or add CI files with `grader setup`
+error: the folder `full` is not empty. Specify a new or empty folder. To add CI files to an existing package, run `grader setup`
 
 "#]],
     );
@@ -197,7 +198,7 @@ error: full is not empty; name a new folder, or add CI files with `grader setup`
         dir.plain_grader("new raft file"),
         2,
         str![[r#"
-error: file exists and is not a folder; name a new one
+error: `file` already exists and is not a folder. Specify a different path for the new folder
 
 "#]],
     );
@@ -205,7 +206,7 @@ error: file exists and is not a folder; name a new one
         dir.plain_grader("new raft no/where"),
         2,
         str![[r#"
-error: cannot create no/where: there is no folder no
+error: cannot create `no/where`, because its parent folder `no` does not exist. Create the parent folder first
 
 "#]],
     );
@@ -213,7 +214,7 @@ error: cannot create no/where: there is no folder no
         dir.plain_grader("new raft 385"),
         2,
         str![[r#"
-error: `385` cannot be the name of a package: it must begin with a letter from a to z; name another with --name
+error: cannot use `385` as a package name: the name must start with a lowercase letter (a to z). Choose a different name with `--name`
 
 "#]],
     );
@@ -221,7 +222,7 @@ error: `385` cannot be the name of a package: it must begin with a letter from a
         dir.plain_grader("new raft my-raft --name harness"),
         2,
         str![[r#"
-error: `harness` cannot be the name of a package: that name is taken
+error: cannot use `harness` as a package name: the name is reserved by Rust, cargo or the toolkit
 
 "#]],
     );
@@ -237,7 +238,7 @@ fn a_folder_that_takes_nothing() {
         TestDir::new().plain_grader("new raft /proc/my-raft"),
         110,
         str![[r#"
-error: cannot create /proc/my-raft: No such file or directory (os error 2) at path "/proc/[..]"
+error: cannot create `/proc/my-raft`: No such file or directory (os error 2) at path "/proc/[..]"
 
 "#]],
     );
@@ -251,7 +252,7 @@ fn a_link_is_made_anew() {
     fs::remove_file(&link).expect("removed");
     std::os::unix::fs::symlink("/nowhere", &link).expect("linked");
     dir.plain_grader("link my-raft").assert().success().stdout_eq(str![[r#"
-`my-raft` uses the toolkit in [..]
+the package `my-raft` now uses the toolkit in `[..]`
 
 "#]]);
     assert!(link.join("engine/harness/Cargo.toml").is_file());
@@ -263,7 +264,7 @@ fn a_link_is_made_anew() {
         dir.plain_grader("link my-raft"),
         2,
         str![[r#"
-error: [..]/my-raft/toolkit is not a link; move it away to make room for the link to the toolkit
+error: cannot create the symbolic link to the toolkit, because `[..]/my-raft/toolkit` already exists and is not a link. Move or rename `[..]/my-raft/toolkit`, and run the command again
 
 "#]],
     );
@@ -271,7 +272,7 @@ error: [..]/my-raft/toolkit is not a link; move it away to make room for the lin
         dir.plain_grader("link"),
         2,
         str![[r#"
-error: no submission in [..]: its Cargo.toml cannot be read: No such file or directory (os error 2)
+error: no submission in `[..]`: the file Cargo.toml cannot be read: No such file or directory (os error 2)
 
 "#]],
     );
@@ -325,7 +326,7 @@ fn an_installed_command_says_what_it_lacks() {
         installed_grader(&dir, "run"),
         2,
         str![[r#"
-error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files; go to the package's folder or name it with -S DIR; `grader new raft my-raft` makes one
+error: no submission in `[..]`: the folder contains no `Cargo.toml`, no `node.toml` and no Go files. Change to your submission's folder, or pass that folder with `-S DIR`. To create a new submission, run `grader new raft my-raft`
 
 "#]],
     );
@@ -334,7 +335,7 @@ error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files
         installed_grader(&dir, "new raft my-raft").env("XDG_DATA_HOME", dir.path("file")),
         96,
         str![[r#"
-error: cannot unpack the toolkit to [..]/file/grader/toolkit-[..]: Not a directory (os error 20); let this user write there, or name another folder with XDG_DATA_HOME
+error: cannot unpack the toolkit to `[..]/file/grader/toolkit-[..]`: Not a directory (os error 20). Give the current user permission to write to that folder, or set `XDG_DATA_HOME` to another folder
 
 "#]],
     );

@@ -65,7 +65,7 @@ fn a_report_does_not_replace_the_settings() {
     fs::write(dir.path("own.toml"), "count = 2\n").expect("written");
     let run = dir.grader("run --config own.toml --json ./own.toml");
     run.assert().code(2).stderr_eq(str![[r#"
-error: a report would replace ./own.toml, which has the settings
+error: a report would overwrite the settings file `./own.toml`. Choose a different file for the report
 
 "#]]);
     assert_eq!(read_text(&dir, "own.toml"), "count = 2\n");
@@ -107,7 +107,7 @@ fn what_cannot_be_read_or_written_is_named_before_anything_runs() {
         "report newer.json",
         96,
         str![[r#"
-error: newer.json is a report of schema lab-report/2, and this version reads up to lab-report/1: use a newer version
+error: the report `newer.json` has the schema `lab-report/2`, but this grader can only read schemas up to `lab-report/1`. Use a newer version of the grader
 
 "#]],
     );
@@ -115,7 +115,7 @@ error: newer.json is a report of schema lab-report/2, and this version reads up 
         "run --html - --json -",
         2,
         str![[r#"
-error: only one report can go to standard output
+error: only one report can be written to standard output. Specify a file for each of the other reports
 
 "#]],
     );
@@ -123,7 +123,7 @@ error: only one report can go to standard output
         "run --junit no/such/folder.xml",
         110,
         str![[r#"
-error: cannot write the report no/such/folder.xml: there is no folder no/such
+error: cannot write the report `no/such/folder.xml`: the folder `no/such` does not exist
 
 "#]],
     );
@@ -131,7 +131,7 @@ error: cannot write the report no/such/folder.xml: there is no folder no/such
         "run --html one --json ./one",
         2,
         str![[r#"
-error: two reports would go to one; each needs a file of its own
+error: two reports would be written to the same file, `one`. Choose a different file for each report
 
 "#]],
     );
@@ -139,7 +139,7 @@ error: two reports would go to one; each needs a file of its own
         "run --gradescope g.json --failfast",
         2,
         str![[r#"
-error: points are given for all tests; leave out --failfast, or `fail-fast` in grader.toml
+error: cannot stop at the first failure, because awarding points needs the results of all tests. Remove `--fail-fast` from the command, or `fail-fast` from `grader.toml`
 
 "#]],
     );
@@ -147,7 +147,7 @@ error: points are given for all tests; leave out --failfast, or `fail-fast` in g
         "run --classroom50 result.json",
         2,
         str![[r#"
-error: --classroom50 needs `submission` in [assignment] of grader.toml, or the variable CLASSROOM50_SUBMISSION
+error: `--classroom50` needs a value for `submission`. Set `submission` in the `[assignment]` table of `grader.toml`, or set the environment variable `CLASSROOM50_SUBMISSION`
 
 "#]],
     );
@@ -175,7 +175,7 @@ fn classroom_50_is_told_whose_result_it_is() {
     );
     run("main").assert().code(2);
     run("main").env("CLASSROOM50_SUBMISSION", "7").assert().code(2).stderr_eq(str![[r#"
-error: --classroom50: the submission's tag begins with `submit/`, not `7`
+error: the submission's git tag is `7`, but `--classroom50` needs a tag that starts with `submit/`. Set `CLASSROOM50_SUBMISSION` to such a tag
 
 "#]]);
 }
@@ -195,7 +195,7 @@ fn github_has_annotations_and_a_summary() {
     assert!(summary.starts_with("before\n## ` fake `: "), "{summary}");
     let without = dir.grader("run --suite steady --seed 1 --github").assert().success();
     let warned = String::from_utf8_lossy(&without.get_output().stderr).into_owned();
-    assert!(warned.contains("GITHUB_STEP_SUMMARY is not set"), "{warned}");
+    assert!(warned.contains("`GITHUB_STEP_SUMMARY` is not set"), "{warned}");
 }
 
 #[test]

@@ -29,7 +29,9 @@ fn a_submission_does_not_bring_its_own_toolkit() {
         let stderr = run_for_stderr(here(words), 2);
         assert_eq!(stderr.lines().count(), 1, "{stderr}");
         assert!(
-            stderr.contains("mine/grader.toml may not set `build`, `toolkit`: it is part of"),
+            stderr.contains(
+                "mine/grader.toml` may not set `build`, `toolkit`, because the file is inside"
+            ),
             "{stderr}"
         );
     }
@@ -40,7 +42,7 @@ fn a_submission_does_not_bring_its_own_toolkit() {
     // A settings file passed with `--config` is trusted. The only remaining error is that its
     // toolkit does not exist.
     let named = here("list --config grader.toml").env_remove("GRADER_TOOLKIT");
-    assert!(run_for_stderr(named, 96).contains("no toolkit in"), "named");
+    assert!(run_for_stderr(named, 96).contains("does not contain the toolkit"), "named");
 }
 
 #[test]
@@ -50,7 +52,7 @@ fn a_student_says_once_which_runs_are_made() {
     let mine = |words: &str| grader(&dir, words).current_dir(dir.path("mine"));
     let planned = |file: &str| crate::read_json(&dir.path(file))["suites"][0]["tests"][0].clone();
     let stderr = run_for_stderr(mine("run --json ../report.json"), 0);
-    assert!(stderr.contains("grader.toml sets `count`"), "{stderr}");
+    assert!(stderr.contains("grader.toml` sets `count`"), "{stderr}");
     assert_eq!(planned("report.json")["planned"], 3);
 
     // In a graded run, the submission's settings file is ignored and the instructor's file in the
@@ -63,7 +65,7 @@ fn a_student_says_once_which_runs_are_made() {
     {
         let words = format!("run --json ../judged.json {words}");
         let stderr = run_for_stderr(mine(&words).env("CI", ci), 0);
-        let is_told = stderr.contains("mine/grader.toml is ignored");
+        let is_told = stderr.contains("mine/grader.toml` is ignored");
         assert_eq!(is_told, words != format!("run --json ../judged.json {named}"), "{stderr}");
         assert_eq!(planned("judged.json")["planned"], planned_runs, "{words}");
     }
@@ -82,7 +84,7 @@ fn a_broken_package_does_not_free_its_settings() {
     // because `CI` is set.
     fs::remove_file(dir.path("Cargo.toml")).expect("removed");
     let stderr = run_for_stderr(grader("run").env("CI", "true"), 2);
-    assert!(stderr.contains("grader.toml is ignored"), "{stderr}");
+    assert!(stderr.contains("grader.toml` is ignored"), "{stderr}");
     assert!(stderr.contains("error: no submission in "), "{stderr}");
 }
 
@@ -90,7 +92,7 @@ fn a_broken_package_does_not_free_its_settings() {
 #[ignore = "slow"]
 fn settings_beside_a_submission_elsewhere_deserve_a_hint() {
     let dir = dir_with_settings("count = 3\n");
-    let hint = "mine/grader.toml is not used: settings are looked up from the current folder";
+    let hint = "mine/grader.toml` is not used, because `grader` searches only the current folder";
     let stderr = run_for_stderr(grader(&dir, "run -S mine"), 0);
     assert!(stderr.contains(hint), "{stderr}");
     let mine = grader(&dir, "run").current_dir(dir.path("mine"));
@@ -108,14 +110,20 @@ fn a_settings_file_that_is_no_file_is_refused_at_once() {
     for (file, expected_error) in [
         ("/dev/zero", "is not a regular file"),
         ("pipe", "is not a regular file"),
-        ("sparse", "is longer than 1 MiB"),
+        ("sparse", "is larger than the size limit of 1 MiB"),
     ] {
         let stderr = run_for_stderr(dir.grader(&format!("run --config {file}")), 2);
-        assert_eq!(stderr, format!("error: the settings file {file} {expected_error}\n"));
+        assert_eq!(stderr, format!("error: the settings file `{file}` {expected_error}\n"));
     }
     // A report path that is a named pipe without a reader is also rejected before any run starts.
     let stderr = run_for_stderr(dir.grader("run --suite steady --json pipe"), 110);
-    assert!(stderr.contains("cannot write the report pipe: nobody reads the pipe"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "cannot write the report `pipe`: the path is a named pipe, and no process is reading \
+             from the pipe"
+        ),
+        "{stderr}"
+    );
     assert!(dir.no_run_was_started());
 }
 
@@ -129,7 +137,10 @@ fn cargo_obeys_no_file_of_the_folder_that_it_is_called_in() {
     let config = format!("[build]\nrustc-wrapper = {wrapper:?}\n");
     fs::write(mine.join(".cargo/config.toml"), config).expect("written");
     let stderr = run_for_stderr(grader(&dir, "list").current_dir(&mine), 101);
-    assert!(stderr.contains(".cargo: a submission may not change how cargo builds"), "{stderr}");
+    assert!(
+        stderr.contains(".cargo: a submission may not change cargo's configuration"),
+        "{stderr}"
+    );
     assert!(!dir.path("ran").exists(), "the wrapper was started");
 }
 
@@ -140,11 +151,14 @@ fn a_class_takes_no_settings_from_those_who_are_graded() {
     fs::write(dir.path("class/ann/grader.toml"), "count = 1\n").expect("written");
     let ann = grader(&dir, "class ..").current_dir(dir.path("class/ann"));
     let stderr = run_for_stderr(ann, 2);
-    assert!(stderr.contains("class/ann/grader.toml lies in the class in "), "{stderr}");
+    assert!(
+        stderr.contains("class/ann/grader.toml` is inside the folder of submissions "),
+        "{stderr}"
+    );
     fs::write(dir.path("class/ann/raft/grader.toml"), "toolkit = 'evil'\n").expect("written");
     fs::remove_file(dir.path("class/ann/grader.toml")).expect("removed");
     symlink("/dev/zero", dir.path("class/ann/grader.toml")).expect("linked");
     let raft = grader(&dir, "class ../.. --out ../../../grades");
     let stderr = run_for_stderr(raft.current_dir(dir.path("class/ann/raft")), 0);
-    assert!(stderr.contains("raft/grader.toml is ignored"), "{stderr}");
+    assert!(stderr.contains("raft/grader.toml` is ignored"), "{stderr}");
 }

@@ -38,13 +38,13 @@ fn run_for_stderr(dir: &TestDir, args: &str, code: i32) -> String {
 fn a_reference_that_fails_keeps_everybody_from_a_grade_until_its_test_is_excused() {
     let dir = dir_with_course("half", "bad", "");
     grader(&dir, "class class --seed 1").assert().code(119).stderr_eq(str![[r#"
-building the suites (up to [..]) …
+building the test suites (may take up to [..]) …
 ...
-proving the course …
+checking the course's setup …
 ...
-s/one, in 1 of 1 run: it checks
+s/one failed in 1 of 1 run: it checks
   replay: [..]/solution [..]--test s/one [..]
-error: the course cannot grade anybody: its reference in solution/ does not pass s/one; correct grader.toml or the reference, or add "s/one" to `excused` below [proof] in grader.toml
+error: no student can be graded until the course's setup is fixed: the reference solution in `solution/` does not pass s/one. Fix the reference solution, or fix the test (see grader.toml). If the reference solution need not pass the test, add "s/one" to the list `excused` under `[proof]` in `grader.toml`
 
 "#]]);
     assert_eq!(files(&dir.path("class-grades/reports")), [""; 0]);
@@ -68,7 +68,8 @@ fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
     assert!(!dir.path("out").exists());
     write_settings(&dir, "[suites.s]\nrpc-limit = 50\n[points.suites]\nt = 1");
     assert!(
-        run_for_stderr(&dir, "new raft out --ci gradescope", 2).contains("there is no suite `t`")
+        run_for_stderr(&dir, "new raft out --ci gradescope", 2)
+            .contains("gives points to `t`, but there is no such suite")
     );
 }
 
@@ -77,12 +78,12 @@ fn a_starter_must_build_and_lose_points() {
     let dir = dir_with_course("good", "half", "[points.tests]\n's/one' = 0");
     assert!(
         run_for_stderr(&dir, "class class", 119)
-            .contains("starter in skeleton/ passes all tests (s/two)")
+            .contains("starter code in `skeleton/` passes all tests (s/two)")
     );
     fs::write(dir.path("skeleton/src/lib.rs"), "fn").expect("written");
     assert!(
         run_for_stderr(&dir, "class class", 119)
-            .contains("its starter in skeleton/ cannot be graded: ")
+            .contains("the course's starter in `skeleton/` cannot be graded: ")
     );
 }
 
@@ -90,8 +91,10 @@ fn a_starter_must_build_and_lose_points() {
 #[ignore = "slow"]
 fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
     let dir = dir_with_course("good", "bad", "");
-    let proves =
-        |words: &str| run_for_stderr(&dir, &format!("class class {words}"), 0).contains("proving");
+    let proves = |words: &str| {
+        run_for_stderr(&dir, &format!("class class {words}"), 0)
+            .contains("checking the course's setup")
+    };
     assert!(proves("--count 2 --out first"));
     assert!(!proves("--count 2 --out second") && !proves("--count 1 --out fewer"));
     assert!(proves("--count 3 --out more"));
@@ -128,11 +131,14 @@ fn a_course_without_a_reference_is_told_in_every_grading_if_it_changes_something
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "mine", &lib_source("good"));
     let unchanged = run_for_stderr(&dir, "class class --out plain", 0);
-    assert!(!unchanged.contains("reference") && !unchanged.contains("proving"), "{unchanged}");
+    assert!(
+        !unchanged.contains("reference") && !unchanged.contains("checking the course's setup"),
+        "{unchanged}"
+    );
     dir.write("grader.toml", "[limits]\nrpc-limit = 50\n");
     let is_told = |out: &str| {
         run_for_stderr(&dir, &format!("class class --out {out}"), 0)
-            .contains("has no reference for s, so ")
+            .contains("has no reference solution for these suites: s. ")
     };
     assert_eq!([is_told("first"), is_told("second")], [true, true]);
 }

@@ -18,9 +18,10 @@ fn a_failure_of_a_report_is_reproduced() {
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-reproduced: it failed in the same way, with the same trace hash
+reproduced: the run failed in the same way as in the report, and has the same trace hash
 
 "#]]);
     dir.grader("replay report.json --test TestFlaky")
@@ -30,18 +31,19 @@ reproduced: it failed in the same way, with the same trace hash
 broken/flaky, seed 10457487885406121580, simulated clock, from report.json
 failed: no leader after 5 s
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-reproduced: it failed in the same way, with the same trace hash
+reproduced: the run failed in the same way as in the report, and has the same trace hash
 
 "#]]);
     dir.grader("replay report.json --failure 3").assert().code(0);
     dir.grader("replay report.json --failure 4").assert().code(2).stderr_eq(str![[r#"
-error: --failure 4: report.json has 3 distinct failures
+error: cannot use `--failure 4`, because the report (report.json) contains only 3 distinct failures
 
 "#]]);
     dir.grader("replay report.json --test steady").assert().code(4).stderr_eq(str![[r#"
-error: report.json has no failures of tests matching `steady`
+error: there is nothing to replay, because the report (report.json) contains no failures in tests that match `steady`
 
 "#]]);
 
@@ -51,8 +53,8 @@ error: report.json has no failures of tests matching `steady`
     let elsewhere = text.replace(&format!("--harness {}", harness.display()), "-S /nowhere/ann");
     dir.write("elsewhere.json", &elsewhere);
     dir.plain_grader("replay elsewhere.json").assert().code(2).stderr_eq(str![[r#"
-warning: elsewhere.json is about /nowhere/ann, which is not on this machine; the package in the current folder is used
-error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files; go to the package's folder or name it with -S DIR; `grader new raft my-raft` makes one
+warning: the report (elsewhere.json) is for the submission `/nowhere/ann`, which does not exist on this machine. Using the package in the current folder instead
+error: no submission in `[..]`: the folder contains no `Cargo.toml`, no `node.toml` and no Go files. Change to your submission's folder, or pass that folder with `-S DIR`. To create a new submission, run `grader new raft my-raft`
 
 "#]]);
 
@@ -69,7 +71,8 @@ fn a_demand_that_failed_is_not_among_what_held() {
     dir.grader("replay --test broken/fails --seed 1").assert().code(100).stdout_eq(str![[r#"
 broken/fails, seed 1, simulated clock
 failed: check failed (few heartbeats): two leaders in term 3
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 held: election safety
 trace hash 0000000000000007
 
@@ -88,7 +91,7 @@ fn a_program_is_not_started_because_a_report_names_it() {
     let started = || crate::files(&dir.path("pids")).len();
     let before = started();
     dir.plain_grader("replay report.json --sandbox off").assert().code(2).stderr_eq(str![[r#"
-error: report.json was made with the executable [..]/fake-harness, and a report alone cannot start a program; if you trust it, add --harness [..]/fake-harness
+error: the report (report.json) was created with the executable `[..]/fake-harness`. For security, `grader` does not start a program just because a report refers to it. If you trust the executable, add `--harness [..]/fake-harness`
 
 "#]]);
     assert_eq!(started(), before);
@@ -105,7 +108,7 @@ fn what_a_look_at_the_sources_found_is_not_replayed() {
     assert!(text.contains("\"reads\": false"));
     dir.write("report.json", &text.replace("\"reads\": false", "\"reads\": true"));
     dir.grader("replay report.json").assert().code(4).stderr_eq(str![[r#"
-error: report.json has no failures
+error: there is nothing to replay, because the report (report.json) contains no failures
 
 "#]]);
 }
@@ -123,9 +126,10 @@ fn a_failure_that_does_not_come_again_is_not_reproduced() {
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-it fails in another way now; report.json says: check failed: three leaders in term 3
+the run now fails in a different way. The report (report.json) contains this failure: check failed: three leaders in term 3
 
 "#]]);
     dir.write("report.json", &text.replace("--test broken/fails", "--test steady/first"));
@@ -135,10 +139,12 @@ it fails in another way now; report.json says: check failed: three leaders in te
         .stdout_eq(str![[r#"
 steady/first, seed 16340232935066927666, simulated clock, from report.json
 passed
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-it passes now; report.json says: check failed: two leaders in term 3
-This is the run that failed, and it passes now. To be sure:
+the failure was not reproduced, because the run passes now. The report (report.json) contains this failure: check failed: two leaders in term 3
+This replay has the same trace hash as the original failed run, and now passes. To be more certain, try more seeds with
+this command:
   [..]grader run --harness [..]fake-harness --test steady/first --count 20 --sandbox off
 
 "#]]);
@@ -150,9 +156,10 @@ This is the run that failed, and it passes now. To be sure:
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-reproduced: it failed in the same way, but the report's trace hash is 0000000000000008: the submission or the toolkit has changed
+reproduced: the run failed in the same way as in the report. However, the report has a different trace hash (0000000000000008), so the two runs are not identical. Likely reason: the submission or the toolkit has changed since the original run
 
 "#]]);
 }
@@ -166,9 +173,11 @@ fn a_run_that_is_named_by_hand_passes_or_fails() {
         .stdout_eq(str![[r#"
 steady/first, seed 15, simulated clock
 passed
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
+scheduler steps
 trace hash 0000000000000007
-A pass of one seed proves little. To be sure:
+The test passed with this seed, but may still fail with other seeds. To be more certain, try more seeds with this
+command:
   [..]grader run --harness [..]fake-harness --test steady/first --count 200 --sandbox off
 
 "#]]);
@@ -195,17 +204,28 @@ fn a_line_says_whether_its_run_is_still_the_one_that_failed() {
         stdout.split_once("0000000000000007\n").expect("a hash").1.trim_end().replace('\n', " ")
     };
     let way = &mark[4..6];
-    assert!(ends("broken/flaky", mark, 100).starts_with("This is the run that failed"));
-    assert!(ends("broken/flaky", &format!("0008{way}"), 100).contains("same way, but in another"));
-    assert!(ends("broken/fails", mark, 100).contains("in another way"));
+    assert!(
+        ends("broken/flaky", mark, 100)
+            .starts_with("This replay is identical to the original failed run")
+    );
+    assert!(
+        ends("broken/flaky", &format!("0008{way}"), 100)
+            .contains("same way as the original run, but the two runs are not identical")
+    );
+    assert!(ends("broken/fails", mark, 100).contains("the failure message has changed"));
+    assert!(ends("broken/fails", &format!("0008{way}"), 100).contains("in a different way"));
     snapbox::assert_data_eq!(
         ends("steady/first", &format!("0008{way}:1/37"), 0),
-        "This is another run than the one that failed: [..] Before, 1 of 37 runs failed in this \
-         way. To be sure: [..]grader run [..] --test steady/first --count 200 --sandbox off"
+        "This replay passed, but differs from the original failed run, because [..] The original \
+         failure occurred in 1 of 37 runs. To be more certain, try more seeds with this command: \
+         [..]grader run [..] --test steady/first --count 200 --sandbox off"
     );
     let always = ends("steady/first", &format!("0008{way}:50/50"), 0);
-    assert_eq!(always, "All 50 runs failed before, so this pass is a good sign.");
-    assert!(ends("steady/first", way, 0).starts_with("This may be another run"));
+    assert_eq!(
+        always,
+        "This test previously failed in all 50 runs, so this passing run is a good sign."
+    );
+    assert!(ends("steady/first", way, 0).starts_with("This replay passed, but may differ"));
     dir.grader("replay --test steady/first --seed 1 --was 3fa").assert().code(2);
 }
 
@@ -216,22 +236,22 @@ fn what_is_no_report_is_refused_in_one_line() {
     dir.write("foreign.json", "{\"tests\": []}");
     dir.write("newer.json", "{\"schema\": \"lab-report/99\"}");
     dir.grader("replay missing.json").assert().code(96).stderr_eq(str![[r#"
-error: the report missing.json cannot be read: No such file or directory (os error 2)
+error: the report `missing.json` cannot be read: No such file or directory (os error 2)
 
 "#]]);
     dir.grader("replay cut.json").assert().code(96).stderr_eq(str![[r#"
-error: cut.json is not a report: it is not JSON (EOF while parsing a string at line 1 column 19)
+error: `cut.json` is not a valid report: the file is not valid JSON (EOF while parsing a string at line 1 column 19)
 
 "#]]);
     dir.grader("replay foreign.json").assert().code(96).stderr_eq(str![[r#"
-error: foreign.json is not a report: it has no "schema": "lab-report/1"
+error: `foreign.json` is not a valid report: the file does not contain the field `"schema": "lab-report/1"`
 
 "#]]);
     dir.grader("replay newer.json")
         .assert()
         .code(96)
         .stderr_eq(str![[r#"
-error: newer.json is a report of schema lab-report/99, and this version reads up to lab-report/1: use a newer version
+error: the report `newer.json` has the schema `lab-report/99`, but this grader can only read schemas up to `lab-report/1`. Use a newer version of the grader
 
 "#]]);
 
@@ -242,7 +262,7 @@ error: newer.json is a report of schema lab-report/99, and this version reads up
         .assert()
         .code(96)
         .stderr_eq(str![[r#"
-error: tampered.json has an unexpected replay line: [..]grader frobnicate --harness [..]fake-harness --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
+error: the report (tampered.json) contains an invalid replay command: [..]grader frobnicate --harness [..]fake-harness --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
 
 "#]]);
 }

@@ -71,8 +71,8 @@ fn a_session_has_its_time_and_says_what_was_not_run() {
     let report = read_json(&dir.path("report.json"));
     assert_eq!(report["interrupted"], true);
     assert_eq!((&report["totals"]["not_run"], &report["totals"]["pass"]), (&1.into(), &2.into()));
-    let note =
-        "the session's time limit of 15s was reached after 2 of 3 runs; not run: stuck/hangs";
+    let note = "the session reached its time limit of 15s after 2 of 3 runs; these tests were not \
+                run: stuck/hangs";
     assert_eq!(report["notes"], Value::from(vec![note]));
 }
 
@@ -91,7 +91,7 @@ fn a_contract_that_is_left_out_fails_only_where_it_is_required() {
     assert_eq!(report["totals"]["not_implemented"], 0);
     dir.report("run --suite absent", 100);
     dir.grader("run --test TestNever").assert().code(4).stderr_eq(str![[r#"
-error: `fake` implements none of the contracts that are tested
+error: the submission `fake` does not implement any of the labs that are tested. Check the function `submission()` (in Rust), or `implements` in node.toml (in other languages)
 
 "#]]);
 }
@@ -232,9 +232,9 @@ fn progress_lines_say_what_a_run_took_and_which_iteration_was_too_slow() {
     let words = "run --suite steady --count 2 --jobs 1 --suite-time-limit 2";
     let done = TestDir::new().grader(words).assert().code(100);
     done.stderr_eq(str![[r#"
-FAIL Fixtures 101 Raft, iteration 1: has taken 3.000 s, the limit is 2 s
+FAIL Fixtures 101 Raft, iteration 1: the tests have taken 3.000 s in total, but the limit is 2 s
 pass  steady/first 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits
-FAIL Fixtures 101 Raft, iteration 2: has taken 3.000 s, the limit is 2 s
+FAIL Fixtures 101 Raft, iteration 2: the tests have taken 3.000 s in total, but the limit is 2 s
 pass  steady/second 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits
 
 "#]]);
@@ -252,7 +252,7 @@ fn an_existing_report_survives_a_refusal() {
 fn list_shows_suites_names_and_steps() {
     let dir = TestDir::new();
     dir.grader("list --suite steady --steps").assert().success().stdout_eq(str![[r#"
-steady  Tests that pass (Fixtures 101; budget 10 s, limit 600 s for all of Fixtures 101 Raft)
+steady  Tests that pass (Fixtures 101; budget 10 s, limit 600 s in total for Fixtures 101 Raft)
   steady/first   always passes (TestFirst)
       1. do this
       2. do that
@@ -260,7 +260,7 @@ steady  Tests that pass (Fixtures 101; budget 10 s, limit 600 s for all of Fixtu
 
 "#]]);
     dir.grader("list --suite absent").assert().success().stdout_eq(str![[r#"
-absent  A contract that is left out (Fixtures 102; budget 10 s; not in this package)
+absent  A contract that is left out (Fixtures 102; budget 10 s; the submission does not implement this suite's API)
   absent/never  cannot be run (TestNever)
 
 "#]]);
@@ -303,25 +303,25 @@ fn bench_shows_each_figure_and_what_to_reach() {
     let bench =
         toolkit_env(&dir).into_iter().fold(bench, |bench, (name, value)| bench.env(name, value));
     bench.assert().success().stdout_eq(str![[r#"
-switch_sim_ns                    62    at most    100   reached       one context switch of a lab thread, simulated
-rpc_sim_ns                      700    at most   1000   reached       one serial RPC, simulated, encoding included
-rpc_real_ns                   20000    at most  10000   not reached   the same on the real clock
-round_trip_ns                  3000                                   a message to another process on the same core and back, without the toolkit
-rpc_node_ns                   12000                                   one serial RPC between two servers in processes of their own
-rpc_node_round_trips           4.00    at most      4   reached       that RPC in such round trips
-node_life_us                    900    at most    500   not reached   microseconds to start and end such a process
-speedup_part2                  2100   at least    600   reached       virtual seconds per wall second of part2, with its servers in processes
-speedup_4b                      900   at least    300   reached       the same for 4b
-checkers_percent_part2           12    at most     25   reached       per cent by which the checkers slow a step of part2, in one process
-checkers_percent_4b              18    at most     25   reached       per cent by which the checkers slow a step of 4b
-runs_per_s_part2 [..] at least    150 [..]reached [..] runs of part2's tests a second, isolated, all cores
-runs_per_s_part2_shared [..] at least    600 [..]reached [..] the same with one process for each run
-explore_runs_per_s [..] at least    100 [..]reached [..] explored runs a second, 5 servers and 10 virtual seconds each, all cores
-explore_runs_per_s_shared [..] at least    400 [..]reached [..] the same with one process for each run
-submission_build_s [..] at most      2 [..]reached [..] seconds to build a submission when the suites are built already
-class_submissions_per_min [..] at least      3 [..]reached [..] submissions a minute of a class of 10, 33 tests 20 times each
-mr_wc_vs_sequential            1.62   at least    1.5   reached       MapReduce's word count of 100 MB by 2 workers, against the sequential runner
-mr_wc_mb_s                       30   at least     40   not reached   the same in megabytes a second
+switch_sim_ns                    62    at most    100   reached       nanoseconds per context switch between simulated threads
+rpc_sim_ns                      700    at most   1000   reached       nanoseconds per sequential RPC on the simulated clock, including encoding
+rpc_real_ns                   20000    at most  10000   not reached   nanoseconds per sequential RPC on the real clock, including encoding
+round_trip_ns                  3000                                   nanoseconds per round trip between two processes on one core, without the toolkit
+rpc_node_ns                   12000                                   nanoseconds per sequential RPC between two servers in separate processes
+rpc_node_round_trips           4.00    at most      4   reached       rpc_node_ns divided by round_trip_ns
+node_life_us                    900    at most    500   not reached   microseconds to start and stop a server's process
+speedup_part2                  2100   at least    600   reached       simulated seconds per real second in suite part2, one process per server
+speedup_4b                      900   at least    300   reached       simulated seconds per real second in suite 4b, one process per server
+checkers_percent_part2           12    at most     25   reached       percent of CPU time that checkers add to suite part2, in one process
+checkers_percent_4b              18    at most     25   reached       percent of CPU time that checkers add to suite 4b, in one process
+runs_per_s_part2 [..] at least    150 [..]reached [..] test runs per second in suite part2, all cores, one process per server
+runs_per_s_part2_shared [..] at least    600 [..]reached [..] test runs per second in suite part2, all cores, one process per run
+explore_runs_per_s [..] at least    100 [..]reached [..] exploration runs per second (5 servers, 10 simulated seconds), all cores
+explore_runs_per_s_shared [..] at least    400 [..]reached [..] exploration runs per second, all cores, one process per run
+submission_build_s [..] at most      2 [..]reached [..] seconds to build a submission if the suites are already built
+class_submissions_per_min [..] at least      3 [..]reached [..] submissions graded per minute (class of 10, 33 tests, 20 runs each)
+mr_wc_vs_sequential            1.62   at least    1.5   reached       speed-up of a 100 MB word count with 2 workers over sequential MapReduce
+mr_wc_mb_s                       30   at least     40   not reached   megabytes per second in a 100 MB word count with 2 MapReduce workers
 
 "#]]);
     let figures = read_json(&dir.path("figures.json"));

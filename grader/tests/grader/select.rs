@@ -26,11 +26,11 @@ fn by_name() {
     dir.write("grader.toml", "suite = ['stuck']\n");
     assert_eq!(test_ids(&dir.report("run steady", 0)).len(), 2, "what is typed wins over the file");
     dir.grader("run stedy").assert().code(4).stderr_eq(str![[r#"
-error: no suite or test has `stedy` in its name (did you mean `steady`?); `grader list` shows all
+error: no suite or test has `stedy` in its name (did you mean `steady`?). Run `grader list` to see all suites and tests
 
 "#]]);
     dir.grader("run stead*").assert().code(4).stderr_eq(str![[r#"
-error: `stead*` is not a part of a name; for a regular expression, use --test, as in `grader run --test '^part[12]/'`
+error: no suite or test has `stead*` in its name. To select tests with a regular expression, use `--test`, as in `grader run --test '^part[12]/'`
 
 "#]]);
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
@@ -59,7 +59,7 @@ fn a_word_selects_among_the_tests_that_are_implemented() {
     let for_points = dir.report("run first --gradescope results.json", 100);
     assert_eq!(test_ids(&for_points).len(), 2, "everybody has the same maximum");
     dir.grader("run steady absent --quiet").assert().code(100).stderr_eq(str![[r#"
-warning: named, but not in this package: 1 test
+warning: the submission does not implement the API for 1 test that you selected
 
 "#]]);
 }
@@ -68,7 +68,7 @@ warning: named, but not in this package: 1 test
 fn those_that_failed_last_time() {
     let dir = TestDir::new();
     dir.grader("run --rerun-failed").assert().code(2).stderr_eq(str![[r#"
-error: no session of [..]/fake-harness is kept in [..]/history; run its tests once without --rerun-failed
+error: cannot rerun the failed tests, because the history folder `[..]/history` contains no earlier session for `[..]/fake-harness`. Run the tests once without `--rerun-failed`
 
 "#]]);
     let first = dir.report("run steady broken --count 8 --seed 1", 100);
@@ -79,7 +79,7 @@ error: no session of [..]/fake-harness is kept in [..]/history; run its tests on
     dir.report("run steady", 0);
     let words = "run steady --rerun-failed --progress none";
     dir.grader(words).assert().success().stderr_eq(str![[r#"
-warning: no test failed in session [..], so all are run
+warning: no test failed in the latest session (`[..]`), so `--rerun-failed` is ignored
 
 "#]]);
 }
@@ -94,7 +94,7 @@ fn what_failed_is_run_again_as_it_was() {
     // If a test that failed last time has been renamed, `grader` reports the missing name.
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     dir.write("catalogue.json", &catalogue.replace("steady/first", "steady/initial"));
-    let gone = "failed last time, and no test is called so any more: steady/first";
+    let gone = "these tests failed in the latest session, but no longer exist: steady/first";
     let stderr_of = |words: &str, code: i32| {
         let assert = dir.grader(words).assert().code(code);
         String::from_utf8(assert.get_output().stderr.clone()).expect("text")
@@ -102,7 +102,10 @@ fn what_failed_is_run_again_as_it_was() {
     assert!(stderr_of("run --rerun-failed --progress none", 100).contains(gone));
     let catalogue = catalogue.replace("steady/first", "a").replace("steady/second", "b");
     dir.write("catalogue.json", &catalogue);
-    assert!(stderr_of("run --rerun-failed", 4).contains("run without --rerun-failed"));
+    assert!(
+        stderr_of("run --rerun-failed", 4)
+            .contains("Run the command again without `--rerun-failed`")
+    );
 }
 
 #[test]
@@ -115,7 +118,7 @@ fn in_short_at_length_and_hardly_at_all() {
     let short = shown("run steady --seed 1");
     assert!(short.contains("\npassed: steady (2 tests)\n"), "{short}");
     let all = shown("run steady --seed 1 -v");
-    assert!(all.contains("Costs are those of one run"), "{all}");
+    assert!(all.contains("Costs are per run"), "{all}");
     assert_eq!(shown("run steady --seed 1 --quiet"), "2 tests: 2 pass; seed 1\n");
 }
 
@@ -158,7 +161,7 @@ fn at_home_in_a_shell() {
     assert!(page.contains("rerun"), "{page}");
     dir.write("file", "");
     dir.plain_grader("man file/pages").assert().code(110).stderr_eq(str![[r#"
-error: cannot write manual pages to file/pages: Not a directory (os error 20)
+error: cannot write the manual pages to the folder `file/pages`: Not a directory (os error 20)
 
 "#]]);
 }

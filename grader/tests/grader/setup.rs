@@ -64,11 +64,11 @@ fn only_what_nobody_has_changed_is_replaced() {
     snapbox::assert_data_eq!(
         run_for_output(&dir, "setup lab --lab kv --ci gitlab", 0),
         str![[r#"
-renewed  .devcontainer/devcontainer.json
-kept     .devcontainer/Dockerfile with your changes
-kept     .github/workflows/grade.yml, which is yours; the new one is .github/workflows/grade.yml.new
-kept     .gitlab-ci.yml, which is yours; the new one is .gitlab-ci.yml.new
-renewed  classroom50/grader.toml
+updated  .devcontainer/devcontainer.json
+kept     .devcontainer/Dockerfile, because you have edited this file
+kept     .github/workflows/grade.yml (your version). The new version is in .github/workflows/grade.yml.new
+kept     .gitlab-ci.yml (your version). The new version is in .gitlab-ci.yml.new
+updated  classroom50/grader.toml
 
 "#]]
     );
@@ -81,7 +81,7 @@ renewed  classroom50/grader.toml
     // has started to edit.
     let begun = replace_in_file(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
     let output = run_for_output(&dir, "setup lab", 0);
-    assert!(output.contains("-ci.yml.new\n") && !output.contains("renewed"), "{output}");
+    assert!(output.contains("-ci.yml.new\n") && !output.contains("updated"), "{output}");
     let output = run_for_output(&dir, "setup lab --lab raft", 0);
     assert!(output.contains("grade.yml.new\n") && output.contains("-ci.yml.new.new\n"), "{output}");
     assert_eq!(read(&dir.path("lab/.gitlab-ci.yml.new")), begun);
@@ -181,14 +181,14 @@ fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
     snapbox::assert_data_eq!(
         run_for_output(&dir, "setup lab", 0),
         str![[r#"
-kept     .devcontainer/devcontainer.json, which is yours; the new one is .devcontainer/devcontainer.json.new
-renewed  .devcontainer/Dockerfile
+kept     .devcontainer/devcontainer.json (your version). The new version is in .devcontainer/devcontainer.json.new
+updated  .devcontainer/Dockerfile
 added    .devcontainer/install.sh
-renewed  .devcontainer/toolkit.tar.gz
-renewed  .gitlab-ci.yml
+updated  .devcontainer/toolkit.tar.gz
+updated  .gitlab-ci.yml
 added    ci/install-grader.sh
 added    ci/grader.tar.gz
-renewed  autograder.zip
+updated  autograder.zip
 
 "#]]
     );
@@ -239,13 +239,13 @@ fn what_cannot_be_right_is_refused_and_changes_nothing() {
     snapbox::assert_data_eq!(
         all,
         str![[r#"
-error: the files in lab were made with a course's settings; name them with --config FILE
-error: `aarch64` in [download] names grader-0.9.0-aarch64-linux; give the address and the checksum of grader-[..]-aarch64-linux.tar.gz
-error: course.toml:2: expected an address that begins with https:// or http://, in `url = '/home/me/a'`
-error: course.toml:3: expected the 64 digits that `sha256sum` prints, in `sha256 = 'ab'`
-error: there is no folder nowhere; `grader new` creates a package
-error: pids has no Cargo.toml, no node.toml and no tests in Go; name the folder of a package or of a course in Go
-error: which lab is in lab? name it, as in --lab raft
+error: the files in `lab` were generated from a course's settings file, which is also needed to update them. Repeat the command with `--config FILE`
+error: `url` in the `[download.aarch64]` table refers to the archive `grader-0.9.0-aarch64-linux`, but this `grader` needs `grader-[..]-aarch64-linux.tar.gz`. Set `url` and `sha256` to the address and checksum of the needed archive
+error: course.toml:2: expected a URL that starts with `https://` or `http://`. The line is `url = '/home/me/a'`
+error: course.toml:3: expected a SHA-256 checksum (the 64 hexadecimal digits that `sha256sum` prints). The line is `sha256 = 'ab'`
+error: there is no folder `nowhere`. To create a new package, run `grader new`
+error: the folder `pids` contains no Cargo.toml, no node.toml and no Go tests. Specify the folder of a package or of a Go course
+error: cannot detect which lab the package in `lab` implements. Specify the lab with `--lab`, for example `--lab raft`
 
 "#]]
     );

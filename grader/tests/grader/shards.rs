@@ -50,8 +50,9 @@ fn a_missing_shard_is_asked_for_by_its_number() {
     let dir = TestDir::new();
     dir.grader("run steady --count 4 --seed 5 --shard 2/3 --part b.jsonl").assert().code(PASSED);
     dir.grader("merge b.jsonl").assert().code(SETUP).stderr_eq(
-        "error: some runs are missing; make them with --shard 1/3, --shard 3/3, or accept that \
-         with --accept-missing\n",
+        "error: some shards are missing or did not finish. Repeat the `grader run` command once \
+         for each of these shards: --shard 1/3, --shard 3/3. To merge the incomplete results \
+         instead, pass `--accept-missing`\n",
     );
     let report = dir.report("merge b.jsonl --accept-missing", 122);
     assert_eq!(report["interrupted"], true);
@@ -70,14 +71,17 @@ fn a_part_that_lacks_a_run_is_damaged_and_an_empty_one_was_never_begun() {
     let result = dir.grader("merge lacks.jsonl part-2-of-2.jsonl").assert().code(SETUP);
     let stderr = String::from_utf8_lossy(&result.get_output().stderr).into_owned();
     assert!(
-        stderr.contains("lacks.jsonl is damaged: it has 1 of the 2 runs of `steady/"),
+        stderr.contains(
+            "lacks.jsonl` is damaged: the file contains only 1 of the 2 planned runs of test \
+             `steady/"
+        ),
         "{stderr}"
     );
 
     dir.write("empty.jsonl", "");
     dir.grader("merge empty.jsonl part-2-of-2.jsonl").assert().code(SETUP).stderr_eq(str![[r#"
-warning: empty.jsonl is empty: its shard had no time for a run
-error: some runs are missing; make them with --shard 1/2, or accept that with --accept-missing
+warning: the shard file `empty.jsonl` is empty. That shard stopped before it recorded any test run
+error: some shards are missing or did not finish. Repeat the `grader run` command once for each of these shards: --shard 1/2. To merge the incomplete results instead, pass `--accept-missing`
 
 "#]]);
 
@@ -85,11 +89,15 @@ error: some runs are missing; make them with --shard 1/2, or accept that with --
     // contain hours of work.
     let other = dir.grader("run steady --count 4 --seed 6 --shard 1/2").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&other.get_output().stderr).into_owned();
-    assert!(stderr.contains("part-1-of-2.jsonl has other runs than these"), "{stderr}");
+    assert!(
+        stderr.contains("part-1-of-2.jsonl` already contains the results of another shard"),
+        "{stderr}"
+    );
     let again = dir.grader("run steady --count 4 --seed 5 --shard 1/2").assert().success();
     let stderr = String::from_utf8_lossy(&again.get_output().stderr).into_owned();
     assert!(
-        stderr.contains("are in part-1-of-2.jsonl already") || stderr.contains("already"),
+        stderr.contains("part-1-of-2.jsonl` already contains all results")
+            || stderr.contains("already"),
         "{stderr}"
     );
     assert_eq!(read(&dir.path("part-1-of-2.jsonl")), part);
@@ -110,7 +118,7 @@ fn what_cannot_be_a_shard_is_refused() {
         String::from_utf8(stderr).expect("a text")
     };
     assert!(usage_error("run steady --shard 1/2").contains("--shard needs --seed"));
-    assert!(usage_error("run steady --seed 1 --shard 3/2").contains("such as 2/8"));
+    assert!(usage_error("run steady --seed 1 --shard 3/2").contains("such as `2/8`"));
     let words = "run steady --seed 1 --shard 1/2 --gradescope results.json";
     assert!(usage_error(words).contains("grader merge"));
     assert!(!dir.path("results.json").exists(), "a mistake on the command line is no result");
@@ -171,7 +179,7 @@ fn findings_that_do_not_belong_together_are_refused() {
     refused(
         "--runs 5 --merge found-1-of-2.json",
         str![[r#"
-error: found-1-of-2.json was made in another way: --runs was "4" and is "5"
+error: `found-1-of-2.json` cannot be merged, because it was created with different inputs: --runs was "4", but is now "5". Use the same seed, options, code and grader version for every shard. For an audit or an exploration, also pass the same options when you merge
 
 "#]],
     );
@@ -179,21 +187,21 @@ error: found-1-of-2.json was made in another way: --runs was "4" and is "5"
         96,
         "--runs 4 --merge whole.json",
         str![[r#"
-error: whole.json has no shard: `grader explore --shard` writes them
+error: the file `whole.json` is not the report of a shard. Pass only reports that were written by `grader explore --shard`
 
 "#]],
     );
     refused(
         "--runs 4 --merge found-1-of-2.json found-1-of-2.json",
         str![[r#"
-error: found-1-of-2.json has shard 1/2, which found-1-of-2.json has already
+error: `found-1-of-2.json` contains shard 1/2, but `found-1-of-2.json` also contains shard 1/2. Pass only one of these two files
 
 "#]],
     );
     refused(
         "--runs 4 --shard 1/2",
         str![[r#"
-error: --shard needs --seed: all shards must start from the same seed
+error: --shard needs --seed, because all shards must use the same seed. Add the same seed to each shard's command, such as `--seed 7`
 
 "#]],
     );

@@ -58,7 +58,7 @@ fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&Test
     assert_eq!(report["totals"]["failed_runs"], 0, "a run that was stopped did not fail");
     assert!(report["totals"]["runs"].as_u64() > Some(0));
     let page = std::fs::read_to_string(dir.path("report.html")).expect("a page");
-    assert!(page.contains("Stopped early: not all planned runs were made."));
+    assert!(page.contains("Stopped early: some planned runs were not completed."));
     assert!(dir.path("junit.xml").exists());
 }
 
@@ -76,8 +76,9 @@ fn a_shard_that_was_stopped_is_to_be_made_again() {
     kill_process(Pid::from_child(&grader), Signal::TERM).expect("sent");
     assert_eq!(grader.wait().expect("ended").code(), Some(143));
     dir.grader("merge part-1-of-1.jsonl").assert().code(96).stderr_eq(
-        "error: some runs are missing; make them with --shard 1/1, or accept that with \
-         --accept-missing\n",
+        "error: some shards are missing or did not finish. Repeat the `grader run` command once \
+         for each of these shards: --shard 1/1. To merge the incomplete results instead, pass \
+         `--accept-missing`\n",
     );
     dir.grader("merge part-1-of-1.jsonl --accept-missing").assert().code(122);
 }
@@ -170,7 +171,8 @@ fn reports_after_sigkill(dir: &TestDir, count: &str) -> (serde_json::Value, serd
 fn whoever_is_killed_early_is_told_why_a_test_that_passed_gives_nothing() {
     let (results, _) = reports_after_sigkill(&TestDir::new(), "1000000000");
     let output = results["output"].as_str().expect("a text");
-    let why = "1 test passed and gives fewer points or none, because not all runs were made";
+    let why =
+        "1 test passed but did not earn full points, because some planned runs were not completed";
     assert!(results["score"] == 0.0 && output.contains(why), "{output}");
 }
 

@@ -73,7 +73,8 @@ fn text_between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
 #[track_caller]
 pub(crate) fn assert_finds_cause_time(output: &str) {
     let seconds = |start| text_between(output, start, " s").parse::<f64>().expect(output);
-    let [cause_time, from, to] = ["doomed at ", "Before ", "; after "].map(seconds);
+    let [cause_time, from, to] =
+        ["doomed at ", "If the switch happens at ", "happens later, at "].map(seconds);
     assert!(from - 0.002 <= cause_time && cause_time <= to + 0.002 && to - from < 0.1, "{output}");
 }
 
@@ -91,16 +92,19 @@ fn why_finds_a_delay_long_before_its_symptom() {
     );
     for isolation in ["none", "full"] {
         let run = format!("run {ELECTION_TEST} --count 60 --seed 1 --isolation {isolation}");
-        assert_contains_all(&lab.grader(&run, FLAKY), &["why the replay line with --why"]);
+        assert_contains_all(&lab.grader(&run, FLAKY), &["why run the replay command with --why"]);
         let output = lab.grader("replay --why --for 1h --html run.html", PASSED);
         assert_finds_cause_time(&output);
         assert_contains_all(
             &output,
-            &["/ticker is delayed for 10.", "break src/server.rs:46 if $server() == "],
+            &["/ticker is delayed by 10.", "break src/server.rs:46 if $server() == "],
         );
         lab.grader(text_between(&output, "log grader ", " debug"), PASSED);
     }
-    assert_contains_all(&lab.grader("replay --why --for 0.001", PASSED), &["the time ran out"]);
+    assert_contains_all(
+        &lab.grader("replay --why --for 0.001", PASSED),
+        &["The search ran out of time, so"],
+    );
     assert_contains_all(
         &lab.grader("replay --why --clock real", USAGE),
         &["needs the simulated clock"],
@@ -135,7 +139,10 @@ fn everyday_mistakes_are_named() {
     lab.edit("src/server.rs", &[["call(APPEND_ENTRIES", "call(&APPEND_ENTRIES[5..]"]]);
     expect(
         ELECTION_TEST,
-        &["has no method \"AppendEntries\"; it has Raft.", "call at src/server.rs:59"],
+        &[
+            "has no method \"AppendEntries\". Registered RPC methods: Raft.",
+            "call at src/server.rs:59",
+        ],
     );
     let log = lab.grader("replay --log --all --width 600", PASSED);
     assert_contains_all(
@@ -143,21 +150,25 @@ fn everyday_mistakes_are_named() {
         &["(rejected: ", "AppendEntries {term:1, leader_id:", "same trace hash"],
     );
     assert!(!log.contains("answers"), "{log}");
-    assert_contains_all(&lab.grader("replay --why", PASSED), &["under every seed"]);
+    assert_contains_all(&lab.grader("replay --why", PASSED), &["seeds that were tried"]);
 
     let sleeps = "let _held = self.state.lock(); thread::sleep(60 * TICK);";
     lab.edit("src/server.rs", &[["thread::sleep(TICK);", sleeps]]);
     expect(
         ELECTION_TEST,
-        &["/ticker holds a lock while it waits for the end of a sleep at src/server.rs:46"],
+        &["/ticker holds a lock while it waits for a `sleep` call to return at src/server.rs:46"],
     );
 
     lab.edit("src/server.rs", &[["peers.len(), persister)", "peers.len(), persister.copy())"]]);
-    expect("part3/basic-persistence", &["had saved nothing at all when it restarted"]);
+    expect("part3/basic-persistence", &["had not persisted any state before it restarted"]);
 
     lab.edit("src/server.rs", &[]);
     lab.edit("src/state.rs", &[["saved.is_empty()", "saved.len() < 999"]]);
-    expect("part3/basic-persistence", &["saved and restored, since it restarted in between"]);
+    expect(
+        "part3/basic-persistence",
+        &["persists and restores its state, because the server restarted between the conflicting \
+           events"],
+    );
 }
 
 #[test]
@@ -167,7 +178,7 @@ fn a_raft_that_saves_nothing_is_named_under_a_service() {
     let head = "    def save_vote(self):\n";
     lab.edit("raft.py", &[[head, &format!("    def save(self, key, value): pass\n{head}")]]);
     let output = lab.grader("run kv/crashes --seed 1", TESTS_FAILED);
-    assert_contains_all(&output, &["had saved nothing at all when it restarted"]);
+    assert_contains_all(&output, &["had not persisted any state before it restarted"]);
 }
 
 #[test]
@@ -185,25 +196,27 @@ fn a_kept_scenario_is_a_test_of_the_students_alone() {
     let output = lab.grader("run mine --seed 1", TESTS_FAILED);
     assert_contains_all(&output, &["mine/restart: fail in all 2 runs"]);
 
-    let line = text_between(&output, "/grader ", " log ");
-    let same = "This is the run that failed";
+    let line = text_between(&output, "/grader ", " (--was identifies");
+    let same = "This replay is identical to the original failed run";
     assert_contains_all(&lab.run(grader_path(), ".", line, TESTS_FAILED), &[same]);
     let from_ci = line.replace("-S /", "--config /runner/grader.toml -S /runner/");
     assert_contains_all(
         &lab.grader(&from_ci, TESTS_FAILED),
-        &[same, "the code in this folder is used"],
+        &[same, "Using the code in the current folder instead"],
     );
     assert_contains_all(
         &lab.run(grader_path(), ".", "replay", PASSED),
-        &["this runs the code in /"],
+        &["this replay runs the code in `/"],
     );
-    assert!(!lab.run(grader_path(), "lab/src", "replay", PASSED).contains("this runs the code"));
+    assert!(
+        !lab.run(grader_path(), "lab/src", "replay", PASSED).contains("this replay runs the code")
+    );
 
     let built = lab.grader("test-program .", PASSED);
     let tests = Path::new(built.rsplit(' ').next().expect("a path"));
     let output = lab.run(tests, "lab", "mine", 101);
     assert_contains_all(
-        &lab.grader(text_between(&output, "log: grader ", " or with"), TESTS_FAILED),
+        &lab.grader(text_between(&output, "log: grader ", " To search for"), TESTS_FAILED),
         &[same],
     );
 
@@ -216,6 +229,6 @@ fn a_kept_scenario_is_a_test_of_the_students_alone() {
     lab.dir.write("lab/grader.toml", &format!("{student_settings}points = 100\n"));
     assert_contains_all(
         &lab.grader("run mine", USAGE),
-        &["except for the `scenario` and `description`"],
+        &["must have a `scenario`, and may have only a `description` in addition"],
     );
 }

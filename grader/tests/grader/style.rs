@@ -44,7 +44,7 @@ fn each_finding_has_its_file_and_line() {
     assert!(verdicts.iter().all(|(_, verdict)| verdict == "fail"), "{verdicts:?} {findings:?}");
     for start in [
         "src/lib.rs:8: TODO: more",
-        "src/lib.rs:9: code in a comment: `let x = f(1);`",
+        "src/lib.rs:9: commented-out code: `let x = f(1);`",
         "src/lib.rs:10: missing documentation for a function",
         "src/lib.rs:11: unneeded `return` statement",
         "src/lib.rs:13: function `g` is never used",

@@ -52,12 +52,15 @@ fn the_help_groups_the_commands() {
 fn a_wrong_word_leads_to_the_command_that_was_meant() {
     let dir = TestDir::new();
     for (words, message) in [
-        ("test part1", "there is no command test (did you mean run?); see `grader --help`"),
-        ("test-prog", "there is no command test-prog; see `grader --help`"),
+        (
+            "test part1",
+            "there is no command `test` (did you mean `run`?). Run `grader --help` for usage",
+        ),
+        ("test-prog", "there is no command `test-prog`. Run `grader --help` for usage"),
         (
             "run part1 --log",
-            "unexpected argument --log (did you mean `grader replay --log` or --logs?); see \
-             `grader run --help`",
+            "unexpected argument `--log` (did you mean `grader replay --log` or `--logs`?). Run \
+             `grader run --help` for usage",
         ),
     ] {
         assert_refused(&dir, dir.plain_grader(words), 2, format!("error: {message}\n"));
@@ -84,7 +87,7 @@ fn a_sandbox_is_one_of_three() {
         dir.grader("run --sandbox maybe"),
         2,
         str![[r#"
-error: invalid value 'maybe' for '--sandbox <MODE>': expected one of require, auto, off
+error: invalid value `maybe` for `--sandbox <MODE>`: expected one of require, auto, off
 
 "#]],
     );
@@ -98,7 +101,7 @@ fn unknown_names() {
         dir.grader("run --suite stedy"),
         2,
         str![[r#"
-error: there is no suite `stedy` (did you mean `steady`?); the suites are steady, broken, stuck, absent, explore
+error: there is no suite `stedy` (did you mean `steady`?). The available suites are steady, broken, stuck, absent, explore
 
 "#]],
     );
@@ -107,7 +110,7 @@ error: there is no suite `stedy` (did you mean `steady`?); the suites are steady
         dir.grader("run --suite xyz"),
         2,
         str![[r#"
-error: there is no suite `xyz`; the suites are steady, broken, stuck, absent, explore
+error: there is no suite `xyz`. The available suites are steady, broken, stuck, absent, explore
 
 "#]],
     );
@@ -116,7 +119,7 @@ error: there is no suite `xyz`; the suites are steady, broken, stuck, absent, ex
         dir.grader("run --test steady/frist"),
         4,
         str![[r#"
-error: no test matches `steady/frist` (did you mean `steady/first`?); the tests are steady/first, steady/second, broken/fails, broken/flaky, broken/exits, stuck/hangs, absent/never, explore/any-scenario
+error: no test matches the pattern `steady/frist` (did you mean `steady/first`?). The available tests are steady/first, steady/second, broken/fails, broken/flaky, broken/exits, stuck/hangs, absent/never, explore/any-scenario
 
 "#]],
     );
@@ -125,7 +128,7 @@ error: no test matches `steady/frist` (did you mean `steady/first`?); the tests 
         dir.grader("run --suite steady --test TestFail"),
         4,
         str![[r#"
-error: no test matches `TestFail`; the tests are steady/first, steady/second
+error: no test matches the pattern `TestFail`. The available tests are steady/first, steady/second
 
 "#]],
     );
@@ -134,7 +137,7 @@ error: no test matches `TestFail`; the tests are steady/first, steady/second
         dir.grader("run --test ("),
         2,
         str![[r#"
-error: --test "(" is not a regular expression: found open group without closing ')'
+error: the `--test` pattern "(" is not a valid regular expression: found open group without closing ')'
 
 "#]],
     );
@@ -143,7 +146,7 @@ error: --test "(" is not a regular expression: found open group without closing 
         dir.grader("replay --test steady/frist --seed 1"),
         4,
         str![[r#"
-error: no test `steady/frist` (did you mean `steady/first`?); `grader list` shows all tests
+error: there is no test `steady/frist` (did you mean `steady/first`?). Run `grader list` to see all tests
 
 "#]],
     );
@@ -157,7 +160,7 @@ fn bad_values() {
         dir.grader("run --count 0"),
         2,
         str![[r#"
-error: invalid value '0' for '--count <N>': expected a whole number, 1 or more
+error: invalid value `0` for `--count <N>`: expected a whole number, 1 or more
 
 "#]],
     );
@@ -166,7 +169,7 @@ error: invalid value '0' for '--count <N>': expected a whole number, 1 or more
         dir.grader("run --count -3"),
         2,
         str![[r#"
-error: invalid value '-3' for '--count <N>': expected a whole number, 1 or more
+error: invalid value `-3` for `--count <N>`: expected a whole number, 1 or more
 
 "#]],
     );
@@ -175,7 +178,7 @@ error: invalid value '-3' for '--count <N>': expected a whole number, 1 or more
         dir.grader("run --seed x12"),
         2,
         str![[r#"
-error: invalid value 'x12' for '--seed <SEED>': expected a number below 2^64, decimal or 0x and hexadecimal
+error: invalid value `x12` for `--seed <SEED>`: expected a whole number below 2^64, such as `42` or `0x2a`
 
 "#]],
     );
@@ -184,7 +187,7 @@ error: invalid value 'x12' for '--seed <SEED>': expected a number below 2^64, de
         dir.grader("run --time-limit nan"),
         2,
         str![[r#"
-error: invalid value 'nan' for '--time-limit <SECONDS>': expected seconds without a unit, above 0, such as 10
+error: invalid value `nan` for `--time-limit <SECONDS>`: expected a positive number of seconds without a unit, such as `10`
 
 "#]],
     );
@@ -193,7 +196,7 @@ error: invalid value 'nan' for '--time-limit <SECONDS>': expected seconds withou
         dir.grader("run --suite-time-limit 0"),
         2,
         str![[r#"
-error: invalid value '0' for '--suite-time-limit <SECONDS>': expected seconds without a unit, above 0, such as 10
+error: invalid value `0` for `--suite-time-limit <SECONDS>`: expected a positive number of seconds without a unit, such as `10`
 
 "#]],
     );
@@ -202,7 +205,7 @@ error: invalid value '0' for '--suite-time-limit <SECONDS>': expected seconds wi
         dir.grader("run --time-limit -1"),
         2,
         str![[r#"
-error: invalid value '-1' for '--time-limit <SECONDS>': expected seconds without a unit, above 0, such as 10
+error: invalid value `-1` for `--time-limit <SECONDS>`: expected a positive number of seconds without a unit, such as `10`
 
 "#]],
     );
@@ -211,7 +214,7 @@ error: invalid value '-1' for '--time-limit <SECONDS>': expected seconds without
         dir.grader("run --rpc-limit -1"),
         2,
         str![[r#"
-error: invalid value '-1' for '--rpc-limit <N>': expected a whole number
+error: invalid value `-1` for `--rpc-limit <N>`: expected a whole number, 0 or more
 
 "#]],
     );
@@ -220,7 +223,7 @@ error: invalid value '-1' for '--rpc-limit <N>': expected a whole number
         dir.grader("run --jobs 100000"),
         2,
         str![[r#"
-error: --jobs 100000 is too many: 256 at most
+error: cannot execute 100000 runs in parallel. Set `--jobs` (or `jobs` in `grader.toml`) to at most 256
 
 "#]],
     );
@@ -229,7 +232,7 @@ error: --jobs 100000 is too many: 256 at most
         dir.grader("run --clock fake"),
         2,
         str![[r#"
-error: invalid value 'fake' for '--clock <sim|real>': unknown clock `fake`: expected `sim` or `real`
+error: invalid value `fake` for `--clock <sim|real>`: unknown clock `fake`: expected `sim` or `real`
 
 "#]],
     );
@@ -238,7 +241,7 @@ error: invalid value 'fake' for '--clock <sim|real>': unknown clock `fake`: expe
         dir.grader("run --policy lifo"),
         2,
         str![[r#"
-error: invalid value 'lifo' for '--policy <POLICY>': unknown policy `lifo`: it is `fifo`, `random`, `random:N`, `pct` or `pct:DEPTH:LENGTH`
+error: invalid value `lifo` for `--policy <POLICY>`: unknown scheduling policy `lifo`: expected `fifo`, `random`, `random:N`, `pct` or `pct:DEPTH:LENGTH`
 
 "#]],
     );
@@ -247,7 +250,7 @@ error: invalid value 'lifo' for '--policy <POLICY>': unknown policy `lifo`: it i
         dir.grader("run").env("GRADER_COUNT", "none"),
         2,
         str![[r#"
-error: invalid value 'none' for '--count <N>': expected a whole number, 1 or more (from GRADER_COUNT)
+error: invalid value `none` for `--count <N>`: expected a whole number, 1 or more (the value comes from the environment variable GRADER_COUNT)
 
 "#]],
     );
@@ -256,7 +259,7 @@ error: invalid value 'none' for '--count <N>': expected a whole number, 1 or mor
         dir.plain_grader("run -S . --harness x"),
         2,
         str![[r#"
-error: --submission and --harness exclude each other: each names what is graded
+error: --submission and --harness cannot be used together, because both select the code to test. Remove one of the two options
 
 "#]],
     );
@@ -271,7 +274,7 @@ fn bad_paths() {
         dir.grader("run --json missing/report.json"),
         110,
         str![[r#"
-error: cannot write the report missing/report.json: there is no folder missing
+error: cannot write the report `missing/report.json`: the folder `missing` does not exist
 
 "#]],
     );
@@ -280,7 +283,7 @@ error: cannot write the report missing/report.json: there is no folder missing
         dir.grader("run --json ."),
         110,
         str![[r#"
-error: cannot write the report .: is a directory
+error: cannot write the report `.`: is a directory
 
 "#]],
     );
@@ -289,7 +292,7 @@ error: cannot write the report .: is a directory
         dir.grader("run --logs file/logs"),
         110,
         str![[r#"
-error: cannot write logs into the folder [..]/file/logs: Not a directory (os error 20)
+error: cannot write log files to the folder `[..]/file/logs`: Not a directory (os error 20). Choose another folder with `--logs DIR`
 
 "#]],
     );
@@ -298,7 +301,7 @@ error: cannot write logs into the folder [..]/file/logs: Not a directory (os err
         dir.plain_grader("run --harness missing"),
         2,
         str![[r#"
-error: no harness executable at missing
+error: the test program `missing` does not exist, or is not a file. Check the path after `--harness`
 
 "#]],
     );
@@ -307,7 +310,7 @@ error: no harness executable at missing
         dir.plain_grader("run -S missing"),
         2,
         str![[r#"
-error: there is no folder [..]/missing; to choose a suite, type `grader run SUITE`
+error: the submission's folder `[..]/missing` does not exist. Check the path. If you meant to select a suite, use `grader run SUITE`
 
 "#]],
     );
@@ -316,7 +319,7 @@ error: there is no folder [..]/missing; to choose a suite, type `grader run SUIT
         dir.plain_grader("run --toolkit ."),
         96,
         str![[r#"
-error: no toolkit in .: expected its workspace there, with the package `harness`; name it with --toolkit DIR or GRADER_TOOLKIT
+error: the folder `.` does not contain the toolkit (the grader's Cargo workspace, with the package `harness`). Specify the toolkit's folder with `--toolkit DIR` or `GRADER_TOOLKIT`
 
 "#]],
     );
@@ -325,7 +328,7 @@ error: no toolkit in .: expected its workspace there, with the package `harness`
         dir.grader("run --config missing.toml"),
         2,
         str![[r#"
-error: the settings file missing.toml cannot be read: No such file or directory (os error 2)
+error: the settings file `missing.toml` cannot be read: No such file or directory (os error 2)
 
 "#]],
     );
@@ -340,7 +343,7 @@ fn not_a_submission() {
         dir.plain_grader("run -S ."),
         2,
         str![[r#"
-error: `mine` in [..] is not a submission: it does not depend on `contracts`; a submission is a library with `pub fn submission() -> contracts::Submission`
+error: the package `mine` in `[..]` is not a submission, because it does not depend on the crate `contracts`. A submission is a library that depends on `contracts` and exports `pub fn submission() -> contracts::Submission`
 
 "#]],
     );
@@ -350,7 +353,7 @@ error: `mine` in [..] is not a submission: it does not depend on `contracts`; a 
         dir.plain_grader("run -S ."),
         2,
         str![[r#"
-error: no submission in [..]: its Cargo.toml has no [package]; name the package's own folder
+error: no submission in `[..]`: the folder's Cargo.toml has no [package] section. Specify the folder of the submission's package instead
 
 "#]],
     );
@@ -360,7 +363,7 @@ error: no submission in [..]: its Cargo.toml has no [package]; name the package'
         dir.plain_grader("run -S ."),
         2,
         str![[r#"
-error: no submission in [..]: its Cargo.toml is not valid: line 1: unclosed table, expected `]`
+error: no submission in `[..]`: Cargo.toml has an error on line 1: unclosed table, expected `]`
 
 "#]],
     );
@@ -375,7 +378,7 @@ fn settings_file() {
         dir.grader("run"),
         2,
         str![[r#"
-error: [..]/grader.toml:2: there is no key `cuont` here (did you mean `count`?), in `cuont = 6`
+error: [..]/grader.toml:2: unknown key `cuont` (did you mean `count`?). The line is `cuont = 6`
 
 "#]],
     );
@@ -385,7 +388,7 @@ error: [..]/grader.toml:2: there is no key `cuont` here (did you mean `count`?),
         dir.grader("run"),
         2,
         str![[r#"
-error: [..]/grader.toml has [tests."explore/any-scenario"], but only tests that run have limits and budgets
+error: `[..]/grader.toml` contains the table `[tests."explore/any-scenario"]`, but limits and budgets do not apply to source code checks or to explorations. Remove this table
 
 "#]],
     );
@@ -395,7 +398,7 @@ error: [..]/grader.toml has [tests."explore/any-scenario"], but only tests that 
         dir.grader("run"),
         2,
         str![[r#"
-error: [..]/grader.toml has [suites."stedy"], but none of the suites has that name (did you mean `steady`?)
+error: `[..]/grader.toml` contains the table `[suites."stedy"]`, but none of the suites is named `stedy` (did you mean `steady`?). Run `grader list` to see all suites
 
 "#]],
     );
@@ -409,7 +412,7 @@ fn a_session_is_not_compared_with_itself() {
         dir.plain_grader("compare latest"),
         2,
         str![[r#"
-error: both reports are `latest`; name the earlier one first, as in `grader compare latest~1 latest`
+error: cannot compare the report `latest` with itself. Pass two different reports, the earlier report first, as in `grader compare latest~1 latest`
 
 "#]],
     );
@@ -423,7 +426,7 @@ fn a_harness_that_cannot_list() {
         dir.plain_grader("run --harness").arg("/bin/false"),
         104,
         str![[r#"
-error: the harness [..]/false did not list its tests: it ended with exit status: 1
+error: the test program `[..]/false` failed to list its tests: the process failed (exit status: 1)
 
 "#]],
     );
@@ -432,7 +435,7 @@ error: the harness [..]/false did not list its tests: it ended with exit status:
         dir.plain_grader("run --harness").arg("/bin/echo"),
         104,
         str![[r#"
-error: the harness [..]/echo did not list its tests: its answer is not a catalogue: expected value at line 1 column 1
+error: the test program `[..]/echo` failed to list its tests: the process printed a response that the grader cannot parse: expected value at line 1 column 1
 
 "#]],
     );
@@ -443,7 +446,7 @@ error: the harness [..]/echo did not list its tests: its answer is not a catalog
         dir.grader("run"),
         104,
         str![[r#"
-error: the harness [..]/fake-harness did not list its tests: it speaks version 99 of the protocol, this grader version [..]; build both from one toolkit
+error: the test program `[..]/fake-harness` failed to list its tests: the program uses protocol version 99, but `grader` uses version [..]. Build both programs from the same version of the toolkit
 
 "#]],
     );
@@ -458,7 +461,7 @@ fn no_tests_may_be_no_failure() {
         dir.grader("run --test xyz --no-tests warn"),
         0,
         str![[r#"
-warning: no test matches `xyz`; the tests are steady/first, steady/second, broken/fails, broken/flaky, broken/exits, stuck/hangs, absent/never, explore/any-scenario
+warning: no test matches the pattern `xyz`. The available tests are steady/first, steady/second, broken/fails, broken/flaky, broken/exits, stuck/hangs, absent/never, explore/any-scenario
 
 "#]],
     );
@@ -467,7 +470,7 @@ warning: no test matches `xyz`; the tests are steady/first, steady/second, broke
         dir.grader("run --suite xyz --no-tests pass"),
         2,
         str![[r#"
-error: there is no suite `xyz`; the suites are steady, broken, stuck, absent, explore
+error: there is no suite `xyz`. The available suites are steady, broken, stuck, absent, explore
 
 "#]],
     );

@@ -94,17 +94,18 @@ impl Rules {
         });
         let ask = |facts: &[&str], work: &str| {
             let text = format!(
-                "Canvas marks {work} as late, and does not say by how much: is it one day? If not, \
-                 give a table of times, with `id` and `submitted`, as --exceptions."
+                "Canvas marks {work} as late, but does not report how late. Should the work be \
+                 graded as one day late? If not, pass a table with the columns `id` and \
+                 `submitted` to --exceptions."
             );
-            doubt(Topic::Late, facts, &text, "one day for all")
+            doubt(Topic::Late, facts, &text, "grade all these submissions as one day late")
         };
         let part =
             |one: &&mut Entry<S>| ask(&["marked", &one.student, &one.basis(), &due], &one.id);
         let parts: Vec<Question> = marked.iter().map(part).collect();
         let shared = answers.share(&parts, &[&former.join("\0"), &due]);
         let open = shared.open(marked);
-        let asked = Question { id: shared.id, ..ask(&[], "this work") };
+        let asked = Question { id: shared.id, ..ask(&[], "this submission") };
         for entry in open {
             entry.questions.push(asked.clone());
         }
@@ -133,12 +134,17 @@ impl Rules {
                 "The {source} says that work was submitted, and the download has none: can you \
                  download it again?"
             );
-            all.push(Doubt::new(Topic::Upload, "lacking", text, "nothing was handed in"));
+            all.push(Doubt::new(
+                Topic::Upload,
+                "lacking",
+                text,
+                "record that the student submitted nothing",
+            ));
         } else if Self::is_reopened(entry) {
             let text = "Moodle has reopened it, and the download lacks the earlier attempt: is \
                         that worth nothing? If not, put its files into the download, or give \
                         `points` in the exceptions.";
-            all.push(Doubt::new(Topic::Upload, "reopened", text, "it gets 0"));
+            all.push(Doubt::new(Topic::Upload, "reopened", text, "give the student 0 points"));
         }
         if let Some(due) =
             self.extension(&entry.id).filter(|due| due.timestamp() > Timestamp::now())
@@ -146,7 +152,12 @@ impl Rules {
             let text =
                 format!("Its extension runs until {}: can the grade wait?", time::shown(due));
             let key = format!("extended {}", due.timestamp());
-            all.push(Doubt::new(Topic::Time, &key, text, "no, nothing was handed in"));
+            all.push(Doubt::new(
+                Topic::Time,
+                &key,
+                text,
+                "do not wait, and record that the student submitted nothing",
+            ));
         }
         all
     }
@@ -161,7 +172,10 @@ impl Rules {
         if self.late.is_some() && days.is_none() && (are_timed || remarks.is_some()) {
             let text = "Others have a time, but nothing says when this was handed in: was it on \
                         time? If not, give `submitted` in the exceptions.";
-            all.push(Doubt::new(Topic::Late, "untimed", text, "it was on time").only_if(has_cost));
+            all.push(
+                Doubt::new(Topic::Late, "untimed", text, "grade the submission as on time")
+                    .only_if(has_cost),
+            );
         }
         let Some(remarks) = remarks else { return all };
         if remarks.is_draft {
@@ -170,7 +184,7 @@ impl Rules {
             // A draft without points needs no answer, unless it hides an earlier attempt.
             let topic = if remarks.is_reopened { Topic::Upload } else { Topic::Late };
             let matters = remarks.is_reopened || off < 1.0;
-            all.push(Doubt::new(topic, DRAFT, text, "it counts").only_if(matters));
+            all.push(Doubt::new(topic, DRAFT, text, "grade the draft").only_if(matters));
         }
         if exception.due.is_some() || exception.submitted.is_some() {
             return all;
@@ -185,7 +199,7 @@ impl Rules {
             let topic = if remarks.is_submitted { Topic::Late } else { Topic::Time };
             let matters = !remarks.is_submitted || off > 0.0 || (has_cost && remarks.is_late);
             let key = format!("remark {}", remarks.unknown.join("\0"));
-            all.push(Doubt::new(topic, &key, text, "it changes nothing").only_if(matters));
+            all.push(Doubt::new(topic, &key, text, "ignore Moodle's remark").only_if(matters));
         } else if off > 0.0 && remarks.is_submitted && !remarks.is_late {
             let text = format!(
                 "Moodle does not call it late, but it counts as {}: are `due` and `time-zone` \
@@ -193,11 +207,14 @@ impl Rules {
                 why.unwrap_or_default()
             );
             let key = format!("unmarked {}", days.unwrap_or_default());
-            all.push(Doubt::new(Topic::Late, &key, text, "the penalty stands"));
+            all.push(Doubt::new(Topic::Late, &key, text, "keep the late penalty"));
         } else if days == Some(0) && remarks.is_late {
             let text =
                 "Moodle calls it late, but it counts as on time: are `due` and `time-zone` right?";
-            all.push(Doubt::new(Topic::Late, "overdue", text, "it was on time").only_if(has_cost));
+            all.push(
+                Doubt::new(Topic::Late, "overdue", text, "grade the submission as on time")
+                    .only_if(has_cost),
+            );
         }
         all
     }
@@ -229,9 +246,9 @@ impl Rules {
             );
             let time = platforms.time.map(|time| time.to_string()).unwrap_or_default();
             let key = format!("two times {time} {}", platforms.is_marked_late == Some(true));
-            all.extend(
-                differs.then(|| Doubt::new(Topic::Late, &key, text, "the list's time counts")),
-            );
+            all.extend(differs.then(|| {
+                Doubt::new(Topic::Late, &key, text, "use the submission time from the class list")
+            }));
         }
         // An extension is meant to overrule the class's due time, unless it is the earlier one.
         let listed_due = listed_due.filter(|due| *due != late.due && exception.due.is_some());
@@ -246,7 +263,12 @@ impl Rules {
                     time::shown(due)
                 );
                 let key = format!("two dues {} {}", own.timestamp(), due.timestamp());
-                all.push(Doubt::new(Topic::Late, &key, text, "the first due time counts"));
+                all.push(Doubt::new(
+                    Topic::Late,
+                    &key,
+                    text,
+                    "use the first of these two deadlines",
+                ));
             }
         }
         all

@@ -124,7 +124,7 @@ impl<F: Finder> Chooser<'_, F> {
         let line = &lines[self.ask_which(entry, &lines, earlier)];
         match &line.which {
             Chosen::Head if has_changes => {
-                let note = "its files have changes that are not committed, and not graded";
+                let note = "the repository has uncommitted changes, which are not graded";
                 for version in &mut versions {
                     version.handed_in.notes.push(note.to_owned());
                 }
@@ -136,7 +136,7 @@ impl<F: Finder> Chooser<'_, F> {
                 Ok(Vec::new())
             }
             Chosen::Branch { name, .. } => {
-                entry.handed_in.notes.push(format!("of the {} {name}", self.kind(name)));
+                entry.handed_in.notes.push(format!("from the {} `{name}`", self.kind(name)));
                 entry.handed_in.branch = Some(name.clone());
                 self.versions(entry, line.tip)
             }

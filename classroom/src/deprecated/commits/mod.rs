@@ -104,11 +104,17 @@ pub(crate) fn of_entry<F: Finder>(
             chooser.choose(entry, graded, scheme).map(Some)
         }
         Err(error) if is_timed => Err(Error::Machine {
-            what: format!("cannot read the repository of {}", entry.id),
-            why: format!("{error}; git finds the last commit before the due time; install it"),
+            what: format!("cannot read the repository of student `{}`", entry.id),
+            why: format!(
+                "{error}. Git is needed to find the last commit before the deadline. Check that \
+                 git is installed"
+            ),
         }),
         Err(_) => {
-            entry.handed_in.notes.push("without git, its branches were not looked at".to_owned());
+            entry.handed_in.notes.push(
+                "the repository's branches were not checked, because git could not be run"
+                    .to_owned(),
+            );
             Ok(Some(entry))
         }
     }
@@ -160,7 +166,7 @@ impl<F: Finder> Chooser<'_, F> {
     ) -> Result<Entry<F::Package>> {
         let Some(head) = self.history.head else {
             if self.is_timed {
-                let note = "its repository has no commit that can be read";
+                let note = "the repository has no readable commit";
                 entry.handed_in.notes.push(note.to_owned());
                 self.ask(&mut entry, Gap::Commits);
             }
@@ -219,19 +225,19 @@ impl<F: Finder> Chooser<'_, F> {
             Gap::Commits => (
                 "",
                 "Its repository has no commit that can be read: can you clone it again?".into(),
-                "its files count, as on time",
+                "grade the files in the working tree as on time",
             ),
             Gap::History(tip) => (
                 &*tip.id,
                 "The clone lacks the history before the due time: can you run `git fetch \
                  --unshallow` in it?"
                     .into(),
-                "the commits that it has count",
+                "use only the commits that the clone contains",
             ),
             Gap::Files(why) => (
                 "",
                 format!("Its {why}: can you clone it again, whole and without a filter?"),
-                "let the score stand",
+                "keep the current score",
             ),
         };
         let answers = self.asker.answers;
@@ -312,7 +318,7 @@ impl<F: Finder> Chooser<'_, F> {
             places.push(tip);
         } else if !places.contains(&tip) {
             notes
-                .push(format!("commit {} is too late to give any points", short(&commits[tip].id)));
+                .push(format!("commit {} is too late to earn any points", short(&commits[tip].id)));
         }
         let mut own = commits.iter().zip(self.history.ancestors(tip)).filter(|it| it.1);
         let is_cut = |(it, _): (&Commit, bool)| it.parents.is_empty() && self.cost(&entry.id, it).1;

@@ -184,25 +184,29 @@ impl<F: Finder> Chooser<'_, F> {
     fn question(&self, lines: &[Line], kept: usize, gone: Option<&str>) -> Question {
         let text = match (gone, &lines[kept].which) {
             (Some(""), _) => {
-                "The files that you chose have changed: what counts now? To keep their \
-                              grade, give `points` in the exceptions."
+                "The uncommitted files that you chose for grading have changed. Which version \
+                 should be graded now? To keep the earlier grade, set `points` in the exceptions \
+                 file."
                     .to_owned()
             }
             (Some(name), _) => format!(
-                "The branch {name}, which you chose, is gone: what counts now? To keep its grade, \
-                 give `points` in the exceptions."
+                "The branch `{name}`, which you chose for grading, no longer exists. Which version \
+                 should be graded now? To keep the earlier grade, set `points` in the exceptions \
+                 file."
             ),
             (None, Chosen::Head) if lines.len() == 2 && lines[1].which == Chosen::Files => {
-                "Its files have changes that are not committed: do the commits count, or the files?"
+                "The repository has uncommitted changes. Should the commits or the uncommitted \
+                 files be graded?"
                     .to_owned()
             }
             (None, Chosen::Head) => {
-                "Another branch or a tag has other work than is checked out: which counts?"
+                "Another branch or tag contains different work from the checked-out branch. Which \
+                 version should be graded?"
                     .to_owned()
             }
-            (None, _) => {
-                "It has new work since you chose what counts: which counts now?".to_owned()
-            }
+            (None, _) => "The repository has new work since you chose which version to grade. \
+                          Which version should be graded now?"
+                .to_owned(),
         };
         let mut keys: Vec<String> = lines.iter().map(|line| line.keys.concat()).collect();
         keys[1..].sort();
@@ -217,14 +221,16 @@ impl<F: Finder> Chooser<'_, F> {
             let time = self.history.commits[line.counting.1].time;
             let date = time::shown(&time.to_zoned(self.intake.calendar.zone.clone()));
             match &line.which {
-                Chosen::Head => format!("the branch that is checked out, of {date}"),
-                Chosen::Files => "the files that are not committed, as on time".to_owned(),
-                Chosen::Branch { name, .. } => format!("the {} {name}, of {date}", self.kind(name)),
+                Chosen::Head => format!("the checked-out branch (committed {date})"),
+                Chosen::Files => "the uncommitted files, treated as on time".to_owned(),
+                Chosen::Branch { name, .. } => {
+                    format!("the {} `{name}` (committed {date})", self.kind(name))
+                }
             }
         };
         let others = lines.iter().enumerate().filter(|(at, _)| *at != kept);
         let others = others.map(|(_, it)| answer(&it.choice, &format!("grade {}", words(it))));
-        let keep = answer(ACCEPT, &format!("keep {}", words(&lines[kept])));
+        let keep = answer(ACCEPT, &format!("keep grading {}", words(&lines[kept])));
         asked.answers = others.chain([keep]).collect();
         asked.files.push(self.places.0.to_string_lossy().into_owned());
         asked

@@ -35,12 +35,14 @@ pub(super) fn ask_about_rebase<S>(
         own.filter(|it| it.authored < it.time && is_late(it.time) && !is_late(it.authored));
     let Some(commit) = rebased.next() else { return };
     let text = format!(
-        "Commit {} was written on time, and rebased or amended later: which time counts?",
+        "Commit {} was written before the deadline, but was rebased or amended after the deadline. \
+         Which time should be used as the submission time?",
         short(&commit.id)
     );
     let facts = [&*entry.id, &format!("Commit {} {REBASED}", short(&commit.id))];
-    let mut asked = doubt(Topic::Commit, &facts, &text, "when it was last changed");
-    asked.answers.insert(0, answer(WRITTEN, "when it was written"));
+    let mut asked =
+        doubt(Topic::Commit, &facts, &text, "use the time when the commit was last changed");
+    asked.answers.insert(0, answer(WRITTEN, "use the time when the commit was first written"));
     let written = Alternative::new(&asked, WRITTEN, Standing::Rival).at(commit.authored);
     entry.alternatives.all.push(written);
     if asker.settle(asked, &mut entry.questions).as_deref() == Some(WRITTEN) {
@@ -71,17 +73,24 @@ pub(super) fn keep_penalty<S>(
     if rules.adjustment(&entry.id, &handed_in).days_late == Some(0) {
         return;
     }
-    let text = "Its history was rewritten after a late commit was graded: which time counts?";
+    let text = "The repository's history was rewritten after a late commit had been graded. Which \
+                time should be used as the submission time?";
     let facts = [&*entry.id, &floor.to_string(), REWRITTEN];
-    let mut asked = doubt(Topic::Commit, &facts, text, "that of the late commit, or a later one");
-    asked.answers.insert(0, answer(WRITTEN, "those that the commits have now"));
+    let mut asked = doubt(
+        Topic::Commit,
+        &facts,
+        text,
+        "use the time of the late commit, or a later time if the new commits are later",
+    );
+    asked.answers.insert(0, answer(WRITTEN, "use the times that the commits have now"));
     entry.alternatives.all.push(Alternative::new(&asked, WRITTEN, Standing::Rival));
     if asker.settle(asked, &mut entry.questions).as_deref() != Some(WRITTEN) {
         for commit in &mut history.commits {
             commit.time = commit.time.max(floor);
         }
         entry.handed_in.not_before = Some(floor);
-        let note = "its history was rewritten after a late commit was graded, whose time stands";
+        let note = "the Git history was rewritten after a late commit was graded, so the late \
+                    commit's time still applies";
         entry.handed_in.notes.push(note.to_owned());
     }
 }

@@ -144,8 +144,9 @@ impl Repairs {
             let id = &grade.row;
             let original = context.original_work(grade).ok_or_else(|| {
                 Stop::usage(format!(
-                    "--repair: {id} has no upload; add the files to the download, or give `points` \
-                     in the exceptions"
+                    "cannot use `--repair`, because student `{id}` has no upload. Add the \
+                     student's files to the download, or set the grade in the column `points` of \
+                     the exceptions file"
                 ))
             })?;
             let Counted { handed_in, work, .. } = original.counted;
@@ -154,24 +155,28 @@ impl Repairs {
                     if handed_in.repaired.is_empty() && repair.upload != work.digest =>
                 {
                     return Err(Stop::usage(format!(
-                        "--repair: {} is a repair of earlier work of {id}; delete it or move it \
-                         away to repair the new work",
+                        "cannot use `--repair`, because `{}` contains your repair of an earlier \
+                         submission of student `{id}`. To repair the new submission, delete or \
+                         move that folder first",
                         folder.display()
                     )));
                 }
-                Some((folder, _)) => format!("{id} has a repair already, in {}", folder.display()),
+                Some((folder, _)) => format!(
+                    "submission `{id}` already has a repair, which you can edit in `{}`",
+                    folder.display()
+                ),
                 None => {
                     let folder = self.write(&folder_name(id), &context.read_files(&original))?;
                     self.insert(folder_name(id), context.new_repair(&original, &folder));
                     self.save(context.ledger)?;
-                    format!("the work of {id} was copied to {}", folder.display())
+                    format!("copied submission `{id}` to `{}`", folder.display())
                 }
             };
             Screen::Stdout.print(&format!("{line}\n"))?;
         }
         Screen::Stdout.print(
-            "Edit the files there, and run this command again without --repair.\n\
-             To withdraw a repair, delete its folder.\n",
+            "Edit the files in the repair folder, then run this command again without `--repair`.\n\
+             To undo a repair, delete its folder.\n",
         )
     }
 
@@ -189,7 +194,8 @@ impl Repairs {
                 has_new = true;
             } else {
                 terminal::warn(&format!(
-                    "{} is not used, since no upload has that id; begin a repair with --repair ID",
+                    "the repair folder `{}` is ignored, because its name is not the ID of an \
+                     upload. To start a repair, add `--repair ID` to your command",
                     self.folder(&name).display()
                 ));
             }
@@ -244,7 +250,8 @@ impl Repairs {
             has_new = true;
             remaining_paths.retain(|path| !used_paths.contains(&path));
             terminal::warn(&format!(
-                "the unpacked work of {id} was edited; that is now a repair, so edit it in {}",
+                "the unpacked files of submission `{id}` were edited, so `grader` saved the edited \
+                 files as a repair. Make any further changes in `{}`",
                 folder.display()
             ));
         }
@@ -252,8 +259,9 @@ impl Repairs {
             remarks::listed(&remaining_paths.iter().map(String::as_str).collect::<Vec<_>>())
         {
             terminal::warn(&format!(
-                "the edit of {} in {} does not count, and is kept in {}; a repair belongs in the \
-                 folder that --repair ID names",
+                "the changes to {} in `{}` are not graded. The edited files were saved in `{}`. To \
+                 change a submission, add `--repair ID` to your command, and edit the files in the \
+                 folder that the command prints",
                 harmless::line(&paths),
                 edit.folder.display(),
                 edit.kept.display()

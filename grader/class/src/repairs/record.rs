@@ -32,12 +32,15 @@ impl Repairs {
                 &hashes(&recorder.out_folder.join(REPAIRS_FOLDER).join(name)),
             );
             let Some(account) = account_of(repair, members, ledger) else {
-                unused.push((name.clone(), "no row is left for it"));
+                unused.push((
+                    name.clone(),
+                    "the repair belongs to no student who is still in the class",
+                ));
                 continue;
             };
             repair.account.clone_from(&account);
             if changed.is_empty() {
-                unused.push((name.clone(), "no file was changed"));
+                unused.push((name.clone(), "none of the repair's files has been edited"));
                 continue;
             }
             let settles = repair.settles.iter().cloned().collect();
@@ -70,7 +73,7 @@ impl Repairs {
         for (name, reason) in unused {
             if self.warned_names.insert(name.clone()) {
                 terminal::warn(&format!(
-                    "the repair in {} does not count: {reason}",
+                    "the repair in `{}` is not graded, because {reason}",
                     self.folder(&name).display()
                 ));
             }

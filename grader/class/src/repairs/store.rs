@@ -85,7 +85,7 @@ impl Repairs {
             let folder = repairs_folder.join(name);
             if !folder.is_dir() {
                 terminal::warn(&format!(
-                    "{} is gone, so that repair is withdrawn",
+                    "the repair folder `{}` no longer exists, so that repair is no longer used",
                     folder.display()
                 ));
             }
@@ -97,8 +97,9 @@ impl Repairs {
     fn read(out: &Path) -> Result<Self> {
         let stored: RepairsFile =
             stored::read(&out.join(REPAIRS_FILE), SCHEMA).map_err(|error| {
-                let remedy = "restore it, or remove it to let each repair rest on today's upload";
-                Stop::usage(format!("cannot read {error}; {remedy}"))
+                let remedy = "Restore the file, or delete it. If you delete the file, `grader` \
+                              assumes that each repair is based on the student's current upload";
+                Stop::usage(format!("cannot read {error}. {remedy}"))
             })?;
         Ok(Self {
             out_folder: files::absolute(out),
@@ -148,13 +149,18 @@ impl Repairs {
             .and_then(|()| remove(&folder))
             .and_then(|()| fs::rename(temp_folder, &folder));
         rename_result.map_err(|error| {
-            Stop::new(WRITE_FAILED, format!("cannot write to {}: {error}", folder.display()))
+            Stop::new(
+                WRITE_FAILED,
+                format!("cannot write the repair folder `{}`: {error}", folder.display()),
+            )
         })?;
         // Do not warn about the `toolkit` symlink, because every Rust starter contains it and the
         // grader does not need it.
         for (path, reason) in files.left_out.iter().filter(|(path, _)| !path.ends_with("toolkit")) {
             let (folder, path) = (folder.display(), harmless::line(&path.to_string_lossy()));
-            terminal::warn(&format!("{folder} lacks `{path}`, which {reason}"));
+            terminal::warn(&format!(
+                "`{path}` was not copied to the repair folder `{folder}`, because the file {reason}"
+            ));
         }
         Ok(folder)
     }
@@ -182,7 +188,8 @@ impl Repairs {
             }
             if local_state.is_some_and(|state| !other.current.states.contains(&state)) {
                 terminal::warn(&format!(
-                    "{} is not taken over, because {} has other edits; delete one of them",
+                    "the repair in `{}` was not imported, because the repair in `{}` has different \
+                     edits. Delete the repair folder that you do not want",
                     other.folder(&name).display(),
                     self.folder(&name).display()
                 ));

@@ -7,39 +7,39 @@ use crate::suggest::hint;
 
 /// Popular crates that are not allowed, each group with its recommended replacement.
 const REPLACEMENTS: &[(&[&str], &str)] = &[
-    (&["log", "slog"], "`tracing`, which has the same macros"),
+    (&["log", "slog"], "the crate `tracing`, which has the same logging macros"),
     (
         &["env_logger", "pretty_env_logger", "simple_logger", "simplelog", "tracing-subscriber"],
-        "`tracing` alone: the grader shows its lines",
+        "the crate `tracing` without a logger, because the grader itself prints the log messages",
     ),
     (
         &["bincode", "bitcode", "borsh", "ciborium", "prost", "rmp-serde", "serde_cbor"],
         "`postcard`",
     ),
-    (&["serde_derive"], "`serde` with its feature `derive`"),
+    (&["serde_derive"], "the crate `serde` with the feature `derive`"),
     (&["async-std", "futures", "rayon", "smol", "threadpool", "tokio"], "`labrt::thread`"),
     (&["async-channel", "crossbeam", "flume"], "`labrt::channel`"),
     (&["crossbeam-utils", "dashmap", "spin"], "`labrt::sync`"),
     (&["chrono", "jiff", "time"], "`labrt::time`"),
     (&["fastrand", "getrandom", "nanoid", "uuid"], "`labrt::rand::rng()`"),
     (&["lazy_static", "once_cell"], "`std::sync::LazyLock`"),
-    (&["ahash", "fnv", "fxhash", "rustc-hash"], "`hashbrown` or `indexmap`"),
-    (&["color-eyre", "eyre", "failure", "snafu"], "`anyhow` or `thiserror`"),
+    (&["ahash", "fnv", "fxhash", "rustc-hash"], "the crate `hashbrown` or `indexmap`"),
+    (&["color-eyre", "eyre", "failure", "snafu"], "the crate `anyhow` or `thiserror`"),
 ];
 
 /// Returns the error message for a dependency on `package`, which is not in the `allowed` list.
 pub(super) fn rejection_message(package: &str, allowed: &[&str]) -> String {
     let replacement = REPLACEMENTS.iter().find(|(crates, _)| crates.contains(&package));
     let remedy = if let Some((_, alternative)) = replacement {
-        format!("; run `cargo remove {package}` and use {alternative}")
+        format!(". Run `cargo remove {package}`. As a replacement, use {alternative}")
     } else {
         format!(
-            "{}; it may depend on {}",
+            "{}. The allowed crates are: {}",
             hint(package, allowed.iter().copied()),
             allowed.join(", ")
         )
     };
-    format!("a submission may not depend on `{package}`{remedy}")
+    format!("a submission may not depend on the crate `{package}`{remedy}")
 }
 
 /// Checks that the allowed crate satisfies `dependency`. `version` and `features` describe how the
@@ -54,17 +54,20 @@ pub(super) fn check(
 ) -> Result<(), String> {
     let Dependency { name, package, .. } = dependency;
     if let Some(origin) = dependency.origin {
-        return Err(format!("`{package}` must come from the public registry; remove `{origin}`"));
+        return Err(format!(
+            "the dependency `{package}` must come from crates.io. Remove the key `{origin}` from \
+             this dependency"
+        ));
     }
     if let Some(versions) = &dependency.version_req {
         let requirement = VersionReq::parse(versions)
-            .map_err(|error| format!("`{versions}` is not a version: {error}"))?;
+            .map_err(|error| format!("`{versions}` is not a valid version requirement: {error}"))?;
         if !is_compatible(requirement, version) {
             let is_renamed = *name != package.replace('-', "_");
             let rename = if is_renamed { format!(" --rename {name}") } else { String::new() };
             return Err(format!(
-                "`{package}` is available in version {version}, which does not match \
-                 `{versions}`; run `cargo add {package}@{version}{rename}`"
+                "the grader provides version {version} of the crate `{package}`, but Cargo.toml \
+                 requires `{versions}`. Run `cargo add {package}@{version}{rename}`"
             ));
         }
     }
@@ -74,8 +77,8 @@ pub(super) fn check(
     };
     let available = if features.is_empty() { "none".to_owned() } else { features.join(", ") };
     Err(format!(
-        "`{package}` is available without its feature `{feature}`, so remove that; it has \
-         {available}"
+        "the grader does not provide the feature `{feature}` of the crate `{package}`. Remove this \
+         feature from Cargo.toml. Available features: {available}"
     ))
 }
 

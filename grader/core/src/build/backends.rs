@@ -188,6 +188,10 @@ impl Buildable for Package {
             Ok(_) => self.hash(hash),
         }
     }
+
+    fn is_rejected(&self) -> bool {
+        Sources::read(&self.path).is_err()
+    }
 }
 
 impl Build<Package> for RustBuilder<'_> {

@@ -149,10 +149,11 @@ pub(super) fn build_command(
         advice: &|| None,
     };
     let to_error =
-        |reason| Stop::new(SETUP, format!("the toolkit's `{name}` does not build: {reason}"));
+        |reason| Stop::new(SETUP, format!("cannot build the toolkit's command `{name}`: {reason}"));
     let built = request.run(interrupt, to_error)?;
     let executable = built.executable(name).map(Path::to_owned);
-    executable.ok_or_else(|| to_error("cargo built no executable".to_owned()))
+    executable
+        .ok_or_else(|| to_error("cargo finished, but did not produce an executable".to_owned()))
 }
 
 /// The parameters of one `cargo build` call.
@@ -226,7 +227,7 @@ impl BuildRequest<'_> {
         let minutes =
             plural(estimate_wall_time(self.estimated_cpu_time).as_secs().div_ceil(60), "minute");
         let mut activity =
-            Activity::new(format!("building {} (up to {minutes})", self.description));
+            Activity::new(format!("building {} (may take up to {minutes})", self.description));
         let mut advice = Some(self.advice);
         let mut output = CargoOutput::default();
         let end = process::run(&mut self.command(), interrupt, None, |line| match line {
@@ -364,7 +365,11 @@ impl CargoOutput {
                 self.stderr_lines.iter().find_map(|line| line.strip_prefix("error: "));
             cargo_error.map(str::to_owned)
         });
-        (first_error.unwrap_or_else(|| "cargo failed without a message".to_owned()), details)
+        (
+            first_error
+                .unwrap_or_else(|| "cargo failed, but did not print an error message".to_owned()),
+            details,
+        )
     }
 }
 

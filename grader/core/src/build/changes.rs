@@ -51,7 +51,7 @@ pub(super) fn apply(
                 for (name, value) in limits {
                     if !known_limits.contains(&&**name) {
                         return Err(Stop::of_course(format!(
-                            "{FILE_NAME}: `{id}` has no limit `{}`{}; it has {}",
+                            "{FILE_NAME}: `{id}` has no limit named `{}`{}. Available limits: {}",
                             name.escape_debug(),
                             hint(name, known_limits.iter().copied()),
                             if known_limits.is_empty() {
@@ -87,8 +87,9 @@ fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
         let suggestion = hint(name, known_ids());
         if !suggestion.is_empty() || !has_raft {
             terminal::warn(&format!(
-                "{FILE_NAME}: there is no suite `{name}`{suggestion}, so its scenarios form a new \
-                 suite for Raft; if you mean that, add the line [suites.{name}]"
+                "{FILE_NAME}: there is no suite `{name}`{suggestion}. The grader creates `{name}` \
+                 as a new suite of Raft scenario tests. If you want this new suite, add the line \
+                 `[suites.{name}]` to remove this warning"
             ));
         }
     }
@@ -107,13 +108,15 @@ fn scenario_suites(settings: &BuildSettings) -> BTreeSet<&str> {
 pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     if let Some(id) = catalogue.without_run.first() {
         return Err(Stop::of_course(format!(
-            "the test `{id}` in `labs` has no `run`, so it cannot fail; name its function"
+            "the course's test `{id}` (from the setting `labs`) does not set the field `run`, so \
+             the test can never fail. Set `run` to the test's function"
         )));
     }
     let mut suites = catalogue.suites.iter().filter(|suite| suite.kind == SuiteKind::Runs);
     if let Some(suite) = suites.find(|suite| suite.needs.is_none() && suite.id != NETWORK_SUITE) {
         return Err(Stop::of_course(format!(
-            "the suite `{}` in `labs` has no `needs`; name the kind of the contract that it tests",
+            "the course's suite `{}` (from the setting `labs`) does not set the field `needs`. Set \
+             `needs` to the `KIND` constant of the `Contract` that the suite tests",
             suite.id
         )));
     }
@@ -123,7 +126,8 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
         catalogue.suites.iter().map(|suite| &suite.id).chain(tests).find(|id| !seen_ids.insert(*id))
     {
         return Err(Stop::of_course(format!(
-            "a crate in `labs` has `{id}`, which is taken; rename it"
+            "a crate in the setting `labs` defines a suite or test with the ID `{id}`, but this ID \
+             is already in use. Choose a different ID"
         )));
     }
     let kinds: Vec<&str> =
@@ -144,7 +148,8 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
         for (key, names, valid_names) in references {
             if let Some(name) = names.iter().find(|name| !valid_names.contains(&name.as_str())) {
                 return Err(Stop::of_course(format!(
-                    "{}: `{key}` has `{}`, which its suite does not{}; name the `{}` of a suite",
+                    "{0}: the key `{key}` contains `{1}`{2}, but no suite has this value in its \
+                     `{3}` field. Use the `{3}` value of an existing suite",
                     folder.join(lab::LAB_FILE).display(),
                     name.escape_debug(),
                     hint(name, valid_names.iter().copied()),
@@ -167,7 +172,9 @@ fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     for suite in &catalogue.suites {
         if let Some(kind) = suite.needs.as_deref().filter(|kind| !is_known(kind)) {
             return Err(Stop::of_course(format!(
-                "the suite `{}` in `labs` needs `{}`, which no {} has in `contracts`{}",
+                "the course's suite `{0}` (from the setting `labs`) sets `needs` to `{1}`{3}, but \
+                 no {2} lists this value in `contracts`. Correct `needs`, or add the value to \
+                 `contracts`",
                 suite.id,
                 kind.escape_debug(),
                 lab::LAB_FILE,
@@ -180,11 +187,18 @@ fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
 
 /// Returns the usage error for a scenario in the settings that cannot be used as the test `id`.
 pub(super) fn scenario_error(id: &str, reason: &str) -> Stop {
-    Stop::usage(format!("[tests.{id:?}] has a scenario, but {reason}"))
+    Stop::usage(format!("cannot use the scenario in [tests.{id:?}]: {reason}"))
 }
 
 fn unsupported_suite_error(id: &str, suite: &SuiteInfo) -> Stop {
-    scenario_error(id, &format!("`{}` cannot play one; name another suite, or a new one", suite.id))
+    scenario_error(
+        id,
+        &format!(
+            "the suite `{}` cannot run scenarios. Begin the test's ID with the name of a different \
+             suite, or of a new suite",
+            suite.id
+        ),
+    )
 }
 
 /// Adds the scenario test `id` to its suite and returns that suite. If the suite does not exist, it
@@ -199,7 +213,8 @@ pub(super) fn add_scenario_test<'a>(
     else {
         return Err(scenario_error(
             id,
-            "no id like `part2/lost-leader`; use a to z, digits and hyphens",
+            "the test's ID must have the form `SUITE/TEST`, such as `part2/lost-leader`. Both \
+             names may contain only the letters a to z, digits and hyphens",
         ));
     };
     let TestChange { description, is_from_submission: is_own, .. } = &settings.changes[id];
@@ -220,10 +235,14 @@ pub(super) fn add_scenario_test<'a>(
         return Err(unsupported_suite_error(id, suite));
     }
     if suite.tests.iter().any(|test| test.id == id) {
-        return Err(scenario_error(id, "there is a test of that id already; take another"));
+        return Err(scenario_error(
+            id,
+            "a test with this ID already exists. Choose a different ID",
+        ));
     }
-    let description =
-        description.clone().unwrap_or_else(|| format!("A scenario of the {author}'s"));
+    let description = description
+        .clone()
+        .unwrap_or_else(|| format!("Runs a scenario that the {author} defines in its settings"));
     let (id, course_name, steps) = (id.to_owned(), String::new(), Vec::new());
     let limits = Limits::default();
     suite.tests.push(TestInfo {

@@ -49,8 +49,9 @@ pub fn find(toolkit: &Toolkit) -> Result<Compiler> {
         let default_compiler = query_toolchain(toolkit, None)?;
         WARNED.call_once(|| {
             terminal::warn(&format!(
-                "{TOOLCHAIN_FILE} names Rust {version}, which is not installed, so another is \
-                 used; type `rustup toolchain install {version}`"
+                "{TOOLCHAIN_FILE} specifies Rust {version}, but this version is not installed. The \
+                 grader uses a different Rust version instead. To install Rust {version}, run \
+                 `rustup toolchain install {version}`"
             ));
         });
         Ok(default_compiler)
@@ -92,11 +93,15 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
     let sysroot = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     if !output.status.success() || sysroot.is_empty() {
         let stderr = String::from_utf8_lossy(&output.stderr);
-        return Err(to_error(format!("it ended with {}: {}", output.status, stderr.trim())));
+        return Err(to_error(format!(
+            "`rustc --print sysroot` failed ({}): {}",
+            output.status,
+            stderr.trim()
+        )));
     }
     if !Path::new(&sysroot).join("bin/rustc").is_file() {
         return Err(to_error(format!(
-            "it did not name a toolchain: {}",
+            "`rustc --print sysroot` printed `{}`, which is not the folder of a Rust toolchain",
             cut(&harmless::line(&sysroot))
         )));
     }

@@ -115,7 +115,8 @@ pub(super) fn build(
         origins.collect::<Vec<_>>().join("\n"),
         labs.join(", ")
     );
-    let error = "a crate of tests in `labs` has no `pub const LAB: labkit::Lab`; add one";
+    let error = "a test crate in the setting `labs` does not export `pub const LAB: labkit::Lab`. \
+                 Add this constant to the crate";
     let harness =
         builder.build(&CompileUnit::generated(MAIN_LIBRARY, &source, dependencies, error))?;
     let files = builder.built_files.clone();
@@ -124,7 +125,7 @@ pub(super) fn build(
                   course::main(|| contracts::Submission::new(\"none\"))\n}\n";
     let dependencies =
         vec![builder.library("contracts"), (MAIN_LIBRARY.to_owned(), harness.clone())];
-    let error = "the course's judge does not link";
+    let error = "cannot link the test program with the course's crates from the setting `labs`";
     let judge = builder.build(&CompileUnit::generated(JUDGE_CRATE, source, dependencies, error))?;
     Ok(BuiltCourse { apis, files, harness, judge })
 }
@@ -134,7 +135,10 @@ pub(super) fn build(
 pub(super) fn tests_by_crate(judge: &Path) -> Result<BTreeMap<String, Vec<String>>> {
     let output = Command::new(judge).arg(LIST_ORIGINS).output().map_err(build_io_error)?;
     if !output.status.success() {
-        return Err(machine::fault("cannot list the course's tests", output.status));
+        return Err(machine::fault(
+            "the test program failed while listing the course's tests",
+            output.status,
+        ));
     }
     let mut tests = BTreeMap::<String, Vec<String>>::new();
     let text = String::from_utf8_lossy(&output.stdout);
@@ -224,7 +228,8 @@ impl Builder<'_> {
             || [MAIN_LIBRARY, JUDGE_CRATE].contains(&&*name)
         {
             return Err(manifest_error(format!(
-                "there is a crate `{}` already; rename this one",
+                "a crate named `{}` already exists. Choose a different package name in this \
+                 Cargo.toml",
                 course_crate.name
             )));
         }
@@ -235,13 +240,19 @@ impl Builder<'_> {
         for dependency in &manifest.dependencies {
             let package = &dependency.package;
             let missing_message = || {
-                format!("`{package}` is in none of `labs`; add it there or to [build.dependencies]")
+                format!(
+                    "the dependency `{package}` is not available. In grader.toml, list the \
+                     dependency's folder in `labs` before this crate, or add the dependency to \
+                     [build.dependencies]"
+                )
             };
             let library =
                 libraries.get(package).ok_or_else(|| manifest_error(missing_message()))?;
             if course_crate.is_api && only_for_suites.contains(package) {
                 return Err(manifest_error(format!(
-                    "submissions do not have `{package}`; move its use to suite/"
+                    "submissions use this crate, so it may not depend on `{package}`, which is \
+                     available only to test suites. Move the code that uses `{package}` to the \
+                     lab's `suite/` folder"
                 )));
             }
             dependencies.push((dependency.name.clone(), library.clone()));
@@ -263,7 +274,7 @@ impl Builder<'_> {
         arguments.push(Path::new(".").join(&manifest.library).into());
         let files = course::read_files(&course_crate.folder).map_err(Stop::usage)?;
         let error = format!(
-            "`{}` in `labs` cannot be built from {}",
+            "cannot compile the course's crate `{}` in `{}` (from the setting `labs`)",
             course_crate.name,
             course_crate.folder.display()
         );

@@ -25,8 +25,8 @@ pub(crate) fn check_explorer(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
     let kind = &lab.contracts[0];
     match (&lab.folder, &catalogue.explorers) {
         (Some(folder), Some(kinds)) if !kinds.contains(kind) => Err(Stop::of_course(format!(
-            "{} has `explore-servers`, but its suite's `LAB` has no `explorer` that needs \
-             `{kind}`; add one",
+            "`{}` sets `explore-servers`, but the `LAB` constant of the lab's suite has no \
+             `explorer` whose `needs` is `{kind}`. Add such an `explorer` to `LAB`",
             folder.join(LAB_FILE).display()
         ))),
         _ => Ok(()),
@@ -44,9 +44,10 @@ pub fn check_explorable(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
         && let Some(folder) = implemented_labs.find_map(|candidate| candidate.folder.as_ref())
     {
         let file = folder.join(LAB_FILE);
-        let reason = "has no `explore-servers`; add the sizes of its clusters, and an `explorer` \
-                   to its suite's `LAB`";
-        return Err(Stop::new(NO_TESTS, format!("{} {reason}", file.display())));
+        let reason = "does not set `explore-servers`, so the lab cannot be tested with random \
+                      scenarios. Set `explore-servers` to the cluster sizes, such as `[3, 5]`. \
+                      Also add an `explorer` to the `LAB` constant of the lab's suite";
+        return Err(Stop::new(NO_TESTS, format!("`{}` {reason}", file.display())));
     }
     check_explorer(lab, catalogue)
 }
@@ -59,15 +60,16 @@ pub(super) fn suite_for_lab(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
     let test = TestInfo {
         id: TEST_ID.to_owned(),
         course_name: String::new(),
-        description: "Stays correct and makes progress, whatever happens to servers and messages"
-            .to_owned(),
+        description:
+            "The servers stay correct and make progress under random server and network faults"
+                .to_owned(),
         steps: Vec::new(),
         points: 1,
         limits: Limits::default(),
     };
     SuiteInfo {
         id: SUITE_ID.to_owned(),
-        title: format!("{name} in scenarios that are drawn"),
+        title: format!("{name} in randomly generated scenarios"),
         course: "the toolkit".to_owned(),
         budget_s: BUDGET_S,
         together: None,

@@ -123,6 +123,12 @@ pub(super) fn write_package(
         Ok(file)
     };
     write().map_err(|error| {
-        machine::fault(format_args!("cannot write the package in {}", folder.display()), error)
+        machine::fault(
+            format_args!(
+                "cannot write the generated package for the course's [build.dependencies] to `{}`",
+                folder.display()
+            ),
+            error,
+        )
     })
 }

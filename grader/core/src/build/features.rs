@@ -150,14 +150,15 @@ impl FeatureSelection {
         Ok(Self { features: is_subset.then_some(features), _lock: Some(list) })
     }
 
-    /// Returns a description of the build for progress messages, such as "the suites of raft, kv".
+    /// Returns a description of the build for progress messages, such as "the test suites for raft,
+    /// kv".
     pub(super) fn description(&self) -> String {
         let features = self.features.iter().flatten().cloned().collect();
         let labs: Vec<&str> = labs_in(Some(&features)).collect();
         if labs.is_empty() {
-            "the suites".to_owned()
+            "the test suites".to_owned()
         } else {
-            format!("the suites of {}", labs.join(", "))
+            format!("the test suites for {}", labs.join(", "))
         }
     }
 }
@@ -171,7 +172,9 @@ fn wait_for_lock(file: &File, interrupt: &Interrupt) -> io::Result<()> {
             result => return Ok(result?),
         }
         if activity.is_none() {
-            activity.insert(Activity::new("building the suites".to_owned())).waits(OTHER_BUILDS);
+            activity
+                .insert(Activity::new("building the test suites".to_owned()))
+                .waits(OTHER_BUILDS);
         }
         std::thread::sleep(Duration::from_millis(10));
     }
@@ -213,7 +216,7 @@ mod tests {
         let features = ["harness/raft", "harness/kv", "submission-deps/rand"].map(str::to_owned);
         let choice =
             FeatureSelection { features: Some(features.into()), ..FeatureSelection::default() };
-        assert_eq!(choice.description(), "the suites of raft, kv");
+        assert_eq!(choice.description(), "the test suites for raft, kv");
     }
 
     #[test]

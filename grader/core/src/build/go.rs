@@ -127,8 +127,10 @@ fn check_suite_name(id: &str, go_catalogue: &Catalogue) -> Result<()> {
         suite.id.ends_with(&format!("-{name}")) || suite.id.starts_with(&format!("{name}-"))
     });
     let Some(SuiteInfo { id: suite, .. }) = similar_suite.filter(|_| is_new) else { return Ok(()) };
-    let reason =
-        format!("a new suite `{name}` would hide `{suite}`; call the test `{suite}/{test}`");
+    let reason = format!(
+        "the test's ID would create a new suite `{name}`, but `{name}` is already a short name for \
+         the suite `{suite}`. Rename the test to `{suite}/{test}`"
+    );
     Err(changes::scenario_error(id, &reason))
 }
 
@@ -152,8 +154,8 @@ pub fn scenario_player<'a>(
 ) -> Result<&'a Harness> {
     let player = explorer(harness).ok_or_else(|| {
         Stop::usage(format!(
-            "`{}` is no Raft in MIT's layout, and no other lab in Go can play scenarios; name the \
-             Raft's folder, as in `-S src/raft`",
+            "the Go lab `{}` cannot run scenarios, because it is not a Raft with the same \
+             structure as MIT's Raft lab. Pass the folder of your Raft, for example `-S src/raft`",
             harness.catalogue.submission
         ))
     })?;

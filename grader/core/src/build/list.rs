@@ -106,9 +106,14 @@ impl ProgramKind {
     fn listing_error(self, program: &Path, reason: &str) -> Stop {
         let message = match self {
             Self::Judge | Self::Harness => {
-                format!("the harness {} did not list its tests: {reason}", program.display())
+                format!(
+                    "the test program `{}` failed to list its tests: {reason}",
+                    program.display()
+                )
             }
-            Self::Submission => format!("the submission does not say what it implements: {reason}"),
+            Self::Submission => {
+                format!("the submission failed to report which labs it implements: {reason}")
+            }
         };
         match self {
             Self::Judge => Stop::new(LISTING_FAILED, message),
@@ -132,7 +137,9 @@ fn query<T: DeserializeOwned>(
     interrupt: &Interrupt,
 ) -> Result<T> {
     let failed = |reason: String| kind.listing_error(program, &reason);
-    let job = sandbox.job().map_err(|error| machine::fault("cannot confine the harness", error))?;
+    let job = sandbox
+        .job()
+        .map_err(|error| machine::fault("cannot set up the sandbox for the test program", error))?;
     let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::of_system() });
     let (mut response, mut first_error_line, mut last_error_line) = (String::new(), None, None);
     let budget = Some(Budget::for_submission(TIMEOUT, None));
@@ -150,12 +157,18 @@ fn query<T: DeserializeOwned>(
         });
     children::end_orphans();
     if let Some(reason) = first_error_line.as_deref().and_then(|message| job.refusal(message)) {
-        return Err(machine::fault("cannot start the harness", reason));
+        return Err(machine::fault("cannot start the test program", reason));
     }
-    match end.map_err(|error| machine::fault("cannot start the harness", error))?.map_err(failed)? {
+    match end
+        .map_err(|error| machine::fault("cannot start the test program", error))?
+        .map_err(failed)?
+    {
         End::Interrupted => return Err(interrupt.stop()),
         End::TimedOut | End::Stopped => {
-            return Err(failed(format!("no answer within {} s", TIMEOUT.as_secs())));
+            return Err(failed(format!(
+                "the process did not respond within {} s",
+                TIMEOUT.as_secs()
+            )));
         }
         End::Exited(status) if !status.success() => {
             let message =
@@ -164,23 +177,25 @@ fn query<T: DeserializeOwned>(
                 // Use the message unchanged, because the submission's program already explains why
                 // it failed.
                 (ProgramKind::Submission, Some(message)) => message.to_owned(),
-                (_, None) => format!("it ended with {status}"),
-                (_, Some(message)) => format!("it ended with {status}: {message}"),
+                (_, None) => format!("the process failed ({status})"),
+                (_, Some(message)) => format!("the process failed ({status}): {message}"),
             }));
         }
         End::Exited(_) if response.trim().is_empty() => {
-            return Err(failed("its process ended before it answered".to_owned()));
+            return Err(failed("the process exited without printing a response".to_owned()));
         }
         End::Exited(_) => {}
     }
     let parse_error = |error: serde_json::Error| {
-        failed(harmless::line(&format!("its answer is not a catalogue: {error}")))
+        failed(harmless::line(&format!(
+            "the process printed a response that the grader cannot parse: {error}"
+        )))
     };
     let ProtocolVersion { protocol } = serde_json::from_str(&response).map_err(parse_error)?;
     if protocol != PROTOCOL {
         return Err(failed(format!(
-            "it speaks version {protocol} of the protocol, this grader version {PROTOCOL}; build \
-             both from one toolkit"
+            "the program uses protocol version {protocol}, but `grader` uses version {PROTOCOL}. \
+             Build both programs from the same version of the toolkit"
         )));
     }
     harmless::from_json(response.as_bytes(), &["sources"]).map_err(parse_error)

@@ -29,17 +29,17 @@ const FOREIGN_LOCKS: &[(&str, &str, &str)] = &[
 /// the first to change the value. Each entry has the function name and the name to show in
 /// messages.
 const LOCKING_ATOMIC_OPS: &[(&str, &str)] = &[
-    ("compare_exchange", "compare_exchange of an atomic"),
-    ("compare_exchange_weak", "compare_exchange_weak of an atomic"),
-    ("fetch_and", "fetch_and of an atomic"),
-    ("fetch_nand", "fetch_nand of an atomic"),
-    ("fetch_not", "fetch_not of an atomic"),
-    ("fetch_or", "fetch_or of an atomic"),
-    ("fetch_update", "fetch_update of an atomic"),
-    ("fetch_xor", "fetch_xor of an atomic"),
-    ("swap", "swap of an atomic"),
-    ("try_update", "try_update of an atomic"),
-    ("update", "update of an atomic"),
+    ("compare_exchange", "a call to `compare_exchange` on an atomic variable"),
+    ("compare_exchange_weak", "a call to `compare_exchange_weak` on an atomic variable"),
+    ("fetch_and", "a call to `fetch_and` on an atomic variable"),
+    ("fetch_nand", "a call to `fetch_nand` on an atomic variable"),
+    ("fetch_not", "a call to `fetch_not` on an atomic variable"),
+    ("fetch_or", "a call to `fetch_or` on an atomic variable"),
+    ("fetch_update", "a call to `fetch_update` on an atomic variable"),
+    ("fetch_xor", "a call to `fetch_xor` on an atomic variable"),
+    ("swap", "a call to `swap` on an atomic variable"),
+    ("try_update", "a call to `try_update` on an atomic variable"),
+    ("update", "a call to `update` on an atomic variable"),
 ];
 
 /// Packages and path prefixes whose internal locks are allowed. The runtime and the channels are
@@ -160,8 +160,8 @@ pub(super) fn find_in_solution(
     let lock_use = locks.into_values().min_by_key(|lock_use| lock_use.location.is_none())?;
     let std_name = lock_use.lock.strip_prefix("std::sync::").filter(|name| *name != "nonpoison");
     let replacement = std_name
-        .map_or_else(|| "the locks of labrt::sync".into(), |name| format!("labrt::sync::{name}"));
-    Some(format!("{lock_use}; use {replacement} instead"))
+        .map_or_else(|| "the locks in `labrt::sync`".into(), |name| format!("labrt::sync::{name}"));
+    Some(format!("{lock_use}. Use {replacement} instead"))
 }
 
 /// Returns the nearest reachable lock of the given `kind` for each function that can reach such a
@@ -214,7 +214,10 @@ impl CallGraph {
                 for is_submission in [false, true] {
                     let context = match classify_instruction(&frames, is_submission, kind) {
                         Ok(Caller { is_submission: true, location }) if locks_stream => {
-                            Err(LockUse { lock: "a lock of std::io", location })
+                            Err(LockUse {
+                                lock: "a lock on a standard stream of `std::io`",
+                                location,
+                            })
                         }
                         context => context,
                     };

@@ -94,11 +94,18 @@ const IGNORED_KEYS: &[&str] = &[
 
 /// Top-level tables and keys of a manifest that are rejected, each with the reason.
 const REJECTED_KEYS: &[(&str, &str)] = &[
-    ("build-dependencies", "build scripts are not run, so remove it"),
-    ("cargo-features", "a submission may not use unstable features of cargo"),
-    ("patch", "a submission may not replace packages; remove it"),
-    ("replace", "a submission may not replace packages; remove it"),
-    ("target", "dependencies must be the same on every platform; put them in [dependencies]"),
+    ("build-dependencies", "the grader does not run build scripts. Remove this section"),
+    (
+        "cargo-features",
+        "a submission may not use unstable features of cargo. Remove `cargo-features`",
+    ),
+    ("patch", "a submission may not override the source of a dependency. Remove this section"),
+    ("replace", "a submission may not override the source of a dependency. Remove this section"),
+    (
+        "target",
+        "a submission may not have platform-specific dependencies. Move these dependencies to \
+         [dependencies]",
+    ),
 ];
 
 const EDITIONS: &[&str] = &["2015", "2018", "2021", "2024"];
@@ -125,13 +132,16 @@ impl Reader<'_> {
         for (key, _) in table {
             let name = key.get_ref().as_ref();
             if let Some((_, reason)) = REJECTED_KEYS.iter().find(|(refused, _)| *refused == name) {
-                self.refuse(Some(&key.span()), format!("[{name}] is refused: {reason}"));
+                self.refuse(Some(&key.span()), format!("[{name}] is not allowed: {reason}"));
             } else if !["package", "lib", "dependencies", "features"].contains(&name)
                 && !IGNORED_KEYS.contains(&name)
             {
                 self.refuse(
                     Some(&key.span()),
-                    format!("`{name}` is not supported here; remove it"),
+                    format!(
+                        "the grader does not support `{name}` in a submission's Cargo.toml. Remove \
+                         `{name}`"
+                    ),
                 );
             }
         }
@@ -164,34 +174,47 @@ impl Reader<'_> {
         workspace_edition: Option<String>,
     ) -> (String, String, String) {
         let Some(package) = table.get("package") else {
-            self.refuse(None, "there is no [package]");
+            self.refuse(
+                None,
+                "the file has no [package] section. Add this section with the package's `name`",
+            );
             return Default::default();
         };
         let span = package.span();
         let Some(package) = package.get_ref().as_table() else {
-            self.refuse(Some(&span), "`package` is not a table");
+            self.refuse(Some(&span), "`package` must be a table. Write it as a [package] section");
             return Default::default();
         };
         if let Some(script) = package.get("build")
             && script.get_ref().as_bool() != Some(false)
         {
-            self.refuse(Some(&script.span()), "build scripts are refused; remove `build`");
+            self.refuse(
+                Some(&script.span()),
+                "a submission may not have a build script. Remove the key `build`",
+            );
         }
         if let Some(links) = package.get("links") {
-            self.refuse(Some(&links.span()), "native libraries are refused; remove `links`");
+            self.refuse(
+                Some(&links.span()),
+                "a submission may not link to native libraries. Remove the key `links`",
+            );
         }
         let name = self.string_value(package, "name").unwrap_or_default();
         let span_of = |key: &str| package.get(key).map_or_else(|| span.clone(), Spanned::span);
         if !is_identifier(&name.replace('-', "_")) || name.starts_with('-') {
             let reason = format!(
-                "a package's name may have only letters, digits, `-` and `_`, must not begin with \
-                 a digit or `-`, and has at most {MAX_NAME_LEN} characters"
+                "the package name is missing or invalid. The name may contain only letters, \
+                 digits, `-` and `_`. The name must not begin with a digit or `-`, and must have \
+                 at most {MAX_NAME_LEN} characters"
             );
             self.refuse(Some(&span_of("name")), reason);
         }
         let version = self.string_value(package, "version").unwrap_or_else(|| "0.0.0".to_owned());
         if version.len() > MAX_NAME_LEN || Version::parse(&version).is_err() {
-            self.refuse(Some(&span_of("version")), "expected a version: `version = \"0.1.0\"`");
+            self.refuse(
+                Some(&span_of("version")),
+                "the package version is invalid. Write a version such as `version = \"0.1.0\"`",
+            );
         }
         (name, version, self.read_edition(package, workspace_edition))
     }
@@ -208,10 +231,11 @@ impl Reader<'_> {
             Some(edition) if EDITIONS.contains(&edition.as_str()) => edition,
             _ => {
                 let reason = if is_inherited {
-                    "the edition is inherited from a workspace that is not here; write `edition = \
-                     \"2024\"`"
+                    "the package inherits its `edition` from a workspace, but the grader found no \
+                     valid edition in a workspace's Cargo.toml. Set the edition directly, for \
+                     example `edition = \"2024\"`"
                 } else {
-                    "expected an edition: 2015, 2018, 2021 or 2024"
+                    "`edition` must be \"2015\", \"2018\", \"2021\" or \"2024\""
                 };
                 self.refuse(Some(&value.span()), reason);
                 String::new()
@@ -234,7 +258,8 @@ impl Reader<'_> {
             let span = library.get(key).map(Spanned::span);
             self.refuse(
                 span.as_ref(),
-                "a submission must be a plain library, not a proc-macro crate",
+                "a submission must be a normal library, not a proc-macro crate or a plugin. Remove \
+                 this key from [lib]",
             );
         }
         for key in ["crate-type", "crate_type"] {
@@ -244,7 +269,7 @@ impl Reader<'_> {
             if !kinds.get_ref().as_array().is_some_and(|kinds| kinds.iter().all(is_plain_library)) {
                 self.refuse(
                     Some(&kinds.span()),
-                    "a submission must be a plain library: `crate-type = [\"lib\"]`",
+                    "a submission must be a normal Rust library. Set `crate-type = [\"lib\"]`",
                 );
             }
         }
@@ -255,19 +280,20 @@ impl Reader<'_> {
         // name, which was already checked.
         if library.contains_key("name") && !is_identifier(&name) {
             let reason = format!(
-                "the library's name may have only letters, digits and `_`, must not begin with a \
-                 digit, and has at most {MAX_NAME_LEN} characters"
+                "the library name in [lib] may contain only letters, digits and `_`. The name must \
+                 not begin with a digit, and must have at most {MAX_NAME_LEN} characters"
             );
             self.refuse(span("name").as_ref(), reason);
         }
         let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
         if !is_inside || path.components().count() < 2 {
-            let reason = "the library's root file must be in a folder of the package: `src/lib.rs`";
+            let reason = "`path` in [lib] must be a relative path to a file in a subfolder of the \
+                          package, such as `src/lib.rs`";
             self.refuse(span("path").as_ref(), reason);
         } else if !is_plain_path(&path) {
             self.refuse(
                 span("path").as_ref(),
-                format!("the path of the library {PLAIN_PATH_RULE}"),
+                format!("the library's `path` in [lib] {PLAIN_PATH_RULE}"),
             );
         }
         (name, path)
@@ -314,8 +340,8 @@ impl Reader<'_> {
         };
         if !is_identifier(&dependency.name) {
             let reason = format!(
-                "a dependency's name may have only letters, digits, `-` and `_`, must not begin \
-                 with a digit, and has at most {MAX_NAME_LEN} characters"
+                "the name of a dependency may contain only letters, digits, `-` and `_`. The name \
+                 must not begin with a digit, and must have at most {MAX_NAME_LEN} characters"
             );
             self.refuse(Some(&key.span()), reason);
         }
@@ -326,7 +352,10 @@ impl Reader<'_> {
             }
             DeValue::Table(table) => table,
             _ => {
-                self.refuse(Some(&value.span()), "expected a version or a table");
+                self.refuse(
+                    Some(&value.span()),
+                    "a dependency must be a version string, such as \"1.0\", or a table",
+                );
                 return (dependency, false);
             }
         };
@@ -355,8 +384,9 @@ impl Reader<'_> {
         for (name, _) in declared {
             if !is_feature_name(name.get_ref()) {
                 let reason = format!(
-                    "a feature's name may have only letters, digits, `-`, `_`, `+` and `.`, must \
-                     begin with a letter, a digit or `_`, and has at most {MAX_NAME_LEN} characters"
+                    "the name of a feature may contain only letters, digits, `-`, `_`, `+` and \
+                     `.`. The name must begin with a letter, a digit or `_`, and must have at most \
+                     {MAX_NAME_LEN} characters"
                 );
                 self.refuse(Some(&name.span()), reason);
             }
@@ -385,7 +415,13 @@ impl Reader<'_> {
                 features.package_features.insert(name);
             } else if name != "default" {
                 let span = table.get("features").map(Spanned::span);
-                self.refuse(span.as_ref(), format!("the feature `{name}` is not declared"));
+                self.refuse(
+                    span.as_ref(),
+                    format!(
+                        "the default features enable the feature `{name}`, but [features] does not \
+                         declare this feature. Declare or remove `{name}`"
+                    ),
+                );
             }
         }
         features
@@ -401,7 +437,7 @@ impl Reader<'_> {
             // ignored here.
             DeValue::Table(_) => None,
             _ => {
-                self.refuse(Some(&value.span()), format!("`{key}` must be a string"));
+                self.refuse(Some(&value.span()), format!("the value of `{key}` must be a string"));
                 None
             }
         }
@@ -434,8 +470,8 @@ const MAX_PATH_BYTES: usize = 512;
 
 /// Describes the rule for [plain](is_plain_path) paths. Used in error messages about a path that
 /// breaks the rule.
-pub(super) const PLAIN_PATH_RULE: &str =
-    "must be plain text of at most 512 bytes, and no part of it may begin with `@` or `-`";
+pub(super) const PLAIN_PATH_RULE: &str = "must be UTF-8 text of at most 512 bytes, without control \
+    characters. No file or folder name in the path may begin with `@` or `-`";
 
 /// Returns whether `path` is safe to pass to tools and to print in messages. No tool can mistake
 /// such a path for an option or an argument file.
@@ -526,12 +562,15 @@ mod tests {
             |extra_lines: &str| parse_errors(&format!("{package}{extra_lines}")).join("\n");
         assert_eq!(
             error_for("build = 'evil.rs'"),
-            "Cargo.toml:4: build scripts are refused; remove `build`"
+            "Cargo.toml:4: a submission may not have a build script. Remove the key `build`"
         );
-        assert!(error_for("links = 'z'").starts_with("Cargo.toml:4: native libraries"));
+        assert!(
+            error_for("links = 'z'")
+                .starts_with("Cargo.toml:4: a submission may not link to native libraries")
+        );
         assert!(
             error_for("[lib]\nproc-macro = true")
-                .starts_with("Cargo.toml:5: a submission must be a plain")
+                .starts_with("Cargo.toml:5: a submission must be a normal library")
         );
         assert!(
             error_for("[lib]\ncrate-type = ['cdylib']")
@@ -539,26 +578,29 @@ mod tests {
         );
         assert!(
             error_for("[lib]\npath = '../x/lib.rs'")
-                .starts_with("Cargo.toml:5: the library's root")
+                .starts_with("Cargo.toml:5: `path` in [lib] must be a relative path")
         );
         assert!(
-            error_for("[lib]\npath = '/x/lib.rs'").starts_with("Cargo.toml:5: the library's root")
+            error_for("[lib]\npath = '/x/lib.rs'")
+                .starts_with("Cargo.toml:5: `path` in [lib] must be a relative path")
         );
         let patch = error_for("\n[patch.crates-io]\nserde = { path = '.' }");
-        assert!(patch.starts_with("Cargo.toml:5: [patch] is refused"), "{patch}");
-        assert!(error_for("[target.'cfg(unix)'.dependencies]").contains(":4: [target] is refused"));
+        assert!(patch.starts_with("Cargo.toml:5: [patch] is not allowed"), "{patch}");
+        assert!(
+            error_for("[target.'cfg(unix)'.dependencies]").contains(":4: [target] is not allowed")
+        );
         assert!(
             error_for("[build-dependencies]\ncc = '1'")
-                .contains(":4: [build-dependencies] is refused")
+                .contains(":4: [build-dependencies] is not allowed")
         );
-        assert!(error_for("[wat]").contains(":4: `wat` is not supported here"));
+        assert!(error_for("[wat]").contains(":4: the grader does not support `wat`"));
         assert!(
             parse_errors("[package]\nname = 'me'\nedition = '1999'")[0]
-                .starts_with("Cargo.toml:3: exp")
+                .starts_with("Cargo.toml:3: `edition` must be")
         );
         assert!(
             parse_errors("[package]\nname = 'a b'")[0]
-                .starts_with("Cargo.toml:2: a package's name")
+                .starts_with("Cargo.toml:2: the package name is missing or invalid")
         );
         assert!(parse_errors("[package\n")[0].starts_with("Cargo.toml:1: "));
     }
@@ -588,7 +630,9 @@ mod tests {
     fn an_inherited_edition_needs_its_workspace() {
         let text = "[package]\nname = 'me'\nedition.workspace = true\n";
         assert_eq!(Manifest::parse(text, Some("2024".into())).expect("taken").edition, "2024");
-        assert!(parse_errors(text)[0].starts_with("Cargo.toml:3: the edition is inherited"));
+        assert!(
+            parse_errors(text)[0].starts_with("Cargo.toml:3: the package inherits its `edition`")
+        );
     }
 
     #[test]
@@ -599,7 +643,7 @@ mod tests {
             let reason = first_error(&library(path));
             assert_eq!(
                 reason,
-                format!("Cargo.toml:4: the path of the library {PLAIN_PATH_RULE}"),
+                format!("Cargo.toml:4: the library's `path` in [lib] {PLAIN_PATH_RULE}"),
                 "{path}"
             );
         }
@@ -607,7 +651,9 @@ mod tests {
         for name in ["-Cpanic", "@args", "a/b", "..", "", "a b", "a\\u0000b", &"a".repeat(65)] {
             let reason = first_error(&with_name(name));
             assert!(
-                reason.starts_with("Cargo.toml:4: the library's name may have only letters"),
+                reason.starts_with(
+                    "Cargo.toml:4: the library name in [lib] may contain only letters"
+                ),
                 "{reason}"
             );
         }

@@ -469,8 +469,9 @@ impl RustBuilder<'_> {
 pub fn mapreduce(base: &BaseConfig, interrupt: &Interrupt) -> Result<PathBuf> {
     let toolkit = base.toolkit()?;
     if !toolkit.package_folder("mapreduce").is_dir() {
-        let message = "only a clone of the toolkit has the command `mapreduce`; name one with \
-                       --toolkit, or an executable with --mapreduce";
+        let message = "the `mapreduce` command can be built only from a clone of the toolkit's \
+                       repository. Pass the folder of a clone with `--toolkit`, or pass a \
+                       `mapreduce` executable with `--mapreduce`";
         return Err(Stop::new(SETUP, message));
     }
     cargo::build_command("mapreduce", &toolkit, interrupt)

@@ -150,7 +150,15 @@ impl Prebuilt {
         };
         let file =
             |package: &str| built.find_library(package, None).map(|library| library.file.clone());
-        let missing = |name| Stop::new(SETUP, format!("cargo built no `{name}` in the toolkit"));
+        let missing = |name| {
+            Stop::new(
+                SETUP,
+                format!(
+                    "cargo built the toolkit, but did not produce the required library or \
+                     executable `{name}`"
+                ),
+            )
+        };
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
         let mut suites = None;
         if scope == BuildScope::NodeAndJudge {
@@ -167,7 +175,7 @@ impl Prebuilt {
         let target = toolkit.target_dir();
         let copy_error = |error| {
             let target = target.display();
-            Stop::new(SETUP, format!("cannot copy libraries to {target}: {error}"))
+            Stop::new(SETUP, format!("cannot copy the compiled libraries to `{target}`: {error}"))
         };
         let (mut allowed_files, mut files) =
             (lock.transitive_files(&libraries, &built), built.library_files());
@@ -258,7 +266,7 @@ impl Prebuilt {
             .chain([&self.node, &self.suites().toolkit_judge])
         {
             let content = std::fs::read(file).map_err(|error| {
-                Stop::new(SETUP, format!("cannot read {}: {error}", file.display()))
+                Stop::new(SETUP, format!("cannot read `{}`: {error}", file.display()))
             })?;
             hashes.extend(xxh3_64(&content).to_le_bytes());
         }
@@ -279,8 +287,11 @@ impl Prebuilt {
                 built_names.chain(self.lock.dependency_names(SUBMISSION_DEPS)).collect();
             let names = Vec::from_iter(names);
             if package.ends_with("-api") && dependency.origin == Some("path") {
-                let remedy = "if it is a course's own lab, name that grader.toml with --config";
-                return Err(refuse(format!("no lab has the API `{package}`; {remedy}")));
+                let remedy = "If the crate belongs to a lab that your course wrote, pass the \
+                              course's grader.toml with `--config`";
+                return Err(refuse(format!(
+                    "the grader does not know a lab with the API crate `{package}`. {remedy}"
+                )));
             }
             return Err(refuse(allowed::rejection_message(package, &names)));
         };
@@ -334,7 +345,7 @@ fn run_cargo(
     let compiler = artifacts.compiler()?;
     let request = BuildRequest {
         description: &match scope {
-            BuildScope::Node => "the runtime and the network".to_owned(),
+            BuildScope::Node => "the runtime and network libraries".to_owned(),
             BuildScope::NodeAndJudge => selection.description(),
         },
         manifest: manifest.clone(),
@@ -354,22 +365,20 @@ fn run_cargo(
                 .then(|| packaged::crates::compiler_switch_hint(compiler))?
         },
     };
-    let mut built =
-        request.run_if_stale(
-            &compiler.tool("rustc"),
-            interrupt,
-            |reason| match extra_manifest {
-                None => machine::fault("the toolkit does not build", reason),
-                Some(_) => Stop::usage(format!(
-                    "what grader.toml adds in [build.dependencies] does not build: {reason}"
-                )),
-            },
-        )?;
+    let mut built = request.run_if_stale(&compiler.tool("rustc"), interrupt, |reason| {
+        match extra_manifest {
+            None => machine::fault("cannot build the grader's own libraries (the toolkit)", reason),
+            Some(_) => Stop::usage(format!(
+                "cannot build the crates that grader.toml lists in [build.dependencies]: {reason}"
+            )),
+        }
+    })?;
     // Pin the executables while `selection` still holds its lock. The lock ensures that no other
     // grader process has overwritten them since this build.
     for (_, program) in &mut built.executables {
-        *program = pin_executable(program, &request.target_dir)
-            .map_err(|error| machine::fault("cannot keep the judge", error))?;
+        *program = pin_executable(program, &request.target_dir).map_err(|error| {
+            machine::fault("cannot save a copy of the compiled test program", error)
+        })?;
     }
     Ok((built, LockFile::read(&manifest.with_file_name("Cargo.lock"))?, extra_packages))
 }
@@ -392,8 +401,9 @@ struct LockedPackage {
 
 impl LockFile {
     fn read(file: &Path) -> Result<Self> {
-        let failed =
-            |reason: String| Stop::new(SETUP, format!("cannot read {}: {reason}", file.display()));
+        let failed = |reason: String| {
+            Stop::new(SETUP, format!("cannot read `{}`: {reason}", file.display()))
+        };
         let text = std::fs::read_to_string(file).map_err(|error| failed(error.to_string()))?;
         toml::from_str(&text).map_err(|error| failed(error.message().to_owned()))
     }

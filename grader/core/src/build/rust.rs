@@ -156,7 +156,9 @@ impl RustBuilder<'_> {
     /// bypassed, because a cached program would not show whether the compiler and linker currently
     /// work.
     pub(super) fn try_sample(&self) -> Result<()> {
-        let failed = |error: io::Error| machine::fault("cannot build", error);
+        let failed = |error: io::Error| {
+            machine::fault("cannot create a build folder for a sample submission", error)
+        };
         let programs_dir = self.toolkit.programs_folder();
         std::fs::create_dir_all(&programs_dir).map_err(failed)?;
         machine::check_folder(&programs_dir)?;
@@ -171,7 +173,13 @@ impl RustBuilder<'_> {
 
     /// Builds the programs of the toolkit's reference solutions.
     pub fn reference_programs(&self, isolation: Isolation) -> Result<Programs> {
-        let missing = || Stop::new(SETUP, "this toolkit has no reference solutions");
+        let missing = || {
+            Stop::new(
+                SETUP,
+                "this copy of the toolkit does not contain the reference solutions. Pass a clone \
+                 of the toolkit's repository with `--toolkit`",
+            )
+        };
         let prebuilt = self.artifacts.both_sides()?;
         let library = prebuilt.reference.clone().ok_or_else(missing)?;
         let parts = ProgramInputs {
@@ -184,7 +192,11 @@ impl RustBuilder<'_> {
         };
         let link_error = |error: CompileError| {
             let (reason, details) = error.told();
-            machine::fault("the toolkit's reference does not link", reason).with_details(details)
+            machine::fault(
+                "cannot link the toolkit's reference solutions into an executable",
+                reason,
+            )
+            .with_details(details)
         };
         self.build_all(&parts, isolation).map_err(|failure| failure.into_stop(link_error))
     }
@@ -220,7 +232,13 @@ impl RustBuilder<'_> {
     ) -> Result<PathBuf, BuildError> {
         let failed = |error: io::Error| {
             let folder = self.toolkit.target_dir();
-            machine::fault(format_args!("cannot build in {}", folder.display()), error)
+            machine::fault(
+                format_args!(
+                    "cannot build the submission in the build folder `{}`",
+                    folder.display()
+                ),
+                error,
+            )
         };
         let programs_dir = self.toolkit.programs_folder();
         std::fs::create_dir_all(&programs_dir).map_err(failed)?;
@@ -315,7 +333,7 @@ pub(super) fn resolve_dependencies(
 pub fn read_found_locks(program: &Path) -> Result<Locks> {
     let file = program.with_file_name(LOCKS_FILE);
     let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));
-    locks.map_err(|error| machine::fault(format_args!("cannot read {}", file.display()), error))
+    locks.map_err(|error| machine::fault(format_args!("cannot read `{}`", file.display()), error))
 }
 
 /// Returns the arguments for compiling a submission's library. The compiler and the linter use the
@@ -375,7 +393,8 @@ pub(super) fn cargo_env_vars(manifest: &Manifest) -> Vec<(&'static str, String)>
 /// problem with the machine.
 fn sample_build_error(error: CompileError) -> Stop {
     let (reason, details) = error.told();
-    machine::fault("the toolkit's suites do not link", reason).with_details(details)
+    machine::fault("cannot build the grader's own sample submission on this machine", reason)
+        .with_details(details)
 }
 
 /// Returns the error for a submission that does not compile.
@@ -385,9 +404,10 @@ fn submission_build_error(package: &Package, error: &CompileError) -> Stop {
     let has_code =
         |code: &&str| matches!(error, CompileError::Errors(diagnosis) if diagnosis.has(code));
     if UNSAFE_LINTS.iter().any(has_code) {
-        reason += "; this course does not accept unsafe code";
+        reason += ". This course does not allow `unsafe` code. Use only safe Rust";
     } else if NOT_FOUND_ERROR_CODES.iter().any(has_code) && reason.contains("submission") {
-        reason += "; its lib.rs needs `pub fn submission() -> contracts::Submission`";
+        reason +=
+            ". The submission's lib.rs must export `pub fn submission() -> contracts::Submission`";
     }
     let mut mistakes = match error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(path),
@@ -399,6 +419,6 @@ fn submission_build_error(package: &Package, error: &CompileError) -> Stop {
         details.clear();
         mistakes.clear();
     }
-    let message = format!("`{name}` in {} does not build: {reason}", path.display());
+    let message = format!("the package `{name}` in `{}` does not build: {reason}", path.display());
     Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
 }

@@ -115,15 +115,18 @@ impl ToolInvocation<'_> {
                 CompileError::Errors(diagnosis)
             }
             ToolExit::Exited(_) if is_out_of_stack => CompileError::Other(
-                "the compiler ran out of stack; something in it is nested too deeply".to_owned(),
+                "the compiler ran out of stack space, because some of the code is nested too deeply"
+                .to_owned(),
             ),
             ToolExit::Exited(status) => {
                 let colon = if last_error_line.is_empty() { "" } else { ": " };
                 CompileError::Other(format!(
-                    "the compiler ended with {status}{colon}{last_error_line}"
+                    "the compiler failed ({status}){colon}{last_error_line}"
                 ))
             }
-            ToolExit::Stopped => CompileError::Other("the compiler printed too much".to_owned()),
+            ToolExit::Stopped => CompileError::Other(
+                "the compiler was stopped, because it printed too much output".to_owned(),
+            ),
             ToolExit::TimedOut => CompileError::Other(format!(
                 "the compiler did not finish within {} s",
                 TIMEOUT.as_secs()

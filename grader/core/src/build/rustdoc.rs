@@ -27,7 +27,7 @@ pub fn build_docs(
     prebuilt: &Prebuilt,
     interrupt: &Interrupt,
 ) -> Result<PathBuf> {
-    let failed = |error: io::Error| machine::fault("cannot write the documentation", error);
+    let failed = |error: io::Error| machine::fault("cannot write the API documentation", error);
     // Use the modification time of the judge library as the cache key, because the judge depends on
     // all documented crates.
     let mtime = prebuilt
@@ -43,7 +43,7 @@ pub fn build_docs(
         prune(&docs_dir);
         let stage =
             tempfile::Builder::new().prefix("building-").tempdir_in(&docs_dir).map_err(failed)?;
-        let mut activity = Activity::new("writing the documentation".to_owned());
+        let mut activity = Activity::new("generating the API documentation".to_owned());
         for package in DOCUMENTED_CRATES {
             activity.at(package);
             run(&mut command(package, toolkit, prebuilt, stage.path())?, interrupt)?;
@@ -61,7 +61,15 @@ pub fn build_docs(
 
 /// Returns the rustdoc command that writes the documentation of `package` to `out`.
 fn command(package: &str, toolkit: &Toolkit, prebuilt: &Prebuilt, out: &Path) -> Result<Command> {
-    let missing = || Stop::new(SETUP, format!("the toolkit has no crate `{package}`"));
+    let missing = || {
+        Stop::new(
+            SETUP,
+            format!(
+                "cannot generate the documentation for the crate `{package}`, because the toolkit \
+                 does not contain this crate"
+            ),
+        )
+    };
     let (features, dependencies) = prebuilt.inputs_of(package).ok_or_else(missing)?;
     let mut command = Command::new(prebuilt.compiler.tool("rustdoc"));
     let folder = toolkit.package_folder(package);

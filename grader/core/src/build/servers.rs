@@ -158,7 +158,10 @@ fn resolve_servers(
             .map_err(|error| invalid_command_error(servers, error))?;
     let used_program = command.program.file_name().unwrap_or_default().display();
     let note = |requested| {
-        harmless::line(&format!("`{used_program}` is started in place of `{requested}`"))
+        harmless::line(&format!(
+            "the submission's command specifies `{requested}`, but the grader runs \
+             `{used_program}` instead"
+        ))
     };
     // Add a note only if the command asked for a specific version of a tool, and another program is
     // started instead. Another name for the same tool needs no note.
@@ -176,8 +179,12 @@ fn resolve_servers(
 fn omitted_files_note(files: &Files) -> Option<String> {
     let (path, reason) = files.left_out.first_key_value()?;
     let more = files.left_out.len() - 1;
-    let more = if more > 0 { format!(", and {more} more") } else { String::new() };
-    Some(harmless::line(&format!("left out: `{}`{more}; it {reason}", path.display())))
+    let more = if more > 0 { format!(" (and {more} more)") } else { String::new() };
+    Some(harmless::line(&format!(
+        "the grader skipped `{0}`{more} when copying the submission's files. The file `{0}` \
+         {reason}",
+        path.display()
+    )))
 }
 
 /// Adds `notes` about the submission's files to the error `stop`, because they may explain its
@@ -292,11 +299,14 @@ pub fn isolation_warning(sandbox: &Sandbox) -> Option<String> {
     let needed =
         needed.filter(|protection| matches!(protection.kind, Kind::Files | Kind::SystemCalls));
     let missing = needed.filter_map(|Protection { kind, standing }| {
-        Some(format!("no protection of {kind} ({})", standing.err()?))
+        Some(format!("the sandbox cannot restrict access to {kind} ({})", standing.err()?))
     });
     let missing: Vec<String> = missing.collect();
     let missing = (!missing.is_empty()).then(|| missing.join(", "))?;
-    Some(format!("servers in other languages are not kept from each other: {missing}"))
+    Some(format!(
+        "on this machine, servers written in languages other than Rust are not isolated from each \
+         other: {missing}"
+    ))
 }
 
 /// A submission's build command, with its sandbox paths. The command may read the same folders as a
@@ -313,7 +323,8 @@ struct BuildCommand<'a> {
 
 impl BuildCommand<'_> {
     fn run(&self, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<()> {
-        let failed = |error: io::Error| machine::fault("cannot start a build", error);
+        let failed =
+            |error: io::Error| machine::fault("cannot start the submission's build command", error);
         let job = sandbox.job().map_err(failed)?;
         [&*self.command.folder, self.temp]
             .into_iter()
@@ -334,26 +345,33 @@ impl BuildCommand<'_> {
             ControlFlow::Continue(())
         });
         children::end_orphans();
-        let reason = match end.map_err(|error| machine::fault("cannot run a build", error))? {
+        let reason = match end
+            .map_err(|error| machine::fault("cannot run the submission's build command", error))?
+        {
             Ok(End::Interrupted) => return Err(interrupt.stop()),
             Ok(End::Exited(status)) if status.success() => return Ok(()),
-            Ok(End::Exited(status)) => format!("it ended with {status}"),
+            Ok(End::Exited(status)) => format!("the build failed ({status})"),
             Ok(End::TimedOut | End::Stopped) => {
-                format!("it took over {} s", BUILD_TIMEOUT.as_secs())
+                format!("the build did not finish within {} s", BUILD_TIMEOUT.as_secs())
             }
             Err(reason) => reason,
         };
         if let Some(reason) = lines.first().and_then(|line| job.refusal(line)) {
-            return Err(machine::fault("cannot start a build", reason));
+            return Err(machine::fault("cannot start the submission's build command", reason));
         }
         let text = excerpt(self.text);
         let is_for_shell =
             |word: &String| matches!(&**word, "&&" | "|" | ">") || word.contains("*.");
         let needs_shell = !self.command.program.ends_with("sh")
             && self.command.arguments.iter().any(is_for_shell);
-        let remedy =
-            if needs_shell { "; no shell reads it, unless you write sh -c '…'" } else { "" };
-        let message = format!("the submission does not build: `{text}`: {reason}{remedy}");
+        let remedy = if needs_shell {
+            ". The build command does not run in a shell, so `&&`, `|`, `>` and `*` have no \
+             special meaning. To use a shell, write the command as `sh -c '…'`"
+        } else {
+            ""
+        };
+        let message =
+            format!("the submission does not build with the command `{text}`: {reason}{remedy}");
         Err(Stop::does_not_build(message).with_details(sanitize_output(&lines)))
     }
 
@@ -422,8 +440,9 @@ pub fn example_messages(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<Stri
     let judge = place(artifacts.judge()?, sandbox)?;
     let catalogue = list::query_judge(judge.path(), sandbox, interrupt)?;
     let program = Program::confined(judge.path(), sandbox);
-    let refusal =
-        |reason: &str| Stop::usage(format!("the lab `{}` needs Rust: {reason}", lab.name));
+    let refusal = |reason: &str| {
+        Stop::usage(format!("the lab `{}` can be solved only in Rust: {reason}", lab.name))
+    };
     let mut examples = BTreeMap::<String, Vec<String>>::new();
     for test in lab.contracts.iter().flat_map(|kind| conversation_tests(kind, &catalogue)) {
         let trace = TraceFile::temporary()?;
@@ -432,15 +451,19 @@ pub fn example_messages(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<Stri
             return Err(refusal(&failure.message));
         }
         let lines = fs::read(trace.path()).and_then(|text| Ok(serde_json::from_slice(&text)?));
-        examples
-            .append(&mut lines.map_err(|error| machine::fault("cannot read the examples", error))?);
+        examples.append(&mut lines.map_err(|error| {
+            machine::fault("cannot read the example messages of the lab", error)
+        })?);
         if lab.contracts.iter().all(|kind| examples.contains_key(kind)) {
             break;
         }
     }
     examples.retain(|kind, _| lab.contracts.contains(kind));
     if examples.is_empty() {
-        return Err(refusal("none of its tests can run an event loop; leave out --language"));
+        return Err(refusal(
+            "none of the lab's tests can run servers written in other languages. Run the command \
+             again without `--language`",
+        ));
     }
     Ok(examples.into_values().flatten().collect())
 }
@@ -477,7 +500,7 @@ pub(super) fn converse_within(
     match &result.ending {
         Ending::Cancelled => Err(interrupt.stop()),
         Ending::Failed(failure) if failure.kind.says_nothing() => {
-            Err(machine::fault("cannot talk to a server", &failure.message))
+            Err(machine::fault("cannot exchange messages with a server", &failure.message))
         }
         _ => Ok(result),
     }
@@ -514,13 +537,15 @@ pub(super) fn check_server_starts(
     // lab contains no such value.
     if builder.hidden_tests.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
         return Err(Stop::does_not_build(format!(
-            "`{}` does not start; all tests are hidden, so its output is shown only with settings \
-             that hide none",
+            "the server does not start with the command `{}`. The server's output is not shown, \
+             because all tests are hidden. To see the output, use a settings file that hides no \
+             tests",
             excerpt(&servers.command)
         )));
     }
     let text = excerpt(&servers.command);
-    let message = format!("`{text}` does not start: {}", failure.message);
+    let message =
+        format!("the server does not start with the command `{text}`: {}", failure.message);
     let location = failure.location.as_deref().and_then(|location| location.rsplit_once(':'));
     let mistake = location.map(|(file, line)| Mistake {
         file: servers.folder.join(file),

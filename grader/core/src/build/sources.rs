@@ -63,7 +63,8 @@ impl Sources {
         }));
         if refusals.is_empty() && !files.iter().any(|(file, _)| *file == manifest.library) {
             let library = manifest.library.display().to_string();
-            let reason = "there is no such file; a submission is a library";
+            let reason = "this file does not exist. A submission must be a library, and this file \
+                          must be the library's root file";
             refusals.push(refusal(&library, reason.to_owned()));
         }
         if !refusals.is_empty() {
@@ -95,8 +96,8 @@ impl Sources {
 /// effect.
 fn forbidden_files(folder: &Path) -> Vec<Refusal> {
     let forbidden = [
-        ("build.rs", "build scripts are refused; remove it"),
-        (".cargo", "a submission may not change how cargo builds; remove it"),
+        ("build.rs", "a submission may not have a build script. Remove `build.rs`"),
+        (".cargo", "a submission may not change cargo's configuration. Remove the `.cargo` folder"),
     ];
     let existing =
         forbidden.iter().filter(|(file, _)| folder.join(file).symlink_metadata().is_ok());
@@ -129,7 +130,8 @@ fn collect_sources(
     let refusal = |file: &Path, why: String| Refusal { file: file.to_owned(), line: None, why };
     let (mut sources, mut skipped) = (Vec::new(), Vec::new());
     if !package.join(root).symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
-        let reason = "this must be a folder of the package, with its sources";
+        let reason = "the library's source folder is missing, or is a file or a symbolic link. Put \
+                      the source files in a regular folder with this name";
         refusals.push(refusal(root, reason.into()));
         return (sources, skipped);
     }
@@ -149,7 +151,11 @@ fn collect_sources(
         let is_hidden =
             path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
         let reason = match String::from_utf8(file.bytes) {
-            _ if is_hidden => "the file is hidden; give it a name without a dot in front".into(),
+            _ if is_hidden => {
+                "the grader does not compile hidden files. Rename the file so that its name does \
+                 not begin with a dot"
+                    .into()
+            }
             _ if !is_plain_path(&path) => format!("the path of a source file {PLAIN_PATH_RULE}"),
             Err(_) => format!("the file {}", Unreadable::NoText),
             Ok(text) => {
@@ -163,9 +169,16 @@ fn collect_sources(
         let path: PathBuf = root.join(path).components().collect();
         let limit_message = match reason {
             LeftOut::NoRoom if is_rust(&path) && !is_full => {
-                format!("more than {} MiB of sources", MAX_BYTES >> 20)
+                format!(
+                    "the submission's source files are larger than the limit of {} MiB in total. \
+                     Remove the source files that you do not need",
+                    MAX_BYTES >> 20
+                )
             }
-            LeftOut::NoRoom => format!("more than {MAX_FILES} files"),
+            LeftOut::NoRoom => format!(
+                "the submission's source folder exceeds the limit of {MAX_FILES} files. Remove the \
+                 files that you do not need"
+            ),
             _ => {
                 skipped.push(refusal(&path, format!("the file {reason}")));
                 continue;
@@ -222,12 +235,15 @@ mod tests {
         symlink("/etc/passwd", folder.path().join("src/a.rs")).expect("linked");
         assert_eq!(
             error_text(folder.path()),
-            "src/a.rs: the file is a symbolic link; hand in the file itself"
+            "src/a.rs: the file is a symbolic link, which is not allowed. Replace the link with \
+             the actual file or folder"
         );
         let folder = package(&[]);
         fs::remove_dir_all(folder.path().join("src")).expect("removed");
         symlink("/etc", folder.path().join("src")).expect("linked");
-        assert!(error_text(folder.path()).starts_with("src: this must be a folder of the package"));
+        assert!(error_text(folder.path()).starts_with(
+            "src: the library's source folder is missing, or is a file or a symbolic link"
+        ));
         let folder = package(&[]);
         fs::remove_file(folder.path().join("Cargo.toml")).expect("removed");
         symlink("/etc/passwd", folder.path().join("Cargo.toml")).expect("linked");
@@ -239,8 +255,8 @@ mod tests {
         let folder = package(&[("build.rs", "fn main() {}"), (".cargo/config.toml", "")]);
         assert_eq!(
             error_text(folder.path()),
-            "build.rs: build scripts are refused; remove it\n\
-             .cargo: a submission may not change how cargo builds; remove it"
+            "build.rs: a submission may not have a build script. Remove `build.rs`\n.cargo: a \
+             submission may not change cargo's configuration. Remove the `.cargo` folder"
         );
     }
 
@@ -248,7 +264,7 @@ mod tests {
     fn what_is_no_plain_text_file_is_refused() {
         let folder = package(&[]);
         fs::write(folder.path().join("src/a.rs"), [0xff, 0xfe]).expect("written");
-        assert_eq!(error_text(folder.path()), "src/a.rs: the file is not UTF-8 text");
+        assert_eq!(error_text(folder.path()), "src/a.rs: the file is not valid UTF-8 text");
         let path = "#[path = \"@/args.rs\"]\nmod a;";
         let folder = package(&[("src/lib.rs", path), ("src/@/args.rs", "")]);
         let reason = format!("src/@/args.rs: the path of a source file {PLAIN_PATH_RULE}");
@@ -275,7 +291,8 @@ mod tests {
     fn a_package_without_a_library_is_refused() {
         let folder = package(&[("src/main.rs", "")]);
         fs::remove_file(folder.path().join("src/lib.rs")).expect("removed");
-        let reason = "src/lib.rs: there is no such file; a submission is a library";
+        let reason = "src/lib.rs: this file does not exist. A submission must be a library, and \
+                      this file must be the library's root file";
         assert_eq!(error_text(folder.path()), reason);
     }
 
@@ -284,14 +301,24 @@ mod tests {
         let folder = package(&[]);
         let long = "//".repeat(5 << 20);
         fs::write(folder.path().join("src/a.rs"), long).expect("written");
-        assert_eq!(error_text(folder.path()), "src/a.rs: the file is longer than 8 MiB");
+        assert_eq!(
+            error_text(folder.path()),
+            "src/a.rs: the file is larger than the size limit of 8 MiB"
+        );
         let half = "//".repeat(5 << 19);
         let folder = package(&[("src/a.rs", &half), ("src/b.rs", &half)]);
-        assert!(error_text(folder.path()).ends_with(": more than 8 MiB of sources"));
+        assert!(error_text(folder.path()).ends_with(
+            ": the submission's source files are larger than the limit of 8 MiB in total. Remove \
+             the source files that you do not need"
+        ));
         let folder = package(&[]);
         for number in 0..MAX_FILES {
             fs::write(folder.path().join(format!("src/m{number}.rs")), "").expect("written");
         }
-        assert_eq!(error_text(folder.path()), "Cargo.toml: more than 1000 files");
+        assert_eq!(
+            error_text(folder.path()),
+            "Cargo.toml: the submission's source folder exceeds the limit of 1000 files. Remove \
+             the files that you do not need"
+        );
     }
 }

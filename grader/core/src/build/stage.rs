@@ -104,7 +104,12 @@ impl StagedBuild<'_> {
     ) -> Result<(), BuildError> {
         let failed = |error: io::Error| {
             let folder = self.staging_dir.display();
-            machine::fault(format_args!("cannot write the sources to {folder}"), error)
+            machine::fault(
+                format_args!(
+                    "cannot copy the submission's source files to the build folder `{folder}`"
+                ),
+                error,
+            )
         };
         let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
         self.write_sources(compile_dir).map_err(failed)?;
@@ -118,8 +123,12 @@ impl StagedBuild<'_> {
                 self.compile(sources, incremental_dir, search.is_some())?;
                 let [compiled, library] = [compile_dir, self.staging_dir]
                     .map(|dir| library_file(dir, &sources.manifest.crate_name));
-                std::fs::rename(compiled, &library)
-                    .map_err(|error| machine::fault("cannot move a library", error))?;
+                std::fs::rename(compiled, &library).map_err(|error| {
+                    machine::fault(
+                        "cannot move the submission's compiled library into the build folder",
+                        error,
+                    )
+                })?;
                 (
                     library,
                     search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default(),
@@ -128,7 +137,9 @@ impl StagedBuild<'_> {
             // Skip the search for locks. A precompiled library contains the reference solutions,
             // which use only the runtime's locks.
             (None, Some(library)) => (library.clone(), Locks::default()),
-            (None, None) => unreachable!("a program has sources or a library"),
+            (None, None) => {
+                unreachable!("a program must have either source files or a compiled library")
+            }
         };
         activity.at("linking");
         // Remove the submission's sources before linking. The linker can interpret a text file as a
@@ -147,9 +158,13 @@ impl StagedBuild<'_> {
     /// program for which the submission's library was already compiled.
     pub(super) fn link_with_judge(&self, node: &Path, harness: &Path) -> Result<(), BuildError> {
         let mut activity = self.activity();
-        activity.waits("linking it with the suites");
+        activity.waits("linking the submission with the test suites");
         let Some(sources) = &self.parts.sources else {
-            let library = self.parts.library.as_ref().expect("a program has sources or a library");
+            let library = self
+                .parts
+                .library
+                .as_ref()
+                .expect("a program must have either source files or a compiled library");
             return self.link(library, ("harness", harness));
         };
         // Copy the library, because the linker must not have access to the sources next to the
@@ -159,8 +174,12 @@ impl StagedBuild<'_> {
             library_file(node.parent().unwrap_or(node), name),
             library_file(self.staging_dir, name),
         );
-        std::fs::copy(&original, &copy)
-            .map_err(|error| machine::fault("cannot copy a library", error))?;
+        std::fs::copy(&original, &copy).map_err(|error| {
+            machine::fault(
+                "cannot copy the submission's compiled library into the build folder",
+                error,
+            )
+        })?;
         self.link(&copy, ("harness", harness))
     }
 
@@ -227,11 +246,15 @@ impl StagedBuild<'_> {
     /// Searches the submission's LLVM IR for locks that the runtime cannot observe, and then
     /// deletes the IR file.
     fn find_locks(&self, search: &LockSearch) -> Result<Locks, BuildError> {
-        let failed = |error: io::Error| machine::fault("cannot read the compiled code", error);
+        let failed = |error: io::Error| {
+            machine::fault("cannot read the submission's compiled code (LLVM IR)", error)
+        };
         let file = self.staging_dir.join(LLVM_IR_FILE);
         if file.metadata().map_err(failed)?.len() > MAX_LLVM_IR_BYTES {
-            let reason =
-                format!("its compiled code is longer than {} MiB", MAX_LLVM_IR_BYTES >> 20);
+            let reason = format!(
+                "the submission's compiled code (LLVM IR) is larger than the limit of {} MiB",
+                MAX_LLVM_IR_BYTES >> 20
+            );
             return Err(CompileError::Other(reason).into());
         }
         let text = BufReader::new(File::open(&file).map_err(failed)?);
@@ -249,8 +272,9 @@ impl StagedBuild<'_> {
              let submission: fn() -> contracts::Submission = submission::submission;\n    \
              {name}::main(submission)\n}}\n"
         );
-        std::fs::write(self.staging_dir.join(MAIN_FILE), main)
-            .map_err(|error| machine::fault("cannot link", error))?;
+        std::fs::write(self.staging_dir.join(MAIN_FILE), main).map_err(|error| {
+            machine::fault("cannot write the generated file `main.rs` to the build folder", error)
+        })?;
         let prebuilt = self.parts.prebuilt;
         let mut arguments = rustc::diagnostic_arguments();
         arguments.extend(rustc::flags("2024"));

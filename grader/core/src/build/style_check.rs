@@ -45,7 +45,13 @@ impl RustBuilder<'_> {
         let sources = Sources::read(&package.path).map_err(refuse)?;
         let prebuilt = self.artifacts.node_side()?;
         let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refuse)?;
-        let io_fault = |error: io::Error| machine::fault("cannot look at the sources", error);
+        let io_fault = |error: io::Error| {
+            machine::fault(
+                "cannot copy the submission's source files to a temporary folder for the style \
+                 check",
+                error,
+            )
+        };
         let programs_folder = self.toolkit.programs_folder();
         fs::create_dir_all(&programs_folder).map_err(io_fault)?;
         let temp_folder = tempfile::Builder::new()
@@ -61,17 +67,17 @@ impl RustBuilder<'_> {
         check.write_inputs().map_err(io_fault)?;
 
         let mut activity = if self.show_progress {
-            Activity::new(format!("looking at `{}`", package.name))
+            Activity::new(format!("checking the code style of `{}`", package.name))
         } else {
             Activity::unseen()
         };
-        activity.at("formatting");
+        activity.at("running rustfmt");
         let rust_sources = check.rust_sources();
         let mut formatted = BTreeMap::new();
         for file in rust_sources.keys() {
             formatted.insert(file.clone(), check.format(file)?);
         }
-        activity.at("lints");
+        activity.at("running clippy");
         let tool_output = ToolOutput { formatted, diagnostics: check.lint(&dependencies)? };
         Ok(style::check(&rust_sources, &tool_output))
     }
@@ -112,7 +118,7 @@ impl StyleCheck<'_> {
     fn format(&self, file: &str) -> Result<Result<String, ToolError>> {
         let path = self.work_folder.join(SOURCE_FOLDER).join(file);
         let input = File::open(&path).map_err(|error| {
-            machine::fault(format_args!("cannot read {}", path.display()), error)
+            machine::fault(format_args!("cannot read `{}`", path.display()), error)
         })?;
         let arguments = tools::rustfmt(&self.sources.manifest.edition, None);
         let folder = path.parent().unwrap_or(self.work_folder);
@@ -129,8 +135,12 @@ impl StyleCheck<'_> {
         Ok(match outcome {
             ToolExit::Exited(status) if status.success() => Ok(out),
             ToolExit::Exited(_) => Err(ToolError(err)),
-            ToolExit::Stopped => Err(ToolError("rustfmt printed too much".to_owned())),
-            ToolExit::TimedOut => Err(ToolError("rustfmt did not finish in time".to_owned())),
+            ToolExit::Stopped => {
+                Err(ToolError("rustfmt was stopped, because it printed too much output".to_owned()))
+            }
+            ToolExit::TimedOut => {
+                Err(ToolError("rustfmt did not finish within the time limit".to_owned()))
+            }
         })
     }
 
@@ -159,8 +169,12 @@ impl StyleCheck<'_> {
         })?;
         Ok(match outcome {
             ToolExit::Exited(_) => Ok(diagnostics),
-            ToolExit::Stopped => Err(ToolError("clippy printed too much".to_owned())),
-            ToolExit::TimedOut => Err(ToolError("clippy did not finish in time".to_owned())),
+            ToolExit::Stopped => {
+                Err(ToolError("clippy was stopped, because it printed too much output".to_owned()))
+            }
+            ToolExit::TimedOut => {
+                Err(ToolError("clippy did not finish within the time limit".to_owned()))
+            }
         })
     }
 

@@ -83,7 +83,7 @@ fn main_language(servers: &ServerSpec) -> Option<&'static Language> {
 /// Checks the machine by building a known-good Rust submission.
 pub fn check_rust(builder: &RustBuilder<'_>) -> Result<()> {
     let quiet_builder = RustBuilder { show_progress: false, ..*builder };
-    attempt("submission in Rust", None, builder.show_progress, || quiet_builder.try_sample())
+    attempt("Rust submission", None, builder.show_progress, || quiet_builder.try_sample())
 }
 
 /// Checks that the machine can run servers in `language`. The starter package for that language
@@ -111,7 +111,9 @@ fn check_with_shell(tool: Option<Tool>, builder: &RustBuilder<'_>) -> Result<()>
 fn build_and_start(files: &[(&str, &str)], builder: &RustBuilder<'_>) -> Result<()> {
     let folder = write(files)?;
     let servers = ServerSpec::from_manifest(folder.path()).expect("each sample has a manifest");
-    let servers = servers.map_err(|reason| machine::fault("cannot read the sample", reason))?;
+    let servers = servers.map_err(|reason| {
+        machine::fault("cannot read the `node.toml` of the grader's own sample server", reason)
+    })?;
     // A builder that shows no progress also bypasses the build cache.
     RustBuilder { show_progress: false, ..*builder }.harness_for_servers(&servers).map(drop)
 }

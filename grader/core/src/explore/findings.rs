@@ -102,7 +102,10 @@ impl Findings {
         let reason = first.filter(|_| unimplemented_runs == self.runs).map(|violation| {
             let Failure { message, location, .. } = &violation.first_failure.failure;
             let prefix = location.as_deref().map_or_else(String::new, |place| format!("{place}: "));
-            format!("every run ended at code that is not written: {prefix}{message}")
+            format!(
+                "there is nothing to explore, because every run stopped at code that is not \
+                 implemented yet: {prefix}{message}"
+            )
         });
         self.not_implemented.clone().or(reason)
     }

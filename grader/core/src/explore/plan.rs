@@ -162,7 +162,8 @@ pub struct ExplorePlan {
 fn lab_for_test(test: &str) -> Result<&'static Lab> {
     let Some((suite, scenario::DRAWN_TEST)) = test.split_once('/') else {
         return Err(Stop::usage(format!(
-            "`{}` plays no drawn scenarios; name a test such as kv/{}",
+            "cannot explore the test `{}`, because it does not run random scenarios. Pass a test \
+             such as `kv/{}` with `--test`",
             test.escape_debug(),
             scenario::DRAWN_TEST
         )));
@@ -181,7 +182,10 @@ fn validate_go_flags(args: &ExploreArgs) -> Result<()> {
         .or(args.test.as_ref().map(|_| "--test".to_owned()))
         .or(args.lab.clone().filter(|lab| lab != RAFT));
     rejected_flag.map_or(Ok(()), |words| {
-        Err(Stop::usage(format!("a lab in Go cannot be explored with `{words}`; leave it out")))
+        Err(Stop::usage(format!(
+            "`grader explore` does not support `{words}` for a lab in Go. Run the command again \
+             without `{words}`"
+        )))
     })
 }
 

@@ -32,14 +32,17 @@ pub(super) fn show_findings(progress: &Progress, findings: &Findings) {
 pub(super) fn show_shrink_progress(progress: &Progress, scenario: &Scenario, tries: u64) {
     let events = plural(scenario.events.len() as u64, "event");
     let servers = plural(scenario.servers as u64, "server");
-    let line = format!("shrinking: {events}, {servers}, after {}", plural(tries, "attempt"));
+    let line = format!(
+        "shrinking the failing scenario: {events} and {servers} left after {}",
+        plural(tries, "attempt")
+    );
     progress.heartbeat(|| line.clone());
     progress.message(line);
 }
 
 fn summarize_findings(findings: &Findings) -> String {
     let summary = match findings.violations.len() as u64 {
-        0 => "nothing found".to_owned(),
+        0 => "no violations found".to_owned(),
         count => plural(count, "distinct violation"),
     };
     match findings.undetermined_runs {

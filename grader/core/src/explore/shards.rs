@@ -40,8 +40,9 @@ impl OtherShards {
     pub fn read(plan: &mut ExplorePlan) -> Result<Self> {
         let mut others = Self::default();
         for file in &plan.merge_files {
-            let (shard, report) = read_shard_report(file)
-                .map_err(|error| Stop::new(SETUP, format!("{} {error:#}", file.display())))?;
+            let (shard, report) = read_shard_report(file).map_err(|error| {
+                Stop::new(SETUP, format!("the file `{}` {error:#}", file.display()))
+            })?;
             if !plan.has_seed {
                 (plan.search.seed, plan.has_seed) = (report.seed.0, true);
             }
@@ -54,7 +55,10 @@ impl OtherShards {
             }
             if report.interrupted {
                 let file = file.display();
-                terminal::warn(&format!("{file} was stopped early: shard {shard} is made anew"));
+                terminal::warn(&format!(
+                    "the exploration in `{file}` was interrupted, so this file is not merged. \
+                     Shard {shard} will be run again"
+                ));
                 continue;
             }
             others.origins.add_shard(shard, file).map_err(exit::unmergeable)?;
@@ -95,12 +99,16 @@ fn read_shard_report(file: &Path) -> anyhow::Result<(Shard, Exploration)> {
     // Keep only the error's message. The message already includes the cause, which would otherwise
     // be printed twice.
     let text = files::bytes(file, FOUND_CAP, Links::Followed).map_err(Error::msg)?;
-    let report: Exploration = harmless::from_json(&text, &["path"]).context("is no exploration")?;
+    let report: Exploration = harmless::from_json(&text, &["path"])
+        .context("is not a JSON report of `grader explore`")?;
     for violation in &report.violations {
         parse_failed_run(&violation.found).context("is damaged")?;
     }
     let shard = report.part.as_ref().map(|part| part.shard);
-    let shard = shard.context("has no shard: `grader explore --shard` writes them")?;
+    let shard = shard.context(
+        "is not the report of a shard. Pass only reports that were written by `grader explore \
+         --shard`",
+    )?;
     Ok((shard, report))
 }
 

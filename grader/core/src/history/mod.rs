@@ -156,7 +156,11 @@ fn attempted_suites(report: &Report) -> impl Iterator<Item = &SuiteReport> {
 fn default_folder() -> Result<PathBuf> {
     let state = Xdg::new().ok().and_then(|folders| folders.state_dir());
     let state = state.ok_or_else(|| {
-        Stop::new(SETUP, "no place for the history: HOME is not set; name one with --history DIR")
+        Stop::new(
+            SETUP,
+            "cannot choose a folder for the session history, because `HOME` is not set. Set \
+             `HOME`, or pass a folder with `--history DIR`",
+        )
     })?;
     Ok(state.join("grader").join("history"))
 }

@@ -33,7 +33,8 @@ impl FromStr for SessionRef {
         };
         parsed.with_context(|| {
             format!(
-                "expected `latest`, `latest~N` or the beginning of a session's name, not {text:?}"
+                "{text:?} does not refer to a session. Use `latest`, `latest~N` or the first \
+                 characters of a session ID"
             )
         })
     }
@@ -50,7 +51,10 @@ impl HistoryStore {
             let store = self.folder().display();
             Stop::new(
                 NO_TESTS,
-                format!("{problem} in {store}; `grader history` lists all sessions"),
+                format!(
+                    "{problem} in the history folder `{store}`. Run `grader history` to list all \
+                     sessions"
+                ),
             )
         };
         let mut entries = match name {
@@ -63,22 +67,25 @@ impl HistoryStore {
             }
             SessionRef::Latest(_) => {
                 let sessions = match entries.len() {
-                    0 => "no session is kept".to_owned(),
-                    1 => "only 1 session is kept".to_owned(),
-                    count => format!("only {count} sessions are kept"),
+                    0 => "there are no saved sessions".to_owned(),
+                    1 => "there is only 1 matching session".to_owned(),
+                    count => format!("there are only {count} matching sessions"),
                 };
                 let store = self.folder().display();
-                let message = format!("{sessions} in {store}; each `grader run` adds one");
+                let message = format!(
+                    "{sessions} in the history folder `{store}`. Each `grader run` saves one \
+                     session"
+                );
                 Err(Stop::new(NO_TESTS, message))
             }
             SessionRef::IdPrefix(prefix) => {
                 entries.retain(|entry| entry.id.starts_with(prefix.as_str()));
                 match entries.as_slice() {
                     [_] => Ok(entries.remove(0)),
-                    [] => Err(not_found(format!("no session `{prefix}`"))),
+                    [] => Err(not_found(format!("no session ID starts with `{prefix}`"))),
                     [first, second, ..] => Err(Stop::usage(format!(
-                        "`{prefix}` is ambiguous: both {} and {} begin with it; type more of \
-                         the name",
+                        "`{prefix}` is ambiguous, because it matches both session `{}` and session \
+                         `{}`. Type more characters of the session ID",
                         first.id, second.id
                     ))),
                 }

@@ -35,10 +35,15 @@ pub fn read_crates(folder: &Path) -> Result<Vec<CourseCrate>> {
     let read = |folder: PathBuf, is_api| {
         let file = folder.join("Cargo.toml");
         let shown = file.display();
-        let text = fs::read_to_string(&file).with_context(|| format!("cannot read {shown}"))?;
+        let text = fs::read_to_string(&file).with_context(|| format!("cannot read `{shown}`"))?;
         let manifest: Option<Table> = text.trim_start_matches('\u{feff}').parse().ok();
         let name = manifest.as_ref().and_then(|table| table.get("package")?.get("name")?.as_str());
-        let name = name.with_context(|| format!("{shown} is no manifest of a package"))?;
+        let name = name.with_context(|| {
+            format!(
+                "`{shown}` is not a valid Cargo manifest. The file must be valid TOML, and must \
+                 have a `[package]` table with a `name`"
+            )
+        })?;
         let path = ["metadata", "grader", "for-submissions"];
         let package = manifest.as_ref().and_then(|table| table.get("package"));
         let flag = path.iter().fold(package, |table, key| table?.get(key));
@@ -74,7 +79,7 @@ pub fn read_files(folder: &Path) -> Result<Vec<(String, String)>> {
     };
     let mut files = Vec::new();
     for part in parts {
-        let read_error = || format!("cannot read {}", folder.join(part).display());
+        let read_error = || format!("cannot read `{}`", folder.join(part).display());
         collect_files(folder, (*part).to_owned(), &mut files).with_context(read_error)?;
     }
     files.sort();

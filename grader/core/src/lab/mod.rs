@@ -87,9 +87,13 @@ fn deserialize_name<'a, D: serde::Deserializer<'a>>(
     deserializer: D,
 ) -> Result<StaticStr, D::Error> {
     let name = String::deserialize(deserializer)?;
-    let invalid_name =
-        || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
-    is_valid_name(&name).then(|| &*name.leak()).ok_or_else(invalid_name)
+    if !is_valid_name(&name) {
+        return Err(serde::de::Error::custom(format!(
+            "`name` is {name:?}, which is not a valid lab name. Use only the letters a to z, \
+             digits and hyphens"
+        )));
+    }
+    Ok(&*name.leak())
 }
 
 /// Deserializes and validates a list of role names.
@@ -99,8 +103,9 @@ fn deserialize_roles<'a, D: serde::Deserializer<'a>>(
     let names = Vec::<String>::deserialize(deserializer)?;
     if let Some(name) = names.iter().find(|name| !scenario::text::is_role(name)) {
         return Err(serde::de::Error::custom(format!(
-            "`{}` cannot be a role; take a word of a to z, digits and hyphens that scenarios do \
-             not use already",
+            "`explore-roles` contains `{}`, which is not a valid role name. Start with a letter, \
+             and use only a to z, digits and hyphens. Do not use a word that scenarios reserve, \
+             such as `leader`",
             name.escape_debug()
         )));
     }
@@ -110,7 +115,10 @@ fn deserialize_roles<'a, D: serde::Deserializer<'a>>(
 /// Returns an error if `scenario` refers to a role that no lab defines.
 pub fn check_roles(scenario: &Scenario) -> Result<()> {
     let roles: Vec<_> = Labs::all().iter().flat_map(|lab| lab.explore_roles.clone()).collect();
-    let remedy = Labs::course_labs().map_or("", |_| "; or add it to `explore-roles` in lab.toml");
+    let remedy = Labs::course_labs().map_or(
+        "",
+        |_| ". To define a new role, add its name to `explore-roles` in the lab's `lab.toml`",
+    );
     scenario.check_roles(&roles).map_err(|error| Stop::usage(format!("{error}{remedy}")))
 }
 
@@ -159,19 +167,33 @@ impl Lab {
     /// contents.
     fn from_files(files: &[(impl AsRef<str>, impl AsRef<str>)]) -> anyhow::Result<Self> {
         let files = || files.iter().map(|(path, text)| (path.as_ref(), text.as_ref()));
-        let (_, text) = files().find(|(path, _)| *path == LAB_FILE).context("there is none")?;
+        let (_, text) = files()
+            .find(|(path, _)| *path == LAB_FILE)
+            .context("the lab's folder does not contain a `lab.toml` file")?;
         let text = text.trim_start_matches('\u{feff}');
         let mut lab: Self = toml::from_str(text).map_err(|error| {
             let line = line_at(text, error.span().map_or(0, |span| span.start));
             anyhow!("line {line}: {}", error.message())
         })?;
-        ensure!(!lab.contracts.is_empty(), "`contracts` is empty; name the kind of its contract");
+        ensure!(
+            !lab.contracts.is_empty(),
+            "the list `contracts` is empty. Add the value of the `KIND` constant of each \
+             `Contract` that a solution must implement"
+        );
         let is_in_range = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
         let max = scenario::MAX_SERVERS;
-        ensure!(lab.explore_servers.iter().all(is_in_range), "a cluster has 1 to {max} servers");
+        ensure!(
+            lab.explore_servers.iter().all(is_in_range),
+            "`explore-servers` is {:?}, but each number of servers must be from 1 to {max}",
+            lab.explore_servers
+        );
         let max = scenario::MAX_CLIENTS;
         let is_in_range = |clients| (1..=max).contains(clients);
-        ensure!(lab.explore_clients.iter().all(is_in_range), "a cluster has 1 to {max} clients");
+        ensure!(
+            lab.explore_clients.iter().all(is_in_range),
+            "`explore-clients` is {:?}, but each number of clients must be from 1 to {max}",
+            lab.explore_clients
+        );
         for (path, text) in files() {
             match path.strip_prefix("starter/") {
                 Some("README.md") => text.clone_into(&mut lab.starter.readme),
@@ -194,14 +216,16 @@ impl Lab {
         if let Some(unknown) = lab.starter.crates.iter().find(|name| !is_known(name)) {
             let known = THIRD_PARTY_CRATES.map(|(name, _)| name).join(", ");
             anyhow::bail!(
-                "`crates` has `{unknown}`; name its API, the toolkit's crates or {known}"
+                "`crates` in the `[starter]` table contains the unknown crate `{unknown}`. Use \
+                 only the lab's API crate, the toolkit's crates, or these crates: {known}"
             );
         }
         if let Some(base) = &lab.starter.builds_on {
             let is_built_in = parse_built_in_labs().iter().any(|lab| lab.name == base);
             ensure!(
                 is_built_in,
-                "`builds-on` has `{base}`; name a lab of the toolkit, such as raft"
+                "`builds-on` in the `[starter]` table is `{base}`, which is not a built-in lab. \
+                 Use the name of a built-in lab, such as `raft`"
             );
         }
         Ok(Self { folder: Some(folder.to_owned()), crates, ..lab })
@@ -272,9 +296,18 @@ pub(crate) fn register(folders: &[PathBuf]) -> Result<()> {
         };
         if let Some(other) = labs.iter().find(clashes) {
             let name = other.name;
-            return Err(usage_error(format!(
-                "the lab `{name}` has that name or contract; take another"
-            )));
+            return Err(usage_error(if name == lab.name {
+                format!(
+                    "`name` is `{name}`, but another lab already has this name. Choose a different \
+                     name"
+                )
+            } else {
+                format!(
+                    "`contracts` is {:?}, but the lab `{name}` already uses one of these \
+                     contracts. Give this lab its own contract, with a different `KIND`",
+                    lab.contracts
+                )
+            }));
         }
         labs.push(lab);
     }
@@ -353,7 +386,10 @@ impl Labs {
             let names: Vec<&str> = Self::explorable().map(|lab| lab.name).collect();
             let (suggestion, names) = (hint(text, names.iter().copied()), names.join(", "));
             let text = text.escape_debug();
-            Stop::usage(format!("no lab `{text}` can be explored{suggestion}; name one of {names}"))
+            Stop::usage(format!(
+                "`{text}` is not a lab that `grader explore` supports{suggestion}. Choose one of \
+                 these labs: {names}"
+            ))
         })
     }
 
@@ -368,7 +404,9 @@ impl Labs {
                 Self::single_labs().map(Self::name).chain([ALL_LABS_NAME]).collect();
             let (suggestion, names) = (hint(text, names.iter().copied()), names.join(", "));
             let text = text.escape_debug();
-            Stop::usage(format!("no lab is named `{text}`{suggestion}; the lab is one of {names}"))
+            Stop::usage(format!(
+                "there is no lab `{text}`{suggestion}. Choose one of these names: {names}"
+            ))
         })
     }
 
@@ -472,7 +510,7 @@ mod tests {
         let message = Labs::from_name("rafd").expect_err("no lab").message;
         assert_eq!(
             message,
-            "no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, \
+            "there is no lab `rafd` (did you mean `raft`?). Choose one of these names: raft, kv, \
              weather, bank, mapreduce, all"
         );
     }

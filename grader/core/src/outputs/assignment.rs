@@ -36,8 +36,8 @@ pub(super) fn resolve_details(settings: &AssignmentSettings) -> Result<About> {
     let submission = resolve_value("submission", TAG_VARIABLE, submission, tag)?;
     if !submission.starts_with(SUBMIT_TAG_PREFIX) {
         return Err(Stop::usage(format!(
-            "--classroom50: the submission's tag begins with `{SUBMIT_TAG_PREFIX}`, not \
-             `{submission}`"
+            "the submission's git tag is `{submission}`, but `--classroom50` needs a tag that \
+             starts with `{SUBMIT_TAG_PREFIX}`. Set `CLASSROOM50_SUBMISSION` to such a tag"
         )));
     }
     let commit = resolve_value("commit", "COMMIT_URL", commit, non_empty_env("GITHUB_SHA"))?;
@@ -78,7 +78,8 @@ fn resolve_value(
     let setting = setting.filter(|value| !value.is_empty());
     non_empty_env(&our_var).or(runner_value).or(setting).or(default).ok_or_else(|| {
         Stop::usage(format!(
-            "--classroom50 needs `{key}` in [assignment] of grader.toml, or the variable {our_var}"
+            "`--classroom50` needs a value for `{key}`. Set `{key}` in the `[assignment]` table of \
+             `grader.toml`, or set the environment variable `{our_var}`"
         ))
     })
 }

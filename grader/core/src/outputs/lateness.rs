@@ -37,14 +37,15 @@ impl LatePenalty {
         let file = results.and_then(|file| Some(absolute(file).parent()?.parent()?.join(METADATA)));
         let Some(file) = file.filter(|file| file.exists()) else {
             terminal::warn(&format!(
-                "[late] in grader.toml takes no points off here: it needs `grader class`, or \
-                 Gradescope's {METADATA} beside the folder of the results"
+                "no late penalty is applied, because the submission time is unknown. The `[late]` \
+                 table in `grader.toml` works only with `grader class`, or if Gradescope's \
+                 `{METADATA}` is next to the results folder"
             ));
             return Ok(None);
         };
         let metadata = Metadata::read(&file).map_err(|error| {
-            let remedy = "repair it, or take [late] out of grader.toml";
-            Stop::new(SETUP, format!("{} {error}; {remedy}", file.display()))
+            let remedy = "Repair the file, or remove the `[late]` table from `grader.toml`";
+            Stop::new(SETUP, format!("the file `{}` {error}. {remedy}", file.display()))
         })?;
         let zone = settings.time_zone.clone().map(|zone| zone.0);
         let is_local = zone.is_none() && settings.due.as_ref().is_some_and(Moment::is_local);
@@ -55,8 +56,9 @@ impl LatePenalty {
         // container's time zone, UTC, which the course is unlikely to mean.
         if is_local && metadata.due().is_some() {
             terminal::warn(
-                "`due` in [late] has no time zone, so the assignment's due date on Gradescope \
-                 counts; add one, as in \"2026-03-01T23:59-05:00\", or leave `due` out",
+                "`due` in the `[late]` table has no time zone, so the assignment's due date on \
+                 Gradescope is used instead. Add a time zone, as in `due = \
+                 \"2026-03-01T23:59-05:00\"`, or remove `due`",
             );
             configured_due = None;
         }

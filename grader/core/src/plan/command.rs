@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
 use confine::Sandbox;
+use confine::files::Unreadable;
 use confine::walk::Walk;
 use serde::Deserialize;
 
@@ -58,11 +59,17 @@ impl ServerSpec {
     /// Fails with a one-line message if the folder does not exist or the command is invalid.
     pub fn from_command(command: &str, folder: &Path, sandbox: &Sandbox) -> Result<Self> {
         let folder = folder.canonicalize().ok().filter(|folder| folder.is_dir());
-        let folder =
-            folder.ok_or_else(|| Stop::usage("--node: the submission's folder does not exist"))?;
+        let folder = folder.ok_or_else(|| {
+            Stop::usage(
+                "cannot run the `--node` command, because the submission's folder does not exist. \
+                 Pass an existing folder with `-S DIR`",
+            )
+        })?;
         program::resolve_command(command, &folder, false, sandbox).map_err(|error| {
             match Tool::started_by(command) {
-                Some(tool) => Stop::new(MACHINE, format!("--node: {error:#}; {}", tool.advice())),
+                Some(tool) => {
+                    Stop::new(MACHINE, format!("--node: {error:#}")).with_remedy(&tool.advice())
+                }
                 None => Stop::usage(error.context("--node")),
             }
         })?;
@@ -108,7 +115,8 @@ impl ServerSpec {
         let build = build.map(truncate);
         ensure!(
             implements.len() <= MAX_CONTRACTS,
-            "{shown}: `implements` has over {MAX_CONTRACTS} entries; name each contract once"
+            "{shown}: the list `implements` has more than {MAX_CONTRACTS} entries. Remove the \
+             duplicate and unused entries"
         );
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
         let known_kinds: Vec<&str> =
@@ -117,8 +125,9 @@ impl ServerSpec {
         {
             let unknown = settings::excerpt(unknown);
             bail!(
-                "{shown}: `implements` has {unknown:?}; name any of {}, or give the grader.toml of \
-                 the lab's course with --config",
+                "{shown}: the list `implements` contains the unknown value {unknown:?}. The known \
+                 values are {}. If your course wrote its own lab, pass the course's `grader.toml` \
+                 with `--config`",
                 known_kinds.join(", ")
             );
         }
@@ -139,7 +148,8 @@ impl ServerSpec {
             ensure!(
                 !self.is_from_manifest
                     || text.is_none_or(|text| text.chars().count() <= MAX_COMMAND_CHARS),
-                "`{key}` has over {MAX_COMMAND_CHARS} characters; put it into a script"
+                "the value of `{key}` is longer than {MAX_COMMAND_CHARS} characters. Move the long \
+                 command into a script"
             );
         }
         Ok(())
@@ -170,12 +180,28 @@ impl ServerSpec {
         entries.sort_by(|a, b| a.relative.cmp(&b.relative));
         let (mut parts, mut remaining_bytes) = (Vec::new(), 256 << 20);
         for entry in entries {
-            let content = bytes(&entry.path, remaining_bytes, Links::Refused)
-                .map_err(|error| anyhow!("{} {error}", entry.path.display()))?;
+            let content = bytes(&entry.path, remaining_bytes, Links::Refused).map_err(|error| {
+                anyhow!("{} {}", entry.path.display(), legacy_read_error(&error))
+            })?;
             remaining_bytes -= content.len() as u64;
             parts.extend([entry.relative.into_os_string().into_encoded_bytes(), content]);
         }
         Ok(parts)
+    }
+}
+
+/// Returns the words that version 1.1 hashed for a file that cannot be read. These strings are
+/// never shown, and must not be reworded.
+fn legacy_read_error(error: &Unreadable) -> String {
+    match error {
+        Unreadable::NoFile => "is not a regular file".to_owned(),
+        Unreadable::Link => "is a symbolic link; hand in the file itself".to_owned(),
+        Unreadable::TooLong(limit) if *limit > 0 && limit.is_multiple_of(1 << 20) => {
+            format!("is longer than {} MiB", limit >> 20)
+        }
+        Unreadable::TooLong(limit) => format!("is longer than {} KiB", limit >> 10),
+        Unreadable::NoText => "is not UTF-8 text".to_owned(),
+        Unreadable::Refused(error) => format!("cannot be read: {error}"),
     }
 }
 
@@ -196,11 +222,18 @@ mod tests {
     fn a_command_that_cannot_be_started_is_named() {
         assert_eq!(
             error_message("no-such-program x"),
-            "--node: there is no program `no-such-program`"
+            "--node: cannot find the program `no-such-program`"
         );
-        assert_eq!(error_message("./no x"), "--node: there is no program `./no`");
-        assert_eq!(error_message(" "), "--node: expected a command, as in 'python3 raft.py'");
-        assert_eq!(error_message("sh 'x"), "--node: a quotation mark is not closed in \"sh 'x\"");
+        assert_eq!(error_message("./no x"), "--node: cannot find the program `./no`");
+        assert_eq!(
+            error_message(" "),
+            "--node: the command is empty. Specify a command, such as `python3 raft.py`"
+        );
+        assert_eq!(
+            error_message("sh 'x"),
+            "--node: the command \"sh 'x\" contains a quotation mark that is not closed. Add the \
+             closing quotation mark"
+        );
     }
 
     #[test]
@@ -216,8 +249,8 @@ mod tests {
         assert_eq!(parse("build = 'go\u{a0}build'\rcommand = './raft'\r").expect("valid"), servers);
         let message =
             parse("command = './raft'\nread = ['/']\n").expect_err("no such key").to_string();
-        assert!(message.contains("node.toml:2: there is no key `read` here"), "{message}");
+        assert!(message.contains("node.toml:2: unknown key `read`"), "{message}");
         let message = parse("build = 'make'\n").expect_err("none").to_string();
-        assert!(message.contains("the key `command` is missing"), "{message}");
+        assert!(message.contains("the required key `command` is missing"), "{message}");
     }
 }

@@ -24,15 +24,18 @@ const TOOLKIT_ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/toolkit
 /// Every call checks all files, so damaged or missing files are restored.
 pub fn ensure_unpacked() -> Result<Toolkit> {
     let folders = Xdg::new().map_err(|_| {
-        let message = "no place for the toolkit: HOME is not set; name one with --toolkit DIR";
+        let message = "cannot choose a folder to unpack the toolkit into, because `HOME` is not \
+                       set. Set `HOME`, or pass the folder of an existing toolkit with `--toolkit \
+                       DIR`";
         Stop::new(SETUP, message)
     })?;
     let name = folder_name();
     let root = folders.data_dir().join("grader").join(&name);
     unpack(&root).map_err(|error| {
         let root = root.display();
-        let advice = "let this user write there, or name another folder with XDG_DATA_HOME";
-        Stop::new(SETUP, format!("cannot unpack the toolkit to {root}: {error}; {advice}"))
+        let advice = "Give the current user permission to write to that folder, or set \
+                      `XDG_DATA_HOME` to another folder";
+        Stop::new(SETUP, format!("cannot unpack the toolkit to `{root}`: {error}. {advice}"))
     })?;
     Ok(Toolkit::new(root, folders.cache_dir().join("grader").join(name)))
 }

@@ -34,7 +34,8 @@ pub(super) fn plan_rerun(
     let Some(latest) = latest else {
         let (path, store) = (source.path().display(), store.folder().display());
         return Err(Stop::usage(format!(
-            "no session of {path} is kept in {store}; run its tests once without --rerun-failed"
+            "cannot rerun the failed tests, because the history folder `{store}` contains no \
+             earlier session for `{path}`. Run the tests once without `--rerun-failed`"
         )));
     };
     let report = store.read_report(&latest)?;
@@ -42,7 +43,10 @@ pub(super) fn plan_rerun(
     let not_passed = || report.tests().filter(|test| !passed.contains(&test.verdict));
     let rerun_ids: BTreeSet<String> = not_passed().map(|test| test.id.clone()).collect();
     if rerun_ids.is_empty() {
-        terminal::warn(&format!("no test failed in session {}, so all are run", latest.id));
+        terminal::warn(&format!(
+            "no test failed in the latest session (`{}`), so `--rerun-failed` is ignored",
+            latest.id
+        ));
         return TestPlan::new(args, &base.settings);
     }
     let undetermined = not_passed().filter(|test| test.failed == 0).count() as u64;
@@ -50,7 +54,8 @@ pub(super) fn plan_rerun(
         let (failed, undetermined) =
             (plural(rerun_ids.len() as u64 - undetermined, "test"), count(undetermined));
         terminal::tell(&format!(
-            "{failed} failed, and {undetermined} were undetermined: all are run\n"
+            "in the latest session, {failed} failed and {undetermined} had the verdict \
+             `undetermined`. All of these tests will run again\n"
         ));
     }
     args.batch.seed = args.batch.seed.or(Some(Seed(report.seed.0)));

@@ -28,8 +28,9 @@ pub fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) 
 /// in separate processes.
 pub fn validate(isolation: Isolation, source: &Source) -> Result<()> {
     if isolation == Isolation::None && source.servers().is_some() {
-        let message = "servers that a command starts always have processes of their own; leave out \
-                   --isolation none";
+        let message = "cannot use `--isolation none`, because servers that are started by \
+                       `node.toml` or `--node` always run in separate processes. Remove \
+                       `--isolation none`";
         return Err(Stop::usage(message));
     }
     Ok(())

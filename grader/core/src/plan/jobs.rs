@@ -26,9 +26,10 @@ impl Jobs {
     /// if more than `MAX_JOBS` are requested.
     pub fn new(requested: Option<Count>) -> Result<Self> {
         match requested.map(Count::get) {
-            Some(jobs) if jobs > MAX_JOBS => {
-                Err(Stop::usage(format!("--jobs {jobs} is too many: {MAX_JOBS} at most")))
-            }
+            Some(jobs) if jobs > MAX_JOBS => Err(Stop::usage(format!(
+                "cannot execute {jobs} runs in parallel. Set `--jobs` (or `jobs` in `grader.toml`) \
+                 to at most {MAX_JOBS}"
+            ))),
             Some(jobs) => Ok(Self::Fixed(jobs as usize)),
             None => {
                 let max_cores = memory::room_for_cores().min(crate::machine::room_for_jobs());

@@ -12,7 +12,11 @@ impl LateSettings {
     /// not set.
     pub fn resolve_due(&self, calendar: &Calendar) -> Result<Option<Zoned>> {
         let due = self.due.as_ref().map(|due| calendar.resolve(due, Meaning::Due)).transpose();
-        due.map_err(|error| Stop::usage(format!("`due` below [late] in grader.toml: {error}")))
+        due.map_err(|error| {
+            Stop::usage(format!(
+                "cannot use the date `due` in the `[late]` table of `grader.toml`: {error}"
+            ))
+        })
     }
 
     /// Returns the late-penalty rules for the deadline `due`, or `None` if there is no deadline.

@@ -124,7 +124,8 @@ impl LimitRules {
             };
             if let Some((table, name)) = names.find(is_set) {
                 return Err(Stop::usage(format!(
-                    "{} has [{table}.\"{name}\"], but only tests that run have limits and budgets",
+                    "`{}` contains the table `[{table}.\"{name}\"]`, but limits and budgets do not \
+                     apply to source code checks or to explorations. Remove this table",
                     self.file.display()
                 )));
             }
@@ -148,7 +149,8 @@ impl LimitRules {
         };
         let (file, hint) = (self.file.display(), hint(name, known_names.iter().copied()));
         Err(Stop::usage(format!(
-            "{file} has [{table}.\"{name}\"], but none of the {table} has that name{hint}"
+            "`{file}` contains the table `[{table}.\"{name}\"]`, but none of the {table} is named \
+             `{name}`{hint}. Run `grader list` to see all {table}"
         )))
     }
 }

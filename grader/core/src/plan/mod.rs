@@ -164,7 +164,10 @@ impl BaseConfig {
             .find(|(is_set, _)| *is_set)
         {
             None => Ok(source),
-            Some((_, flag)) => Err(Stop::usage(format!("{flag} is only for labs in Go"))),
+            Some((_, flag)) => Err(Stop::usage(format!(
+                "`{flag}` works only for a lab in Go, but this submission is not a Go lab. Remove \
+                 `{flag}`"
+            ))),
         }
     }
 
@@ -202,7 +205,8 @@ impl BaseConfig {
         if rust_only && source.package().is_none() {
             let path = source.path().display();
             return Err(Stop::no_package(format!(
-                "the submission in {path} is not in Rust, but the settings say `rust-only`"
+                "the submission in `{path}` is not written in Rust. This course accepts only Rust, \
+                 because its settings contain `rust-only = true`"
             )));
         }
         Ok(source)
@@ -217,7 +221,8 @@ impl BaseConfig {
             if effective.scenario != test.scenario {
                 let id = id.escape_debug();
                 terminal::warn(&format!(
-                    "your own test `{id}` is left out: the course uses that name"
+                    "your own test `{id}` is skipped, because the course's settings already use \
+                     this name. Rename your test in your `grader.toml`"
                 ));
             }
         }
@@ -230,8 +235,9 @@ impl BaseConfig {
         let mut names = selection.names.iter().chain(&selection.suites);
         if names.any(|name| own_tests.keys().any(|id| id.starts_with(name))) {
             terminal::tell(
-                "note: a submission's own tests run only in its folder, without points and outside \
-                 of CI; elsewhere, name its grader.toml with --config if you trust it\n",
+                "note: the tests in a submission's own `grader.toml` are skipped outside the \
+                 submission's folder, in CI, and when points are awarded. If you trust that file, \
+                 pass it with `--config` to run these tests\n",
             );
         }
     }
@@ -264,7 +270,8 @@ impl BaseConfig {
             && self.working_dir.join(COURSE_FILE).is_file()
         {
             terminal::tell(&format!(
-                "note: for your course's own tests and limits, add --config {COURSE_FILE}\n"
+                "note: to use your course's own tests and limits, add `--config {COURSE_FILE}` to \
+                 the command\n"
             ));
         }
     }
@@ -279,8 +286,9 @@ impl BaseConfig {
         if nearby_file.canonicalize().ok() != in_use && package.path != self.working_dir {
             let nearby_file = nearby_file.display();
             terminal::warn(&format!(
-                "{nearby_file} is not used: settings are looked up from the current folder; \
-                 to use it, name it with --config"
+                "the settings file `{nearby_file}` is not used, because `grader` searches only the \
+                 current folder and its parent folders, or because `--config` specifies another \
+                 file. To use this file, pass it with `--config`"
             ));
         }
     }
@@ -422,8 +430,9 @@ impl TestPlan {
     /// fail-fast skips the tests after the first failure.
     pub fn reject_fail_fast(&self) -> Result<()> {
         if self.fail_fast {
-            let message = "points are given for all tests; leave out --failfast, or `fail-fast` in \
-                       grader.toml";
+            let message = "cannot stop at the first failure, because awarding points needs the \
+                           results of all tests. Remove `--fail-fast` from the command, or \
+                           `fail-fast` from `grader.toml`";
             return Err(Stop::usage(message));
         }
         Ok(())
@@ -437,6 +446,6 @@ pub fn base_seed(specified: Option<Seed>) -> Result<u64> {
         Some(Seed(seed)) => Ok(seed),
         None => runner::secret::seed()
             .map(|seed| seed >> 32)
-            .map_err(|error| Stop::new(SETUP, format!("cannot draw a fresh seed: {error}"))),
+            .map_err(|error| Stop::new(SETUP, format!("cannot generate a random seed: {error}"))),
     }
 }

@@ -86,7 +86,8 @@ impl ScoringRules {
     pub fn check_run_count(&self, count: u64) -> Result<()> {
         match self.scheme.flaky {
             Flaky::AtLeast(min_passes) if min_passes > count => Err(Stop::usage(format!(
-                "`flaky = \"at-least {min_passes}\"` can never be reached with {}; raise --count",
+                "the setting `flaky = \"at-least {min_passes}\"` requires {min_passes} passing \
+                 runs, but each test gets only {}. Raise `--count` to at least {min_passes}",
                 plural(count, "run")
             ))),
             _ => Ok(()),
@@ -117,7 +118,8 @@ impl ScoringRules {
         match self.first_unmatched_pattern(&tests) {
             None => Ok(()),
             Some((key, pattern)) => Err(Stop::usage(format!(
-                "`{key}` in grader.toml: no test matches {pattern:?}; `grader list` names them"
+                "`{key}` in `grader.toml` contains the pattern {pattern:?}, which matches no test. \
+                 Run `grader list` to see all tests"
             ))),
         }
     }
@@ -156,10 +158,15 @@ pub struct TestPatterns(pub(super) Vec<Regex>);
 impl TestPatterns {
     /// Compiles `patterns`. `key` is their key in the settings file, for the error message.
     fn new(key: &str, patterns: &[String]) -> Result<Self> {
-        let compiled = patterns.iter().map(|pattern| Regex::new(pattern)).collect::<Result<_, _>>();
-        compiled.map(Self).map_err(|error| {
-            Stop::usage(format!("`{key}` in grader.toml is not a regular expression: {error}"))
-        })
+        let compile = |pattern: &String| {
+            Regex::new(pattern).map_err(|error| {
+                Stop::usage(format!(
+                    "`{key}` in `grader.toml` contains {pattern:?}, which is not a valid regular \
+                     expression: {error}"
+                ))
+            })
+        };
+        patterns.iter().map(compile).collect::<Result<Vec<_>, _>>().map(Self)
     }
 
     /// Returns the patterns of all tests that are hidden from students, either permanently or until
@@ -195,7 +202,10 @@ fn check_ids_exist(
 ) -> Result<()> {
     let Some(id) = find_unknown_id(points, known_ids) else { return Ok(()) };
     let hint = hint(id, known_ids.iter().copied());
-    Err(Stop::usage(format!("[{table}] in grader.toml: there is no {item_kind} `{id}`{hint}")))
+    Err(Stop::usage(format!(
+        "the `[{table}]` table in `grader.toml` gives points to `{id}`, but there is no such \
+         {item_kind}{hint}. Run `grader list` to see all suites and tests"
+    )))
 }
 
 /// Returns the first ID in `points` that is not in `known_ids`.

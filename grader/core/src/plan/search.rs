@@ -19,13 +19,13 @@ use crate::package::{self, NODE_MANIFEST, NoPackage, Package};
 const MANIFEST: &str = "Cargo.toml";
 
 /// Error message for a search for Rust submissions that finds only a lab in Go.
-const GO_LAB_MESSAGE: &str =
-    "it is in Go; name the folder with the course's tests with --tests DIR";
+const GO_LAB_MESSAGE: &str = "the code is written in Go, so `grader` needs the course's tests. \
+    Pass the folder that contains these tests with `--tests DIR`";
 
 /// Error message for Python or Java files that do not form a package.
-const LOOSE_FILES_MESSAGE: &str = "there is no Cargo.toml or node.toml, and no edited file with a \
-                        name from the starter, such as raft.py or Raft.java; hand in the whole \
-                        folder";
+const LOOSE_FILES_MESSAGE: &str = "the folder contains no `Cargo.toml` and no `node.toml`. It also \
+    contains no edited starter file, such as `raft.py` or `Raft.java`. Submit your whole project \
+    folder";
 
 /// Maximum folder depth at which a submission is searched for in the folder that the user
 /// specified.
@@ -53,8 +53,8 @@ pub fn find_all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>>
         let reason = match () {
             () if is_go => GO_LAB_MESSAGE,
             () if !has_rust && files.iter().any(is_python_or_java) => LOOSE_FILES_MESSAGE,
-            () if !has_rust => "it has no code in Rust, Go, Python or Java",
-            () => "there is no Cargo.toml",
+            () if !has_rust => "the folder contains no Rust, Go, Python or Java code",
+            () => "the folder contains Rust files, but no `Cargo.toml`",
         };
         found.push(Found::nothing(folder, reason));
     }
@@ -120,7 +120,14 @@ pub fn require_single<P>(folder: &Path, mut found: Vec<Found<P>>) -> Found<P> {
     };
     let names: Vec<String> = found.iter().map(relative_path).collect();
     let names = cut(&harmless::line(&cut(&names.join(", "))));
-    Found::nothing(folder, &format!("expected one, but there are {}: {names}", found.len()))
+    Found::nothing(
+        folder,
+        &format!(
+            "expected exactly one submission, but found {}: {names}. Remove the extra submissions, \
+             or select one folder with `-S`",
+            found.len()
+        ),
+    )
 }
 
 struct PackageSearch<'a> {
@@ -143,7 +150,11 @@ impl PackageSearch<'_> {
             // solutions.
             let is_toolkit = !is_submission && !is_link && toolkit::is_toolkit(folder);
             self.found.push(if is_toolkit {
-                Found::nothing(folder, "it is a copy of the toolkit, not a submission")
+                Found::nothing(
+                    folder,
+                    "the folder contains a copy of the grader's own source code (the toolkit), not \
+                     a student's solution",
+                )
             } else {
                 Found { path: folder.to_owned(), package }
             });
@@ -171,7 +182,8 @@ impl PackageSearch<'_> {
     /// Reads the package in `folder`. Returns an error if a symlink leads out of the search root.
     fn read_package(&self, folder: &Path) -> Result<Package, NoPackage> {
         if folder.canonicalize().is_ok_and(|real_path| !real_path.starts_with(self.root)) {
-            let reason = "is a symbolic link out of the folder of the submissions";
+            let reason = "the submission's folder is a symbolic link that points outside the \
+                          searched folder. Replace the link with the real files";
             return Err(NoPackage(reason.to_owned()));
         }
         Ok(Package::read(folder)?)
@@ -217,9 +229,10 @@ mod tests {
             search_files(&[workspace, ("raft/Cargo.toml", SUBMISSION), tool]),
             [Ok("raft".into())]
         );
-        let no_code_message = "no submission in ROOT: it has no code in Rust, Go, Python or Java";
+        let no_code_message =
+            "no submission in `ROOT`: the folder contains no Rust, Go, Python or Java code";
         assert_eq!(search_files(&[("notes.txt", "")]), [Err(no_code_message.into())]);
-        let go_message = format!("no submission in ROOT: {GO_LAB_MESSAGE}");
+        let go_message = format!("no submission in `ROOT`: {GO_LAB_MESSAGE}");
         assert_eq!(search_files(&[("lab/raft/raft.go", "package raft")]), [Err(go_message)]);
     }
 
@@ -230,7 +243,7 @@ mod tests {
         assert_eq!(found.len(), 1, "{found:?}");
         let reason = found[0].as_ref().expect_err("spoiled");
         assert!(
-            reason.starts_with("no submission in ROOT: its Cargo.toml is not valid"),
+            reason.starts_with("no submission in `ROOT`: Cargo.toml has an error on line "),
             "{reason}"
         );
     }
@@ -245,7 +258,8 @@ mod tests {
             ("toolkit/contracts/Cargo.toml", "[package]\nname = 'contracts'\n"),
             ("toolkit/raft/Cargo.toml", SUBMISSION),
         ];
-        let reason = "no submission in ROOT/toolkit: it is a copy of the toolkit, not a submission";
+        let reason = "no submission in `ROOT/toolkit`: the folder contains a copy of the grader's \
+                      own source code (the toolkit), not a student's solution";
         assert_eq!(search_files(&copy), [Err(reason.into())]);
         let with_submission = [&copy[..], &[("mine/Cargo.toml", SUBMISSION)]].concat();
         assert_eq!(search_files(&with_submission), [Ok("mine".into())]);
@@ -260,6 +274,12 @@ mod tests {
             fs::write(root.join(name).join(MANIFEST), SUBMISSION).expect("written");
         }
         let NoPackage(reason) = find_single(&root, &root).package.expect_err("two");
-        assert!(reason.ends_with(": expected one, but there are 2: a, b"), "{reason}");
+        assert!(
+            reason.ends_with(
+                ": expected exactly one submission, but found 2: a, b. Remove the extra \
+                 submissions, or select one folder with `-S`"
+            ),
+            "{reason}"
+        );
     }
 }

@@ -38,7 +38,9 @@ impl Selection {
     pub fn new(suites: Vec<String>, test: Option<&str>) -> Result<Self> {
         let test = test.map(Regex::new).transpose().map_err(|error| {
             let pattern = test.unwrap_or_default();
-            Stop::usage(format!("--test {pattern:?} is not a regular expression: {error}"))
+            Stop::usage(format!(
+                "the `--test` pattern {pattern:?} is not a valid regular expression: {error}"
+            ))
         })?;
         Ok(Self { suites, test_pattern: test, ..Self::default() })
     }
@@ -162,8 +164,8 @@ impl Selection {
             let joined_name = format!("{first}{second}");
             if catalogue.suites.iter().any(|suite| is_suite_id(suite, &joined_name)) {
                 crate::terminal::warn(&format!(
-                    "this runs all tests with `{first}` or `{second}` in their names; for one \
-                     suite, type `{joined_name}`"
+                    "this command runs all tests whose names contain `{first}` or `{second}`. To \
+                     run only the suite `{joined_name}`, write its name without the space"
                 ));
             }
         }
@@ -217,7 +219,10 @@ impl Selection {
             match (matching_ids(name, true), matching_ids(name, false)) {
                 (None, Some(ids)) if ids.len() > 1 => {
                     let ids = ids.join(", ");
-                    return Err(Stop::usage(format!("several labs have a suite `{name}`: {ids}")));
+                    return Err(Stop::usage(format!(
+                        "the suite name `{name}` is ambiguous, because several labs have such a \
+                         suite. Use one of these full names: {ids}"
+                    )));
                 }
                 (lab_ids, suite_ids) => {
                     suites.extend(lab_ids.or(suite_ids).unwrap_or_else(|| vec![name.clone()]));
@@ -268,7 +273,7 @@ impl Selection {
         match self.suites.iter().find(|name| !is_known(name)) {
             None => Ok(()),
             Some(unknown) => Err(Stop::usage(format!(
-                "there is no suite `{unknown}`{}; the suites are {}",
+                "there is no suite `{unknown}`{}. The available suites are {}",
                 hint(unknown, known_ids.iter().copied()),
                 known_ids.join(", ")
             ))),
@@ -290,14 +295,15 @@ impl Selection {
             Some(pattern) if pattern.contains(['*', '^', '$', '[', '|', '?']) => Err(Stop::new(
                 NO_TESTS,
                 format!(
-                    "`{pattern}` is not a part of a name; for a regular expression, use --test, as \
-                     in `grader run --test '^part[12]/'`"
+                    "no suite or test has `{pattern}` in its name. To select tests with a regular \
+                     expression, use `--test`, as in `grader run --test '^part[12]/'`"
                 ),
             )),
             Some(unknown) => Err(Stop::new(
                 NO_TESTS,
                 format!(
-                    "no suite or test has `{unknown}` in its name{}; `grader list` shows all",
+                    "no suite or test has `{unknown}` in its name{}. Run `grader list` to see all \
+                     suites and tests",
                     hint(unknown, known_names.iter().copied())
                 ),
             )),
@@ -313,9 +319,13 @@ impl Selection {
         let missing_ids = only_ids.iter().map(String::as_str).filter(|id| !known_ids.contains(id));
         let missing_ids: Vec<&str> = missing_ids.collect();
         let Some(names) = remarks::listed(&missing_ids) else { return Ok(()) };
-        let message = format!("failed last time, and no test is called so any more: {names}");
+        let message =
+            format!("these tests failed in the latest session, but no longer exist: {names}");
         if missing_ids.len() == only_ids.len() {
-            return Err(Stop::new(NO_TESTS, format!("{message}; run without --rerun-failed")));
+            return Err(Stop::new(
+                NO_TESTS,
+                format!("{message}. Run the command again without `--rerun-failed`"),
+            ));
         }
         terminal::warn(&message);
         Ok(())
@@ -330,18 +340,20 @@ impl Selection {
         let tests: Vec<&TestInfo> = allowed_suites.flat_map(|suite| &suite.tests).collect();
         let Some(regex) = &self.test_pattern else {
             let message = match (self.names.as_slice(), self.only_ids.is_some()) {
-                _ if catalogue.suites.is_empty() => "the harness has no tests".to_owned(),
-                ([], _) => {
-                    "none of these tests failed last time; run without --rerun-failed".to_owned()
-                }
+                _ if catalogue.suites.is_empty() => "the test program contains no tests".to_owned(),
+                ([], _) => "none of the selected tests failed in the latest session. Run the \
+                            command again without `--rerun-failed`"
+                    .to_owned(),
                 (names, false) => format!(
-                    "no test of {} has `{}` in its name; for several suites, type `grader run {}`",
+                    "no test in the selected suites ({}) has `{}` in its name. To run several \
+                     suites, use `grader run {}`",
                     self.suites.join(", "),
                     names.join("` or `"),
                     [&self.suites[..], names].concat().join(" "),
                 ),
                 (names, true) => format!(
-                    "no test with `{}` in its name failed last time; run without --rerun-failed",
+                    "no test with `{}` in its name failed in the latest session. Run the command \
+                     again without `--rerun-failed`",
                     names.join("` or `")
                 ),
             };
@@ -352,7 +364,7 @@ impl Selection {
         Stop::new(
             NO_TESTS,
             format!(
-                "no test matches `{regex}`{}; {}",
+                "no test matches the pattern `{regex}`{}. {}",
                 hint(regex.as_str(), names),
                 available_tests_hint(&ids)
             ),
@@ -477,8 +489,8 @@ const MAX_LISTED_TESTS: usize = 12;
 
 fn available_tests_hint(ids: &[&str]) -> String {
     match ids.len() {
-        0..=MAX_LISTED_TESTS => format!("the tests are {}", ids.join(", ")),
-        count => format!("`grader list` shows the {count} tests"),
+        0..=MAX_LISTED_TESTS => format!("The available tests are {}", ids.join(", ")),
+        count => format!("Run `grader list` to see all {count} tests"),
     }
 }
 

@@ -88,7 +88,8 @@ impl Source {
         let package = match (explicit_path, toolkit.reference_folder()) {
             (Some(path), _) if !folder.join(path).exists() => {
                 return Err(Stop::usage(format!(
-                    "there is no folder {}; to choose a suite, type `grader run SUITE`",
+                    "the submission's folder `{}` does not exist. Check the path. If you meant to \
+                     select a suite, use `grader run SUITE`",
                     folder.join(path).display()
                 )));
             }
@@ -114,14 +115,17 @@ impl Source {
             [reference] => return Package::read(reference).map(Self::Package).map_err(Stop::usage),
             [first, ..] => {
                 let first = first.display();
-                let message = format!("the course has several labs; name a reference: -S {first}");
+                let message = format!(
+                    "the course has several labs, and each lab has its own reference solution. \
+                     Select one solution, for example with `-S {first}`"
+                );
                 return Err(Stop::usage(message));
             }
         }
         let Some(reference) = toolkit.reference_folder() else {
             return Err(Stop::usage(format!(
-                "no reference solutions in the toolkit at {}: only a clone of it has them; name it \
-                 with --toolkit DIR",
+                "the toolkit in `{}` does not contain the reference solutions. Pass a git clone of \
+                 the toolkit's repository with `--toolkit DIR`",
                 toolkit.root().display()
             )));
         };
@@ -132,7 +136,11 @@ impl Source {
     pub fn from_harness(path: &Path) -> Result<Self> {
         match path.canonicalize() {
             Ok(file) if file.is_file() => Ok(Self::Harness(Executable(file))),
-            _ => Err(Stop::usage(format!("no harness executable at {}", path.display()))),
+            _ => Err(Stop::usage(format!(
+                "the test program `{}` does not exist, or is not a file. Check the path after \
+                 `--harness`",
+                path.display()
+            ))),
         }
     }
 
@@ -213,7 +221,10 @@ fn suggest_go_packages(folder: &Path) -> Option<String> {
         .unwrap_or_else(|| packages_with(".go"));
     let package_list = remarks::listed(&packages.iter().map(String::as_str).collect::<Vec<_>>())?;
     let folder = folder.display();
-    Some(format!("{folder} has no Go files itself; name one of the packages in it: {package_list}"))
+    Some(format!(
+        "the folder `{folder}` contains Go packages only in its subfolders. Select a package with \
+         one of these options: {package_list}"
+    ))
 }
 
 /// Reads the Rust package at `path`. The path may be the package's folder, its `Cargo.toml`, or a
@@ -227,8 +238,9 @@ fn read_package_at(path: &Path) -> anyhow::Result<Package> {
 
 fn no_submission_error(folder: &Path) -> Stop {
     Stop::no_package(format!(
-        "no submission in {}: it has no Cargo.toml, no node.toml and no Go files; go to the \
-         package's folder or name it with -S DIR; `grader new raft my-raft` makes one",
+        "no submission in `{}`: the folder contains no `Cargo.toml`, no `node.toml` and no Go \
+         files. Change to your submission's folder, or pass that folder with `-S DIR`. To create a \
+         new submission, run `grader new raft my-raft`",
         folder.display()
     ))
 }

@@ -42,8 +42,9 @@ impl Toolkit {
                 _ => Err(Stop::new(
                     SETUP,
                     format!(
-                        "no toolkit in {}: expected its workspace there, with the package \
-                         `harness`; name it with --toolkit DIR or GRADER_TOOLKIT",
+                        "the folder `{}` does not contain the toolkit (the grader's Cargo \
+                         workspace, with the package `harness`). Specify the toolkit's folder with \
+                         `--toolkit DIR` or `GRADER_TOOLKIT`",
                         root.display()
                     ),
                 )),

@@ -90,7 +90,11 @@ impl<'a> Collector<'a> {
         let warning_failure = self.warnings_fail.then(|| warning_as_failure(result)).flatten();
         let mut failure = result.failure().cloned().or(warning_failure);
         if let Some(failure) = failure.as_mut().filter(|_| !result.pages.is_empty()) {
-            failure.details.push("the tester's own page is kept beside the log".to_owned());
+            failure.details.push(
+                "the course's test code also generated an HTML page, which is saved next to the \
+                 log file"
+                    .to_owned(),
+            );
         }
         let failed = result.ending != Ending::Passed || failure.is_some();
         let has_violation = result

@@ -60,7 +60,7 @@ impl Event<'_> {
     pub fn confirming_message(&self) -> Option<String> {
         let Self::Confirming { tests, run, max_runs } = self else { return None };
         Some(format!(
-            "trying {} on the real clock, run {run} of at most {max_runs}",
+            "rerunning {} on the real clock (run {run} of at most {max_runs})",
             plural(*tests, "test")
         ))
     }

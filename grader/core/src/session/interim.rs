@@ -63,8 +63,9 @@ impl<'a> InterimReporter<'a> {
 
     fn build_report(&self, aggregate: &Aggregate) -> Report {
         let mut report = aggregate.report(&self.session_info, self.start.elapsed(), true);
-        let note = "written while tests were running; if you see this, the grader was stopped \
-                    from outside, by a limit on time or memory";
+        let note = "this report is incomplete, because it was written while the tests were still \
+                    running. If the grader is no longer running, it was stopped from outside, \
+                    probably by a time limit or a memory limit";
         report.add_note(note, Subject::Session);
         report
     }

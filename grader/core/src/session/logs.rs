@@ -33,7 +33,13 @@ impl LogFolder {
             .and_then(|()| tempfile::tempfile_in(&folder).map(drop));
         write_check.map_err(|error| {
             let folder = folder.display();
-            Stop::new(WRITE_FAILED, format!("cannot write logs into the folder {folder}: {error}"))
+            Stop::new(
+                WRITE_FAILED,
+                format!(
+                    "cannot write log files to the folder `{folder}`: {error}. Choose another \
+                     folder with `--logs DIR`"
+                ),
+            )
         })?;
         Ok(Self::new(folder))
     }
@@ -67,7 +73,7 @@ impl LogFolder {
         self.has_logs |= write_result.is_ok();
         if let Err(error) = write_result {
             self.write_error.get_or_insert_with(|| {
-                format!("the log {} could not be written: {error}", file.display())
+                format!("cannot write the log file `{}`: {error}", file.display())
             });
         }
     }

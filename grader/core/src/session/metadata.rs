@@ -30,7 +30,9 @@ pub fn harness_sandbox_info(harness: &Harness, clock: Clock) -> reports::Sandbox
         && let (Err(reason), Mode::Auto) = (harness.sandbox.own_network(), harness.sandbox.mode())
     {
         let name = Kind::Network.to_string();
-        let reason = format!("runs use the machine's, one at a time, since {reason}");
+        let reason = format!(
+            "the runs use the machine's network and execute one at a time, because {reason}"
+        );
         for protection in sandbox.protections.iter_mut().filter(|entry| entry.name == name) {
             *protection = Reported::new(&name, Err(&reason));
         }
@@ -44,20 +46,22 @@ pub fn sandbox_info(sandbox: &Sandbox, may_run_before_main: bool) -> reports::Sa
     let to_reported = |Protection { kind, standing }| {
         let name = kind.to_string();
         if kind == Kind::Clocks && may_run_before_main && standing.is_ok() {
-            let reason = "the course accepts code that can read them before `main`";
+            let reason = "the course's settings allow code that can read the system clocks before \
+                          `main` starts";
             return Reported::new(name, Err(reason));
         }
         Reported::new(name, standing)
     };
     let orphan_cleanup = if children::adopts_orphans() {
-        Ok("its process group is killed, and so are adopted orphans".to_owned())
+        Ok("after a run, the grader kills the run's process group and all orphaned processes"
+            .to_owned())
     } else {
-        Err("orphaned processes cannot be adopted")
+        Err("the grader cannot track orphaned processes on this system")
     };
     let usage_monitoring = if cfg!(target_os = "linux") {
-        Ok("checked from time to time".to_owned())
+        Ok("the grader periodically checks how much memory and disk space a run uses".to_owned())
     } else {
-        Err("this system does not report their use")
+        Err("this operating system does not report how much memory and disk space a run uses")
     };
     let run_protections = [
         Reported::new("nothing left running", orphan_cleanup),

@@ -130,7 +130,9 @@ fn run_with_retries(
 fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunResult {
     if let (Some(record), Some(failure)) = (&mut rerun.record, first_attempt.failure()) {
         let (reason, clock) = (&failure.message, rerun.clock.name());
-        record.warnings.push(format!("{reason}; so it was made again on the {clock} clock"));
+        record
+            .warnings
+            .push(format!("{reason}. The run was therefore repeated on the {clock} clock"));
         // If the first attempt took no wall-clock time, the judge did not simulate the lab at all.
         // That attempt observed no failure, so the rerun does not count as a replacement.
         record.is_replacement =
@@ -152,7 +154,7 @@ fn run_with_nonce(
             clock: request(String::new()).clock,
             ending: Ending::Failed(Failure::new(
                 FailureKind::Internal,
-                format!("could not draw a nonce: {error}"),
+                format!("cannot generate a random token (nonce) for the run: {error}"),
             )),
             cause: None,
             record: None,

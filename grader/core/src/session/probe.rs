@@ -33,8 +33,8 @@ pub fn estimate_saving(session: &Session, cancel: &CancelToken) -> Option<Durati
     if (session.count - 1).saturating_mul(tests.len() as u64) < MIN_RUNS {
         return None;
     }
-    let mut activity = Activity::new("trying the tests".to_owned());
-    activity.waits("each runs once");
+    let mut activity = Activity::new("measuring how long the tests take".to_owned());
+    activity.waits("running each test once");
     let probe = TimingProbe { session, tests, next: 0.into(), durations_s: Mutex::default() };
     let shares = Shares::new(session.jobs.total_shares());
     pool::run_all(&probe, session.max_concurrent_runs() as u64, &shares.join(), cancel, drop);

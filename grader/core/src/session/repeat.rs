@@ -54,8 +54,8 @@ const PASSES_TO_REPLACE_CRASH: usize = 12;
 /// Number of crashes with the same seed after which the crash counts as a failure.
 const MAX_CRASHES: usize = 3;
 
-const NONDETERMINISM_NOTE: &str = "the same seed passed in a second run, and nothing points at the \
-                                 machine: the submission is not deterministic";
+const NONDETERMINISM_NOTE: &str = "a second run with the same seed passed, and the grader found no \
+    problem with this machine. The submission is therefore not deterministic";
 
 /// The state for retrying the failed runs of one test.
 #[derive(Debug, Default)]

@@ -83,8 +83,8 @@ impl RealClockRunner<'_> {
     ) {
         if disputes == Disputes::Simulated {
             if report.tests().any(|test| test.replaced_runs > 0) {
-                let note = "runs that passed only in a second attempt count as failed, since \
-                            `disputes` in [go] is `simulated`";
+                let note = "runs that passed only in a second attempt are graded as failed, \
+                            because the `[go]` settings contain `disputes = \"simulated\"`";
                 report.add_note(note, Subject::Session);
             }
             return report.fail_replaced_runs(|_| true);
@@ -98,8 +98,8 @@ impl RealClockRunner<'_> {
         let raced_ids: Vec<_> = report.tests().filter(is_excused).map(|test| &*test.id).collect();
         let note = reports::remarks::listed(&raced_ids).map(|tests| {
             format!(
-                "the course's own code seems to have a race, since runs fail only if goroutines \
-                 are interrupted there: {tests}"
+                "the course's own code seems to have a race condition. These tests fail only if \
+                 the simulation interrupts goroutines inside the course's code: {tests}"
             )
         });
         let subject = Subject::Tests(raced_ids.into_iter().map(str::to_owned).collect());

@@ -43,8 +43,9 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
             continue;
         }
         let recorder = TimelineRecorder { session, test: index, folder, cancel };
-        let mut record_error =
-            |error: Error| errors.push(format!("no timeline of {}: {error:#}", test.id));
+        let mut record_error = |error: Error| {
+            errors.push(format!("cannot record a timeline for test `{}`: {error:#}", test.id));
+        };
         let mut saved = 0;
         // Skip runs that hang, because each repetition takes seconds and shows nothing that the
         // failure does not already report. For the same reason, skip runs in which a server that is
@@ -97,7 +98,7 @@ impl TimelineRecorder<'_> {
     /// Saves the timeline of the first run in `failure`, and returns the file's path. Returns
     /// `None` if there is nothing to draw.
     fn save_failed_run(&self, failure: &FailureGroup) -> Result<Option<String>> {
-        let seed = failure.seeds.first().context("its seed is not known")?.0;
+        let seed = failure.seeds.first().context("the seed of the failed run is unknown")?.0;
         self.save_timeline(seed, |result| trace_hash(result) == failure.trace_hash.as_deref())
     }
 
@@ -120,7 +121,8 @@ impl TimelineRecorder<'_> {
         if cancel.is_cancelled() {
             return Ok(None);
         }
-        let nonce = runner::secret::nonce().context("cannot draw a nonce")?;
+        let nonce = runner::secret::nonce()
+            .context("cannot generate a random token (nonce) for the run")?;
         let trace = TraceFile::temporary().map_err(|stop| Error::msg(stop.message))?;
         let request = Request {
             seed,
@@ -132,7 +134,10 @@ impl TimelineRecorder<'_> {
             return Ok(None);
         }
         let result = run_once(program, &request, &session.run_allowance(test, seed), cancel);
-        ensure!(is_same(&result), "seed {seed} did not give the same run again");
+        ensure!(
+            is_same(&result),
+            "a second run with seed {seed} behaved differently from the first run"
+        );
         let trace = trace.read(&result)?;
         if trace.events.is_empty() {
             return Ok(None);
@@ -141,7 +146,7 @@ impl TimelineRecorder<'_> {
             folder.join(format!("{}.timeline", run_file_stem(&session.tests[test].id, seed)));
         fs::create_dir_all(folder)
             .and_then(|()| fs::write(&file, Timeline::of(&trace).to_bytes()))
-            .with_context(|| format!("cannot write {}", file.display()))?;
+            .with_context(|| format!("cannot write `{}`", file.display()))?;
         Ok(Some(file.to_string_lossy().into_owned()))
     }
 }

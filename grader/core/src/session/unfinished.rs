@@ -50,13 +50,13 @@ impl MissingRuns<'_> {
         };
         let not_run: Vec<usize> = self.test_indices().filter(was_not_run).collect();
         let names = self.test_ids(&not_run);
-        let not_run = listed(&names).map(|tests| format!("not run: {tests}"));
+        let not_run = listed(&names).map(|tests| format!("these tests were not run: {tests}"));
         let timeout_note = self.deadline.filter(|deadline| deadline.is_expired()).map(|deadline| {
             let finished: u64 =
                 self.test_indices().map(|test| self.collector.finished_runs(test)).sum();
             let planned = plural(self.session.total_planned_runs(), "run");
             let time = deadline.format_limit();
-            format!("the session's time limit of {time} was reached after {finished} of {planned}")
+            format!("the session reached its time limit of {time} after {finished} of {planned}")
         });
         let notes: Vec<String> = [timeout_note, not_run].into_iter().flatten().collect();
         let subject = Subject::Tests(names.into_iter().map(str::to_owned).collect());

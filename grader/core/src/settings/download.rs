@@ -53,8 +53,9 @@ impl DownloadSettings {
                 .filter(|found| found.as_str() != expected_name)
             {
                 return Err(format!(
-                    "`{processor}` in [download] names {}; give the address and the checksum of \
-                     {expected_name}.tar.gz",
+                    "`url` in the `[download.{processor}]` table refers to the archive `{}`, but \
+                     this `grader` needs `{expected_name}.tar.gz`. Set `url` and `sha256` to the \
+                     address and checksum of the needed archive",
                     name.as_str()
                 ));
             }
@@ -67,7 +68,7 @@ fn deserialize_url<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String,
     let url = String::deserialize(deserializer)?.trim().replace(' ', "%20");
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     if !is_web || url.contains(char::is_control) {
-        return Err(de::Error::custom("expected an address that begins with https:// or http://"));
+        return Err(de::Error::custom("expected a URL that starts with `https://` or `http://`"));
     }
     Ok(url)
 }
@@ -78,7 +79,9 @@ fn deserialize_checksum<'de, D: Deserializer<'de>>(deserializer: D) -> Result<St
     let text = String::deserialize(deserializer)?.to_ascii_lowercase();
     let sum = text.split_whitespace().next().unwrap_or_default().trim_start_matches("sha256:");
     if sum.len() != 64 || !sum.chars().all(|digit| digit.is_ascii_hexdigit()) {
-        return Err(de::Error::custom("expected the 64 digits that `sha256sum` prints"));
+        return Err(de::Error::custom(
+            "expected a SHA-256 checksum (the 64 hexadecimal digits that `sha256sum` prints)",
+        ));
     }
     Ok(sum.to_owned())
 }

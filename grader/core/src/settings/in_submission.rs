@@ -115,16 +115,17 @@ pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Res
     };
     if refused == [TESTS_KEY] {
         return Err(Stop::usage(format!(
-            "{} may not set `tests`, except for the `scenario` and `description` of a test of your \
-             own; remove the rest, or name this file with --config if you trust it",
+            "`{}` is inside a submission, so each test under `[tests]` must have a `scenario`, and \
+             may have only a `description` in addition. Remove the other keys. If you trust this \
+             file, you can instead pass it with `--config`",
             file.display()
         )));
     }
     if !refused.is_empty() {
         return Err(Stop::usage(format!(
-            "{} may not set {}: it is part of the submission {}, and only whoever grades may \
-             decide that; use flags or a {FILE_NAME} outside of the submission, or name this one \
-             with --config if you trust it",
+            "the settings file `{}` may not set {}, because the file is inside the submission \
+             `{}`. Use command-line flags, or a `{FILE_NAME}` outside the submission. If you trust \
+             the file, pass it with `--config`",
             file.display(),
             format_keys(&refused),
             package.display(),
@@ -132,7 +133,9 @@ pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Res
     }
     if !allowed.is_empty() {
         let (file, allowed) = (file.display(), format_keys(&allowed));
-        terminal::tell(&format!("note: the submission's own {file} sets {allowed}\n"));
+        terminal::tell(&format!(
+            "note: the submission's own settings file `{file}` sets {allowed}\n"
+        ));
     }
     Ok(())
 }
@@ -140,8 +143,9 @@ pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Res
 /// Returns the warning that `file` is ignored, because the submission's author may have written it.
 pub(super) fn ignored_file_warning(file: &Path) -> String {
     format!(
-        "{} is ignored: the author of the submission may have written it, and this result is for \
-         others; if you trust the file, name it with --config",
+        "the settings file `{}` is ignored, because the submission's author may have written the \
+         file, and it could change the grading results. If you trust the file, pass it with \
+         `--config`",
         file.display()
     )
 }
@@ -174,10 +178,13 @@ mod tests {
             "[profile.x]\ntoolkit = '..'",
         ] {
             let message = check_text(refused).expect_err(refused);
-            assert!(message.starts_with("/me/grader.toml may not set `"), "{message}");
+            assert!(
+                message.starts_with("the settings file `/me/grader.toml` may not set `"),
+                "{message}"
+            );
             assert_eq!(message.lines().count(), 1, "{message}");
         }
         let message = check_text("count = 5\ntoolkit = 'x'\nbuild = {}\n").expect_err("two");
-        assert!(message.contains("may not set `build`, `toolkit`: "), "{message}");
+        assert!(message.contains("may not set `build`, `toolkit`, because "), "{message}");
     }
 }

@@ -35,11 +35,11 @@ pub(super) fn apply_profile(name: &str, text: &str, file: &Path) -> Result<(Sett
     let Some(Value::Table(profile)) = profiles.remove(name) else {
         let names: Vec<&str> = profiles.keys().map(String::as_str).collect();
         let available = match names[..] {
-            [] => "it has none".to_owned(),
-            _ => format!("it has {}", names.join(", ")),
+            [] => "This file defines no profiles".to_owned(),
+            _ => format!("This file defines these profiles: {}", names.join(", ")),
         };
         let hint = hint(name, names.iter().copied());
-        return Err(file_error(format!("there is no profile `{name}`{hint}; {available}")));
+        return Err(file_error(format!("there is no profile `{name}`{hint}. {available}")));
     };
     let tables = ["suites", "tests"].iter().filter_map(|key| profile.get(*key)?.as_table());
     let nested_keys =
@@ -52,7 +52,8 @@ pub(super) fn apply_profile(name: &str, text: &str, file: &Path) -> Result<(Sett
         .next()
     {
         return Err(file_error(format!(
-            "the profile `{name}` sets `{key}`, which no profile may set"
+            "the profile `{name}` sets `{key}`, but this key is not allowed in a profile. Remove \
+             `{key}` from the profile"
         )));
     }
     merge(&mut settings, profile);
@@ -107,16 +108,20 @@ mod tests {
     #[test]
     fn an_unknown_profile_is_named_with_those_that_are_there() {
         let message = load_profile("nigt").expect_err("unknown").message;
-        let expected = "grader.toml: there is no profile `nigt` (did you mean `night`?); it has \
-                        bad, night, worse";
+        let expected = "grader.toml: there is no profile `nigt` (did you mean `night`?). This file \
+                        defines these profiles: bad, night, worse";
         assert_eq!(message, expected);
         let message = crate::settings::parse::<Settings>("[profile]\nnight = 3\n");
         let message = message.expect_err("wrong").to_string();
-        assert!(message.ends_with("expected a table of settings, in `night = 3`"), "{message}");
+        assert!(
+            message.ends_with("expected a TOML table of settings. The line is `night = 3`"),
+            "{message}"
+        );
         let message = load_profile("bad").expect_err("refused").message;
         assert_eq!(
             message,
-            "grader.toml: the profile `bad` sets `build`, which no profile may set"
+            "grader.toml: the profile `bad` sets `build`, but this key is not allowed in a \
+             profile. Remove `build` from the profile"
         );
         assert!(load_profile("worse").expect_err("refused").message.contains("sets `limits`"));
     }

@@ -35,7 +35,7 @@ pub fn excerpt(text: &str) -> String {
 /// Parses `text`, the contents of a TOML file.
 ///
 /// # Errors
-/// The error message gives the line number and the problem, as in `:2: there is no key ...`. The
+/// The error message gives the line number and the problem, as in `:2: unknown key ...`. The
 /// caller puts the file name in front of it.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
     let text = &with_plain_spaces(text);
@@ -43,7 +43,7 @@ pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
         let line_number = files::line_at(text, error.span().map_or(0, |span| span.start));
         let line = text.lines().nth(line_number - 1).unwrap_or_default().trim();
         let reason = harmless::line(&wording::simplify_error(&cut(error.message())));
-        anyhow!(":{line_number}: {reason}, in `{}`", excerpt(line))
+        anyhow!(":{line_number}: {reason}. The line is `{}`", excerpt(line))
     })
 }
 

@@ -26,7 +26,7 @@ impl<'de> Visitor<'de> for SettingsVisitor {
     type Value = Settings;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a table of settings")
+        f.write_str("a TOML table of settings")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<Settings, A::Error> {

@@ -61,7 +61,10 @@ impl TryFrom<f64> for LimitValue {
     type Error = &'static str;
 
     fn try_from(value: f64) -> Result<Self, Self::Error> {
-        (0.0..=1e9).contains(&value).then_some(Self(value)).ok_or("expected 0 to a billion")
+        (0.0..=1e9)
+            .contains(&value)
+            .then_some(Self(value))
+            .ok_or("expected a number from 0 to 1000000000")
     }
 }
 
@@ -167,11 +170,7 @@ impl TryFrom<f64> for Percent {
 
     fn try_from(percent: f64) -> Result<Self, Self::Error> {
         let is_valid = (0.0..=100.0).contains(&percent);
-        if is_valid {
-            Ok(Self(percent))
-        } else {
-            Err("expected a number of percent, from 0 to 100")
-        }
+        if is_valid { Ok(Self(percent)) } else { Err("expected a percentage from 0 to 100") }
     }
 }
 

@@ -7,7 +7,7 @@ use crate::suggest::hint;
 pub(super) fn simplify_error(message: &str) -> String {
     let message = message.lines().collect::<Vec<_>>().join("; ");
     let missing =
-        || Some(format!("the key {} is missing", message.strip_prefix("missing field ")?));
+        || Some(format!("the required key {} is missing", message.strip_prefix("missing field ")?));
     let simplified =
         reword_unknown_key(&message).or_else(|| reword_wrong_type(&message)).or_else(missing);
     simplified.unwrap_or(message)
@@ -24,15 +24,15 @@ fn reword_unknown_key(message: &str) -> Option<String> {
     }
     let suggestion = match (hint(key, valid_keys.iter().copied()), valid_keys.len()) {
         _ if LIMIT_KEYS.contains(&key) && is_top_level => {
-            "; it belongs in the table [limits]".to_owned()
+            " (move this key into the `[limits]` table)".to_owned()
         }
         (suggestion, _) if !suggestion.is_empty() => suggestion,
-        (_, 0..=MAX_LISTED_KEYS) => format!("; there are {}", valid_keys.join(", ")),
-        _ => String::new(),
+        (_, 0..=MAX_LISTED_KEYS) => format!(" (the valid keys here are {})", valid_keys.join(", ")),
+        _ => " (docs/settings.md in the manual lists the keys of each table)".to_owned(),
     };
     let short_key: String = key.chars().take(MAX_KEY_CHARS).collect();
     let ellipsis = if short_key.len() < key.len() { "…" } else { "" };
-    Some(format!("there is no key `{short_key}{ellipsis}` here{suggestion}"))
+    Some(format!("unknown key `{short_key}{ellipsis}`{suggestion}"))
 }
 
 /// Keys that belong in the `[limits]` table. A user may expect them at the top level, because each
@@ -57,7 +57,7 @@ fn reword_wrong_type(message: &str) -> Option<String> {
         "a string" | "path string" => "text in quotation marks",
         "a sequence" => "a list in brackets, such as [\"a\", \"b\"]",
         "u8" => "a whole number from 0 to 255",
-        "u32" | "u64" | "usize" => "a whole number, 0 or more",
+        "u32" | "u64" | "usize" => "a whole number that is 0 or greater",
         "i64" => "a whole number without quotation marks",
         "f64" => "a number without quotation marks",
         other if other.starts_with("struct ") || other == "a map" => "a table of keys and values",
@@ -83,33 +83,39 @@ mod tests {
             ("suite-time-limit = 'x'", "a number without quotation marks"),
             ("points = 3", "a table of keys and values"),
             ("suites = 3", "a table of keys and values"),
-            ("profile = { x = 3 }", "a table of settings"),
+            ("profile = { x = 3 }", "a TOML table of settings"),
         ] {
             let message = parse::<Settings>(line).expect_err(line).to_string();
-            assert_eq!(message, format!(":1: expected {expected}, in `{line}`"));
+            assert_eq!(message, format!(":1: expected {expected}. The line is `{line}`"));
         }
     }
 
     #[test]
     fn an_unknown_key_is_told_with_what_is_there() {
         let error_for = |text: &str| parse::<Settings>(text).expect_err(text).to_string();
-        assert_eq!(error_for("xyzzy = 1"), ":1: there is no key `xyzzy` here, in `xyzzy = 1`");
+        assert_eq!(
+            error_for("xyzzy = 1"),
+            ":1: unknown key `xyzzy` (docs/settings.md in the manual lists the keys of each \
+             table). The line is `xyzzy = 1`"
+        );
         assert_eq!(
             error_for("csv = 'a'\nmarkdwon = 'b'"),
-            ":2: there is no key `markdwon` here (did you mean `markdown`?), in `markdwon = 'b'`"
+            ":2: unknown key `markdwon` (did you mean `markdown`?). The line is `markdwon = 'b'`"
         );
         assert_eq!(
             error_for("rpc-limit = 9"),
-            ":1: there is no key `rpc-limit` here; it belongs in the table [limits], in \
+            ":1: unknown key `rpc-limit` (move this key into the `[limits]` table). The line is \
              `rpc-limit = 9`"
         );
         assert_eq!(
             error_for("late = { xyzzy = 1 }"),
-            ":1: there is no key `xyzzy` here; there are due, time-zone, date-order, days, \
-             penalty, grace-days, in \
-             `late = { xyzzy = 1 }`"
+            ":1: unknown key `xyzzy` (the valid keys here are due, time-zone, date-order, days, \
+             penalty, grace-days). The line is `late = { xyzzy = 1 }`"
         );
         let in_suite = error_for("[suites.part1]\nmarkdwon = 'b'");
-        assert!(in_suite.contains("there are time-limit") && !in_suite.contains("markdown"));
+        assert!(
+            in_suite.contains("the valid keys here are time-limit")
+                && !in_suite.contains("markdown")
+        );
     }
 }

@@ -22,7 +22,7 @@ use crate::settings::excerpt;
 /// A possible cause of a failure and its remedy, each as a clause for a message.
 type CauseAndRemedy = (String, &'static str);
 
-const INSTALL_REMEDY: &str = "install what it needs, or correct the node.toml";
+const INSTALL_REMEDY: &str = "install the missing program or correct the submission's node.toml";
 
 /// Returns a question for the course staff about the submission `source`, which does not build or
 /// start. The question names a possible cause, such as an unreadable file, a missing program or a
@@ -37,8 +37,8 @@ pub fn question_about_failure(source: &Source, sandbox: &Sandbox) -> Option<Stri
     let (cause, remedy) = find_unreadable_file(source).or(server_cause)?;
     let cause = harmless::line(&cause);
     Some(format!(
-        "It does not build or start, and {cause}: does the 0 stand? If not, {remedy}, and run the \
-         command again."
+        "The submission does not build or start, and {cause}. Should the submission get 0 points? \
+         If not, {remedy}, and run the command again."
     ))
 }
 
@@ -59,12 +59,12 @@ fn find_missing_program(
             // mean any installed version of Python.
             Ok(Some(requested)) if requested != "python" && requested != "py" && !is_in_folder => {
                 Some(format!(
-                    "this machine's `{}` stood in for `{requested}`",
+                    "this machine ran `{}` instead of the requested program `{requested}`",
                     standard_tool_name(&requested)?
                 ))
             }
             Err(_) if !is_in_folder => {
-                Some(format!("this machine cannot start `{}`", excerpt(&program)))
+                Some(format!("this machine cannot start the program `{}`", excerpt(&program)))
             }
             _ => None,
         };
@@ -81,7 +81,9 @@ fn find_missing_program(
     let mut names =
         lines.flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'']));
     let is_missing = |name: &&str| standard_tool_name(name).is_some() && !is_installed(name);
-    names.find(is_missing).map(|name| (format!("this machine has no `{name}`"), INSTALL_REMEDY))
+    names.find(is_missing).map(|name| {
+        (format!("the program `{name}` is not installed on this machine"), INSTALL_REMEDY)
+    })
 }
 
 /// Looks for a module or package that the servers import, but that neither the submission nor the
@@ -128,7 +130,13 @@ fn find_missing_import(
         let syntax = Syntax::for_file(file)?;
         syntax.import_roots(&texts[*file]).find(|name| !is_available(syntax.extension, name))
     })?;
-    Some((format!("it imports `{}`, which is not there", excerpt(missing)), "add it to the upload"))
+    Some((
+        format!(
+            "the code imports `{}`, which is neither in the upload nor installed",
+            excerpt(missing)
+        ),
+        "add the missing module to the upload",
+    ))
 }
 
 /// Looks for a file of `source` that could not be read, for example because of its permissions or
@@ -143,6 +151,9 @@ fn find_unreadable_file(source: &Source) -> Option<CauseAndRemedy> {
         // packages and Go labs, the student's own test run rejects such files too.
         _ => source.servers().is_some() && Syntax::for_file(path).is_some(),
     })?;
-    let cause = format!("`{}` {}", path.display(), reason.to_string().split(';').next()?);
-    Some((cause, "put the file itself there, readable"))
+    // Keep only the problem, and drop the remedy that may follow it.
+    let reason = reason.to_string();
+    let problem = reason.split(';').next()?.split(". ").next()?;
+    let cause = format!("the file `{}` {problem}", path.display());
+    Some((cause, "put a readable copy of the file (not a link) into the upload"))
 }

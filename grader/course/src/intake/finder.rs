@@ -116,7 +116,10 @@ impl finder::Finder for Finder {
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
             let name = harmless::line(&Path::new(".").join(name).to_string_lossy());
-            format!("the untouched starter in `{name}` is not graded")
+            format!(
+                "the folder `{name}` is not graded, because it contains only the unmodified \
+                 starter code"
+            )
         };
         // Treat a package with an invalid manifest as the student's work, so that the student sees
         // the manifest error.
@@ -132,7 +135,9 @@ impl finder::Finder for Finder {
         };
         if others.iter().all(is_nested_go_lab) && handed_in::is_package(folder) {
             notes.push(
-                "the Go files at the top are not graded, but those in the lab's folder".into(),
+                "only the Go files in the lab's folder are graded, not the Go files in the \
+                 upload's top-level folder"
+                    .into(),
             );
         }
         Finds { found: others, is_work, notes, guesses: Vec::new() }

@@ -98,10 +98,10 @@ pub(super) fn combine_with_starter(
     let student_files =
         &Some(read_rust_files(folder, untouched)).filter(|files| !files.is_empty())?;
     let (starter, library, starter_name) = if let Some((files, library)) = &starters.rust_package {
-        (files.clone(), library.clone(), "the course's starter".into())
+        (files.clone(), library.clone(), "the course's starter code".into())
     } else {
         let labs = most_likely_lab(student_files);
-        let starter_name = format!("the starter of `grader new {}`", labs.name());
+        let starter_name = format!("the starter code from `grader new {}`", labs.name());
         (toolkit_starter(labs, &format!("my-{}", labs.name())), LIBRARY_ROOT.into(), starter_name)
     };
     let mut package = starter.clone();
@@ -114,8 +114,13 @@ pub(super) fn combine_with_starter(
     let ModuleTree { unplaced: left, package, .. } = tree;
     let used = student_files.keys().filter(|file| !left.contains_key(*file));
     let used = list_paths(used)?;
-    let unused = list_paths(left.keys()).map(|files| format!("; no module is in {files}"));
-    let note = format!("combined with {starter_name}: {used}{}", unused.unwrap_or_default());
+    let unused = list_paths(left.keys()).map(|files| {
+        format!("; these files were not used, because they are not modules of the crate: {files}")
+    });
+    let note = format!(
+        "these uploaded files were combined with {starter_name}: {used}{}",
+        unused.unwrap_or_default()
+    );
     let is_from_toolkit = |(path, text): &(&PathBuf, &String)| {
         starters.rust_package.is_none()
             && starter.get(*path) == Some(text)

@@ -65,12 +65,15 @@ pub(super) fn complete_servers(servers: &ServerSpec, starters: &Starters) -> Opt
             && (is_python || servers.build.is_some() || Syntax::for_file(path).is_none())
             && package.may_use(path)
     });
-    let moved =
-        list_paths(moved.iter()).map(|names| format!("put back into their folders: {names}"));
+    let moved = list_paths(moved.iter()).map(|names| {
+        format!("these misplaced files were moved to their expected folders: {names}")
+    });
     let supplied = list_paths(package.added_paths.iter());
-    let supplied = supplied.map(|names| format!("completed as in {}: {names}", starter.name));
-    let renamed =
-        list_paths(renamed.iter()).map(|names| format!("renamed as in node.toml: {names}"));
+    let supplied = supplied
+        .map(|names| format!("these missing files were copied from {}: {names}", starter.name));
+    let renamed = list_paths(renamed.iter()).map(|names| {
+        format!("these files were renamed to match their spelling in node.toml: {names}")
+    });
     let note = renamed
         .into_iter()
         .chain(moved)
@@ -153,7 +156,11 @@ pub(super) fn combine_with_starter(
         ServerSpec::parse(&manifest, &folder.join(package_root), Path::new(NODE_MANIFEST)).ok();
     let (toolkit_files, files) =
         (package.toolkit_files(), with_venv_packages(package.files, servers.as_ref()));
-    Some(Overlay { files, toolkit_files, note: format!("combined with {}: {used}", starter.name) })
+    Some(Overlay {
+        files,
+        toolkit_files,
+        note: format!("these uploaded files were combined with {}: {used}", starter.name),
+    })
 }
 
 /// Renames the student's only Python server in `files` after the starter file that it resembles
@@ -232,8 +239,11 @@ pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Opti
     let has_go_mod = student_files.contains_key(Path::new(GO_MOD_FILE));
     let mut package = PackageBuilder::new(student_files, &starter);
     package.add_missing(|path, package| !has_go_mod || package.may_use(path));
-    let note =
-        format!("completed as in {}: {}", starter.name, list_paths(package.added_paths.iter())?);
+    let note = format!(
+        "these missing files were copied from {}: {}",
+        starter.name,
+        list_paths(package.added_paths.iter())?
+    );
     Some(Overlay { files: package.files, toolkit_files: Vec::new(), note })
 }
 

@@ -30,7 +30,7 @@ use crate::plan::command::ServerSpec;
 use crate::plan::submission::Source;
 
 /// The name that messages use for a starter that the course provides.
-const COURSE_STARTER_NAME: &str = "the course's starter";
+const COURSE_STARTER_NAME: &str = "the course's starter code";
 
 /// The files of a package, keyed by their relative paths.
 pub(super) type PackageFiles = BTreeMap<PathBuf, File>;
@@ -70,9 +70,9 @@ impl Starters {
     pub fn new(folder: Option<&Path>) -> Result<Self> {
         let Some(folder) = folder else { return Ok(Self::default()) };
         let usage_error = |reason: String| {
-            let advice = "name the folder that students got";
+            let advice = "Specify the folder with the starter code that students received";
             Stop::usage(format!(
-                "cannot use the starter in {}: {reason}; {advice}",
+                "cannot use the starter code in `{}`: {reason}. {advice}",
                 folder.display()
             ))
         };
@@ -87,7 +87,9 @@ impl Starters {
             let course = Starter { files: course_files.clone(), name: COURSE_STARTER_NAME.into() };
             return Ok(Self { non_rust: Some(course), rust_package: None, course_files });
         } else if !is_rust {
-            return Err(usage_error("it has no Cargo.toml, no node.toml and no Go files".into()));
+            return Err(usage_error(
+                "the folder contains no Cargo.toml, no node.toml and no Go files".into(),
+            ));
         }
         let sources = Sources::read(folder).map_err(|errors| {
             usage_error(errors.first().map(ToString::to_string).unwrap_or_default())
@@ -215,7 +217,10 @@ fn toolkit_starter(lab: &Lab, language: &Language) -> Starter {
     let files = language.starter(lab).into_iter().chain(library);
     Starter {
         files: files.map(|(path, text)| (path.into(), File::new(text))).collect(),
-        name: format!("the starter of `grader new {} --language {}`", lab.name, language.name),
+        name: format!(
+            "the starter code from `grader new {} --language {}`",
+            lab.name, language.name
+        ),
     }
 }
 

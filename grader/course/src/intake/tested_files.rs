@@ -83,7 +83,10 @@ pub fn note_on_untested(source: &Source) -> Option<String> {
     });
     let relative_paths: Vec<PathBuf> =
         untested.iter().flat_map(|file| file.strip_prefix(top)).map(Path::to_owned).collect();
-    Some(format!("not tested, since no import leads there: {}", list_paths(relative_paths.iter())?))
+    Some(format!(
+        "these files were not tested, because the tested code does not import them: {}",
+        list_paths(relative_paths.iter())?
+    ))
 }
 
 fn to_owned_paths(files: BTreeSet<&Path>) -> Vec<PathBuf> {

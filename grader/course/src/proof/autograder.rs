@@ -76,7 +76,10 @@ pub fn attribute_build_error(
 pub fn check_starter(labs: Labs, base: &BaseConfig) -> Result<()> {
     match build_starter(labs, base, &Interrupt::listen()?, verdict::check_starter_implements_lab) {
         Err(stop) if stop.code == MACHINE => {
-            terminal::warn(&format!("the starter is not checked: {}", stop.message));
+            terminal::warn(&format!(
+                "cannot check on this machine whether the starter code builds: {}",
+                stop.message
+            ));
             Ok(())
         }
         result => result,
@@ -91,7 +94,9 @@ fn build_starter(
     interrupt: &Interrupt,
     validate: fn(&Control, &Catalogue) -> Result<()>,
 ) -> Result<()> {
-    let temp_dir = tempfile::tempdir().map_err(|error| machine::fault("cannot build", error))?;
+    let temp_dir = tempfile::tempdir().map_err(|error| {
+        machine::fault("cannot create a temporary folder to build the starter code", error)
+    })?;
     let Some(starter) = controls::generate_starter(labs, temp_dir.path())? else { return Ok(()) };
     let built = build::harness(&starter.source, base, interrupt);
     validate(&starter, &built.map_err(|stop| verdict::build_error(&starter, stop))?.catalogue)

@@ -111,7 +111,10 @@ fn load_control(role: Role, folder: &Path, environment: &Environment<'_>) -> Res
     let course_error = |reason: &str| {
         let file = base.settings.file.as_ref().map(|file| format!("{}: ", file.path.display()));
         let (file, folder) = (file.unwrap_or_default(), folder.display());
-        Stop::of_course(format!("{file}cannot use the {} in {folder}: {reason}", role.name()))
+        Stop::of_course(format!(
+            "{file}cannot use the course's {} in `{folder}`: {reason}",
+            role.name()
+        ))
     };
     let folder = folder.canonicalize().map_err(|error| course_error(&error.to_string()))?;
     let go =

@@ -73,8 +73,9 @@ impl Proof<'_> {
     /// by the settings.
     pub fn check(&self) -> Result<()> {
         let suites = self.suites_to_check()?;
-        let temp_dir =
-            tempfile::tempdir().map_err(|error| machine::fault("cannot prove", error))?;
+        let temp_dir = tempfile::tempdir().map_err(|error| {
+            machine::fault("cannot create a temporary folder to check the course's setup", error)
+        })?;
         let controls = controls::find(self.environment, &suites, temp_dir.path())?;
         if let Some(warning) = self.missing_reference_warning(&suites, &controls) {
             terminal::warn(&warning);
@@ -111,7 +112,8 @@ impl Proof<'_> {
             all_suites.iter().map(|suite| suite.id.as_str()).chain(tests).collect();
         if let Some(name) = excused.iter().find(|name| !known_ids.contains(&name.as_str())) {
             return Err(Stop::usage(format!(
-                "{}: `excused` has `{}`, which is no suite and no test{}",
+                "{}: the setting `excused` contains `{}`, but there is no suite or test with that \
+                 name{}",
                 self.settings_file(),
                 name.escape_debug(),
                 hint(name, known_ids.iter().copied())
@@ -141,8 +143,9 @@ impl Proof<'_> {
         let ids: Vec<&str> =
             suites.iter().filter(lacks_reference).map(|suite| &*suite.id).collect();
         Some(format!(
-            "the course has no reference for {}, so a mistake in its tests or limits would cost \
-             students points; name a solution's folder with `reference` below [proof] in {}",
+            "the course has no reference solution for these suites: {}. A mistake in their tests \
+             or limits would go unnoticed and cost students points. Set `reference` under \
+             `[proof]` in `{}` to the folder of a correct solution",
             listed(&ids)?,
             self.settings_file()
         ))
@@ -181,8 +184,8 @@ impl Proof<'_> {
         record: &ResultCache,
         temp_dir: &Path,
     ) -> Result<()> {
-        let mut activity = Activity::new("proving the course".to_owned());
-        activity.at("grading its own solutions");
+        let mut activity = Activity::new("checking the course's setup".to_owned());
+        activity.at("grading the reference solution and starter code");
         let interrupt = self.environment.interrupt;
         let shares = &Shares::new(self.tests.jobs.total_shares());
         let (time, at_once) = (self.time_limit, workers::concurrency(self.tests.jobs));

@@ -133,7 +133,8 @@ impl ResultCache {
         if let Err(error) = write() {
             let file = self.file.display();
             terminal::warn(&format!(
-                "the course's proof is not kept: cannot write {file}: {error}"
+                "cannot save the result of checking the course's setup, because writing `{file}` \
+                 failed: {error}"
             ));
         }
     }

@@ -31,7 +31,7 @@ impl Proof<'_> {
         let source = source.or_else(|| folder.map(|folder| display_path(&folder)));
         match source {
             Some(source) if is_changed => {
-                format!("{source}, its limits in {}", self.settings_file())
+                format!("{source} and the test's limits in {}", self.settings_file())
             }
             Some(source) => source,
             None => self.settings_file(),

@@ -33,8 +33,9 @@ impl Proof<'_> {
         let ids: Vec<&str> = failed.iter().map(|test| test.id.as_str()).collect();
         if let Some(test_list) = listed(&ids) {
             let message = format!(
-                "its reference in {folder} does not pass {test_list}; correct {} or the reference, \
-                 or {}",
+                "the reference solution in `{folder}` does not pass {test_list}. Fix the reference \
+                 solution, or fix the test (see {}). If the reference solution need not pass the \
+                 test, {}",
                 self.describe_origin(failed[0]),
                 self.how_to_excuse(ids[0])
             );
@@ -44,8 +45,8 @@ impl Proof<'_> {
         match report.overruns().first() {
             None => Ok(()),
             Some(overrun) => Err(proof_failure(&format!(
-                "its reference in {folder} is too slow: {overrun}; raise `suite-time-limit` in \
-                 {settings}"
+                "the reference solution in `{folder}` is too slow: {overrun}. Raise \
+                 `suite-time-limit` in `{settings}`"
             ))),
         }
     }
@@ -53,8 +54,9 @@ impl Proof<'_> {
     /// Returns the error for a `reference` solution that ran out of time. See [`is_unfinished`].
     pub(super) fn timeout_error(&self, reference: &Control) -> Stop {
         proof_failure(&format!(
-            "its reference in {} has not finished the tests after {}; lower `count`, or raise the \
-             time for a submission, in {}",
+            "the reference solution in `{}` did not finish the tests within {}. In `{}`, lower \
+             `count` or raise the time limit (`submission-time` for `grader class`, `session-time` \
+             for an autograder). For `grader audit`, lower `--variants-count` instead",
             display_path(&reference.folder),
             humantime::format_duration(self.time_limit),
             self.settings_file()
@@ -78,7 +80,8 @@ impl Proof<'_> {
                 |control: &&Control| control.role == Role::Reference && control.is_graded_by(suite);
             if let Some(reference) = controls.iter().find(is_its_reference) {
                 return Err(proof_failure(&format!(
-                    "its reference in {} does not implement what {} tests; complete it, or {}",
+                    "the reference solution in `{}` does not implement the API that the suite `{}` \
+                     tests. Complete the reference solution, or {}",
                     display_path(&reference.folder),
                     suite.id,
                     self.how_to_excuse(&suite.id)
@@ -89,7 +92,7 @@ impl Proof<'_> {
     }
 
     fn how_to_excuse(&self, id: &str) -> String {
-        format!("add {id:?} to `excused` below [proof] in {}", self.settings_file())
+        format!("add {id:?} to the list `excused` under `[proof]` in `{}`", self.settings_file())
     }
 }
 
@@ -112,11 +115,16 @@ fn is_passed(test: &TestReport) -> bool {
 /// Returns lines of text that describe how `test` failed and how to replay the failure.
 fn describe_failure(test: &TestReport) -> String {
     let Some(failure) = test.failures.first() else {
-        let reason = if test.is_passed() { "its points are withheld" } else { test.words() };
+        let reason = if test.is_passed() {
+            "the test passed, but did not earn full points"
+        } else {
+            test.words()
+        };
         return format!("{}: {reason}\n", test.id);
     };
     let runs = plural(test.runs + test.errors, "run");
-    let mut text = format!("{}, in {} of {runs}: {}\n", test.id, failure.runs, failure.message);
+    let mut text =
+        format!("{} failed in {} of {runs}: {}\n", test.id, failure.runs, failure.message);
     for (label, value) in [("step", &failure.step), ("at", &failure.location)] {
         if let Some(value) = value {
             // Writing to a string cannot fail.
@@ -133,8 +141,8 @@ pub(super) fn check_starter_fails(starter: &Control, report: &Report) -> Result<
     }
     let ids: Vec<&str> = report.tests().map(|test| test.id.as_str()).collect();
     Err(proof_failure(&format!(
-        "its untouched starter in {} passes all tests ({}); take the solution out of it, or add a \
-         test that it fails",
+        "the unmodified starter code in `{}` passes all tests ({}). Remove the solution from the \
+         starter code, or add a test that the starter code fails",
         display_path(&starter.folder),
         listed(&ids).unwrap_or_default()
     )))
@@ -150,14 +158,15 @@ pub(super) fn build_error(control: &Control, stop: Stop) -> Stop {
         // Point to the lab's starter files, because the package that was built is in a temporary
         // folder.
         Some(lab) if control.role == Role::Starter => format!(
-            "its untouched starter does not build: {}; correct {}, or [starter] in {}",
+            "the unmodified starter code does not build: {}. Fix the code in `{}`, or the \
+             `[starter]` section of `{}`",
             stop.mistakes.first().map_or(&stop.message, |mistake| &mistake.what),
             display_path(&control.folder),
             display_path(&lab.join(lab::LAB_FILE))
         ),
         _ => {
             let (role, folder) = (control.role.name(), display_path(&control.folder));
-            format!("its {role} in {folder} cannot be graded: {}", stop.message)
+            format!("the course's {role} in `{folder}` cannot be graded: {}", stop.message)
         }
     };
     proof_failure(&message).with_details(stop.details)
@@ -174,7 +183,8 @@ pub(super) fn check_starter_implements_lab(starter: &Control, catalogue: &Catalo
         return Ok(());
     }
     Err(proof_failure(&format!(
-        "its untouched starter implements no contract of the lab; correct `calls` in {}",
+        "the unmodified starter code does not implement any of the lab's traits. Fix `calls` under \
+         `[starter]` in `{}`",
         display_path(&folder.join(lab::LAB_FILE))
     )))
 }
@@ -184,11 +194,17 @@ pub(super) fn check_starter_implements_lab(starter: &Control, catalogue: &Catalo
 pub(super) fn success_message(controls: &[Control]) -> String {
     let has = |role| controls.iter().any(|control| control.role == role);
     let summary = match (has(Role::Reference), has(Role::Starter)) {
-        (true, true) => "reference passes, and its starter builds and earns less",
-        (true, false) => "reference passes; no starter is named below [proof], so none was tried",
-        (false, _) => "starter builds and does not earn all points",
+        (true, true) => {
+            "The reference solution passes the tests. The starter code builds, and does not earn \
+             full points"
+        }
+        (true, false) => {
+            "The reference solution passes the tests. No starter code was checked, because \
+             `starter` is not set under `[proof]`"
+        }
+        (false, _) => "The starter code builds, and does not earn full points",
     };
-    format!("the course's {summary}\n")
+    format!("checked the course's setup. {summary}\n")
 }
 
 /// Returns whether `stop` means that the course failed the check, as opposed to an error that
@@ -198,6 +214,6 @@ pub(super) fn is_failure(stop: &Stop) -> bool {
 }
 
 fn proof_failure(reason: &str) -> Stop {
-    let message = format!("the course cannot grade anybody: {reason}");
+    let message = format!("no student can be graded until the course's setup is fixed: {reason}");
     Stop { code: AUDIT_FAILED, ..Stop::of_course(message) }
 }

@@ -34,7 +34,8 @@ pub(super) fn archive_with_executable() -> Vec<u8> {
         .and_then(|command| build_archive(Some(command)))
         .unwrap_or_else(|error| {
             terminal::warn(&format!(
-                "cannot copy this command, so other machines build it: {error}"
+                "cannot copy the `grader` executable into the toolkit archive: {error}. Other \
+                 machines will have to build `grader` from source"
             ));
             source_archive()
         })

@@ -37,12 +37,12 @@ fn check_size(service: CiService, files: &[File]) -> Result<()> {
     let (subject, size, limit) = match service {
         CiService::GitHub => ("a file on GitHub", largest(), 100 << 20),
         CiService::GitLab => ("a file on GitLab", largest(), 100 << 20),
-        CiService::Gradescope => ("an upload to Gradescope", largest(), 100_000_000),
+        CiService::Gradescope => ("a file uploaded to Gradescope", largest(), 100_000_000),
         CiService::Classroom50 => {
             let entries =
                 files.iter().map(|file| (Path::new(&file.path), &file.contents[..], 0o644));
             let packed = bundle::pack_tar_gz(entries).map_err(Stop::usage)?;
-            ("a packed autograder on Classroom 50", packed.len(), 10 << 20)
+            ("a compressed autograder for Classroom 50", packed.len(), 10 << 20)
         }
     };
     if size < limit {
@@ -50,8 +50,8 @@ fn check_size(service: CiService, files: &[File]) -> Result<()> {
     }
     let [size, limit] = [size, limit].map(|bytes| units::bytes(bytes as u64));
     Err(Stop::usage(format!(
-        "{subject} must be smaller than {limit}, and this one would have {size}; take large \
-             files out of the course's tests"
+        "{subject} must be smaller than {limit}, but the generated file would be {size}. Remove \
+         large files from the course's tests"
     )))
 }
 

@@ -164,7 +164,10 @@ impl ShardedCommand {
         Ok(match engine {
             ClusterService::Slurm => {
                 let program = std::env::current_exe().map_err(|error| {
-                    Stop::new(SETUP, format!("cannot find out where the grader is: {error}"))
+                    Stop::new(
+                        SETUP,
+                        format!("cannot determine the path of the `grader` executable: {error}"),
+                    )
                 })?;
                 let values = self.template_values(&replay::line([program]), str::to_owned);
                 let folder = replay::line([current_folder()?]);

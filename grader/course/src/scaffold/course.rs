@@ -50,8 +50,9 @@ pub fn new_lab(name: &str) -> Result<Vec<File>> {
     let is_taken = ["lab", "explore", "style"].contains(&name) || Labs::from_name(name).is_ok();
     if is_taken || !is_valid_name(name) || name::package_name(Some(name), Path::new("")).is_err() {
         return Err(Stop::usage(format!(
-            "`{}` cannot be the name of a lab; name its folder like `two-phase-commit`, and not \
-             after a lab that there is",
+            "cannot use `{}` as the name of a lab, because the name is invalid or already in use. \
+             Give the lab's folder a new name with only lowercase letters, digits and hyphens, \
+             such as `two-phase-commit`",
             name.escape_debug()
         )));
     }
@@ -90,13 +91,15 @@ pub(super) fn grading_settings(settings: &Settings) -> Result<Option<Table>> {
     let Some(file) = settings.file.as_ref().filter(is_course_file) else { return Ok(None) };
     let usage_error = |reason: String| Stop::usage(format!("{} {reason}", file.path.display()));
     let course_table = file.text.parse::<Table>();
-    let mut course_table =
-        course_table.map_err(|error| usage_error(format!("is not TOML: {}", error.message())))?;
+    let mut course_table = course_table
+        .map_err(|error| usage_error(format!("is not valid TOML: {}", error.message())))?;
     course_table.retain(|key, _| GRADING_KEYS.split(' ').any(|grading_key| grading_key == key));
     if settings.suite.is_empty() && may_have_new_suites(settings) {
         let example = r#"`suite = ["part2", "regressions"]`"#;
-        return Err(usage_error(format!(
-            "adds tests, so name the suites that are graded: {example}"
+        return Err(Stop::usage(format!(
+            "the settings file `{}` adds tests, but does not specify which suites are graded. List \
+             the graded suites in that file, for example {example}",
+            file.path.display()
         )));
     }
     Ok(Some(course_table).filter(|table| !table.is_empty() || has_own_tests(settings)))

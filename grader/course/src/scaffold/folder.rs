@@ -23,17 +23,21 @@ pub fn check_available(path: &Path) -> Result<()> {
                 return Ok(());
             }
             let parent = parent.display();
-            Err(Stop::usage(format!("cannot create {display_path}: there is no folder {parent}")))
+            Err(Stop::usage(format!(
+                "cannot create `{display_path}`, because its parent folder `{parent}` does not \
+                 exist. Create the parent folder first"
+            )))
         }
-        Err(error) => Err(Stop::usage(format!("cannot create {display_path}: {error}"))),
+        Err(error) => Err(Stop::usage(format!("cannot create `{display_path}`: {error}"))),
         Ok(_) => match walk::list(path, Links::Refused).next().transpose() {
             Ok(None) => Ok(()),
             Ok(Some(_)) => Err(Stop::usage(format!(
-                "{display_path} is not empty; name a new folder, or add CI files with `grader \
-                 setup`"
+                "the folder `{display_path}` is not empty. Specify a new or empty folder. To add \
+                 CI files to an existing package, run `grader setup`"
             ))),
             Err(_) => Err(Stop::usage(format!(
-                "{display_path} exists and is not a folder; name a new one"
+                "`{display_path}` already exists and is not a folder. Specify a different path for \
+                 the new folder"
             ))),
         },
     }
@@ -63,7 +67,7 @@ pub fn create(
         Ok(())
     };
     try_create().map_err(|error: io::Error| {
-        Stop::new(WRITE_FAILED, format!("cannot create {}: {error}", path.display()))
+        Stop::new(WRITE_FAILED, format!("cannot create `{}`: {error}", path.display()))
     })
 }
 
@@ -75,14 +79,14 @@ pub fn add_files(path: &Path, files: &[File]) -> Result<()> {
         if fs::read(&target).map_or(target.exists(), |existing| existing != file.contents) {
             let target = target.display();
             let message = format!(
-                "{target} is there with other contents; delete it first, or choose another folder \
-                 with --out"
+                "the file `{target}` already exists with different contents. Delete the file \
+                 first, or choose a different folder with `--out`"
             );
             return Err(Stop::usage(message));
         }
     }
     files.iter().try_for_each(|file| write(path, file)).map_err(|error| {
-        Stop::new(WRITE_FAILED, format!("cannot write to {}: {error}", path.display()))
+        Stop::new(WRITE_FAILED, format!("cannot write to the folder `{}`: {error}", path.display()))
     })
 }
 

@@ -133,15 +133,16 @@ impl HiddenTests {
     pub(super) fn check_workflow(&self, project: &Project) -> Result<()> {
         if let Some(test) = project.labs().and_then(|labs| self.hidden_test_in(labs)) {
             return Err(Stop::usage(format!(
-                "a workflow would give students the lab's suite/, and so the hidden test `{test}`; \
-                 move hidden tests to a crate of their own in `labs`"
+                "a CI workflow would give students the lab's `suite/` folder, which contains the \
+                 hidden test `{test}`. Move the hidden tests to a separate crate, and add that \
+                 crate to the setting `labs`"
             )));
         }
         match project.suites().into_iter().find(|id| self.ids.contains(*id)) {
             None => Ok(()),
             Some(suite) => Err(Stop::usage(format!(
-                "a workflow cannot run the hidden suite `{suite}`; take it out of `suites` in \
-                 lab.toml"
+                "the students' CI workflow cannot run the suite `{suite}`, because the suite is \
+                 hidden. Remove the suite from `suites` in lab.toml"
             ))),
         }
     }
@@ -186,8 +187,13 @@ impl HiddenTests {
     pub fn omission_note(&self) -> Option<String> {
         let names = self.folders.keys().filter_map(|folder| folder.file_name()?.to_str());
         let folders = reports::remarks::listed(&names.collect::<Vec<_>>());
-        let folders = folders.map(|names| format!(", and nothing of {names} in `labs`"));
-        let note = format!("the workflow gets no hidden tests{}", folders.unwrap_or_default());
+        let folders = folders.map(|names| {
+            format!(". These folders from the setting `labs` are left out completely: {names}")
+        });
+        let note = format!(
+            "hidden tests are left out of the students' CI workflow{}",
+            folders.unwrap_or_default()
+        );
         (!self.ids.is_empty()).then_some(note)
     }
 

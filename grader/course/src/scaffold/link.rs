@@ -28,14 +28,18 @@ pub fn create_or_replace(package: &Path, toolkit: &Toolkit) -> Result<()> {
     if metadata.as_ref().is_ok_and(|metadata| !metadata.is_symlink()) {
         let link_path = link_path.display();
         return Err(Stop::usage(format!(
-            "{link_path} is not a link; move it away to make room for the link to the toolkit"
+            "cannot create the symbolic link to the toolkit, because `{link_path}` already exists \
+             and is not a link. Move or rename `{link_path}`, and run the command again"
         )));
     }
     if fs::read_link(&link_path).is_ok_and(|target| target == toolkit.root()) {
         return Ok(());
     }
     replace(package, toolkit).map_err(|error| {
-        Stop::new(WRITE_FAILED, format!("cannot create the link {}: {error}", link_path.display()))
+        Stop::new(
+            WRITE_FAILED,
+            format!("cannot create the symbolic link `{}`: {error}", link_path.display()),
+        )
     })
 }
 
@@ -64,7 +68,7 @@ pub fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
     let mut text = files::text(&file, SETTINGS_CAP, Links::Followed)
         .map_err(|error| unreadable(error.to_string()))?;
     let manifest: Table =
-        text.parse().map_err(|error| unreadable(format!("is not TOML: {error}")))?;
+        text.parse().map_err(|error| unreadable(format!("is not valid TOML: {error}")))?;
     let workspace = manifest.get("workspace").and_then(|table| table.get("dependencies"));
     let tables = [manifest.get("dependencies"), manifest.get("dev-dependencies"), workspace];
     let mut replacements = Vec::new();

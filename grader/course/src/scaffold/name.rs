@@ -30,8 +30,9 @@ pub fn package_name(explicit: Option<&str>, path: &Path) -> Result<String> {
     match rejection_reason(&name) {
         None => Ok(name),
         Some(reason) => {
-            let hint = if explicit.is_some() { "" } else { "; name another with --name" };
-            Err(Stop::usage(format!("`{name}` cannot be the name of a package: {reason}{hint}")))
+            let hint =
+                if explicit.is_some() { "" } else { ". Choose a different name with `--name`" };
+            Err(Stop::usage(format!("cannot use `{name}` as a package name: {reason}{hint}")))
         }
     }
 }
@@ -55,11 +56,11 @@ fn rejection_reason(name: &str) -> Option<&'static str> {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
     let library = name.replace('-', "_");
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) {
-        Some("it must begin with a letter from a to z")
+        Some("the name must start with a lowercase letter (a to z)")
     } else if !name.chars().all(is_allowed) {
-        Some("it may have only letters from a to z, digits, `-` and `_`")
+        Some("the name may contain only lowercase letters (a to z), digits, `-` and `_`")
     } else if reserved_names().any(|reserved| reserved == library) {
-        Some("that name is taken")
+        Some("the name is reserved by Rust, cargo or the toolkit")
     } else {
         None
     }
@@ -85,13 +86,16 @@ mod tests {
 
     #[test]
     fn what_is_wrong_is_said() {
-        let digit = "`385-raft` cannot be the name of a package: it must begin with a \
-                     letter from a to z; name another with --name";
+        let digit = "cannot use `385-raft` as a package name: the name must start with a lowercase \
+                     letter (a to z). Choose a different name with `--name`";
         assert_eq!(name(None, "385 raft"), Err(digit.to_owned()));
         assert!(name(None, "harness").is_err());
         assert!(name(None, "..").is_err());
         assert!(name(None, "Ελλάδα").is_err());
-        assert!(name(Some("A"), "x").is_err_and(|message| message.ends_with("from a to z")));
+        assert!(
+            name(Some("A"), "x")
+                .is_err_and(|message| message.ends_with("a lowercase letter (a to z)"))
+        );
     }
 
     proptest! {

@@ -42,12 +42,15 @@ impl Project {
         let display_path = folder.display();
         let top = folder.canonicalize().ok().filter(|path| path.is_dir()).ok_or_else(|| {
             Stop::usage(format!(
-                "there is no folder {display_path}; `grader new` creates a package"
+                "there is no folder `{display_path}`. To create a new package, run `grader new`"
             ))
         })?;
         let mut name = top.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let labs_with = |implements_lab: &dyn Fn(&Lab) -> bool| {
-            let unknown = format!("which lab is in {display_path}? name it, as in --lab raft");
+            let unknown = format!(
+                "cannot detect which lab the package in `{display_path}` implements. Specify the \
+                 lab with `--lab`, for example `--lab raft`"
+            );
             labs.or_else(|| smallest_starter_with(implements_lab))
                 .ok_or_else(|| Stop::usage(unknown))
         };
@@ -64,14 +67,16 @@ impl Project {
             ProjectKind::Rust(labs_with(&|lab| is_implemented_in_crate(lab, &root))?)
         } else if GoPackage::find(&top).is_some() {
             if labs.is_some() {
-                let reason = "is a course in Go, whose own tests say what is run; leave out --lab";
-                return Err(Stop::usage(format!("{display_path} {reason}")));
+                return Err(Stop::usage(format!(
+                    "cannot use `--lab`, because `{display_path}` contains a Go course, which \
+                     always runs its own tests. Remove `--lab`"
+                )));
             }
             ProjectKind::GoCourse
         } else {
             return Err(Stop::usage(format!(
-                "{display_path} has no Cargo.toml, no node.toml and no tests in Go; name the \
-                 folder of a package or of a course in Go"
+                "the folder `{display_path}` contains no Cargo.toml, no node.toml and no Go tests. \
+                 Specify the folder of a package or of a Go course"
             )));
         };
         Ok(Self { name, kind })

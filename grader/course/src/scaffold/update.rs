@@ -86,8 +86,13 @@ impl GeneratedFiles {
         if file.symlink_metadata().is_err() {
             return Ok(Self::default());
         }
-        let usage_error =
-            |reason| Stop::usage(format!("{}{reason}; restore it or delete it", file.display()));
+        let usage_error = |reason| {
+            Stop::usage(format!(
+                "{}{reason}. `grader setup` stores checksums in this file. Restore the file or \
+                 delete it",
+                file.display()
+            ))
+        };
         let bytes = files::bytes(&file, SETTINGS_CAP, Links::Followed);
         let bytes = bytes.map_err(|error| usage_error(format!(" {error}")))?;
         settings::parse(&files::decoded(&bytes).0)
@@ -96,7 +101,8 @@ impl GeneratedFiles {
 
     /// Serializes the record into the file that is stored in the project's folder.
     pub fn to_file(&self) -> File {
-        let head = "# By these checksums, `grader setup` knows which files nobody has changed.\n";
+        let head =
+            "# `grader setup` uses these checksums to detect which generated files you edited.\n";
         File::new(
             RECORD_PATH,
             head.to_owned() + &toml::to_string(self).expect("texts are always TOML"),
@@ -135,7 +141,7 @@ impl GeneratedFiles {
         let write = |file: &File| {
             folder::write(folder, file).map_err(|error| {
                 let full_path = folder.join(&file.path);
-                Stop::new(WRITE_FAILED, format!("cannot write {}: {error}", full_path.display()))
+                Stop::new(WRITE_FAILED, format!("cannot write `{}`: {error}", full_path.display()))
             })
         };
         for (file, change) in files.iter().zip(&changes) {
@@ -182,7 +188,7 @@ impl GeneratedFiles {
                 None => std::fs::remove_file(&full_path),
             };
             result.map_err(|error| {
-                Stop::new(WRITE_FAILED, format!("cannot remove {}: {error}", full_path.display()))
+                Stop::new(WRITE_FAILED, format!("cannot remove `{}`: {error}", full_path.display()))
             })?;
             stale.push((path.as_str(), backup_path));
         }

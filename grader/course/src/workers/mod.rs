@@ -89,8 +89,9 @@ impl WorkerPool<'_> {
 
     /// Runs one task, and cancels it if it exceeds the time limit.
     fn run_with_time_limit<R>(&self, work: impl FnOnce(TaskContext<'_>) -> Result<R>) -> Result<R> {
-        let cancel = CancelToken::new()
-            .map_err(|error| Stop::new(SETUP, format!("cannot watch a submission: {error}")))?;
+        let cancel = CancelToken::new().map_err(|error| {
+            Stop::new(SETUP, format!("cannot set up the time limit for a submission: {error}"))
+        })?;
         let holder = self.shares.join();
         let task = TaskContext { cancel: &cancel, holder: &holder };
         let (done_sender, done_receiver) = bounded::<()>(0);

@@ -49,18 +49,23 @@ pub(crate) fn list(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<DownloadItem>> {
     let shown = download.display();
-    let read_error = |error| Error::input(format!("cannot read the class in {shown}: {error}"));
+    let read_error =
+        |error| Error::input(format!("cannot read the class's uploads in `{shown}`: {error}"));
     let mut folder = download.canonicalize().map_err(read_error)?;
     let mut extractions = BTreeMap::new();
     if !folder.is_dir() {
         if !folder.is_file() {
-            return Err(Error::input(format!("{shown} is neither a folder nor an archive")));
+            return Err(Error::input(format!(
+                "`{shown}` is neither a folder nor an archive. Pass the folder or archive that \
+                 contains the students' uploads"
+            )));
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let target = workspace.part(&format!("download {name}"));
         let (target_folder, unpacked) =
             target.fill(&workspace::stamp(&folder), |to| unpack(&folder, to))?;
-        extractions = unpacked.map_err(|reason| Error::input(format!("{shown} {reason}")))?;
+        extractions =
+            unpacked.map_err(|reason| Error::input(format!("the download `{shown}` {reason}")))?;
         let ownerless = extractions.remove("").unwrap_or_default();
         warnings.extend(ownerless.notes().map(|note| format!("{shown}: {note}")));
         folder = target_folder;
@@ -69,7 +74,10 @@ pub(crate) fn list(
     let paths = entries.map(|entry| Ok(entry?.path)).collect::<io::Result<BTreeSet<_>>>();
     let paths = paths.map_err(read_error)?;
     if paths.len() > MAX_ITEMS {
-        return Err(Error::input(format!("{shown} has over {MAX_ITEMS} files; split the class")));
+        return Err(Error::input(format!(
+            "`{shown}` contains more than {MAX_ITEMS} top-level files and folders. Split the \
+             uploads into smaller downloads, and grade each download separately"
+        )));
     }
     let item = |path: PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -150,8 +158,12 @@ fn wrapper_folders(file: &Path) -> Result<PathBuf, UnpackError> {
             }
         }
         if names[0].len() > MAX_ITEMS {
-            let problem = format!("has over {MAX_ITEMS} files");
-            return Err(UnpackError::Refused(Refusal::new("", &problem, "split the class")));
+            let problem = format!("contains more than {MAX_ITEMS} top-level files and folders");
+            return Err(UnpackError::Refused(Refusal::new(
+                "",
+                &problem,
+                "split the uploads into smaller downloads",
+            )));
         }
         Ok(())
     })?;

@@ -102,8 +102,8 @@ impl Download {
         let generated: Vec<&Upload> = self.uploads.iter().filter(is_generated).collect();
         let first = generated.first().filter(|_| generated.len() * 2 > self.uploads.len())?;
         Some(format!(
-            "names such as `{}` seem to come from an unknown platform; describe them with \
-             `file-names` below [class] in grader.toml",
+            "file names such as `{}` seem to come from an unknown course platform. Describe their \
+             pattern with `file-names` in the [class] section of grader.toml",
             harmless::line(&first.name.to_string_lossy())
         ))
     }
@@ -143,7 +143,8 @@ impl Download {
             if is_unpacked && !inner.iter().any(is_new) {
                 self.record_unused(
                     &item,
-                    " (a download; name it instead of this folder to grade it)",
+                    " (a course platform's download; to grade this download, pass its path to \
+                     `grader class`)",
                 );
                 continue;
             }
@@ -186,8 +187,8 @@ impl Download {
         }
         if let (Some(pattern), Some(first)) = (hints.pattern, raw_names.first()) {
             return Err(Error::input(format!(
-                "`file-names` below [class] in grader.toml: no name in the download fits {}, \
-                 such as `{}`; correct the pattern",
+                "no file name in the download matches the pattern {}. For example, the first name \
+                 is `{}`. Correct `file-names` in the [class] section of grader.toml",
                 pattern.title,
                 harmless::line(first)
             )));
@@ -213,7 +214,7 @@ impl Download {
                 continue;
             }
             if name.as_ref().is_some_and(is_from_test_account) {
-                self.record_unused(&item, " (the platform's test account)");
+                self.record_unused(&item, " (uploaded by the course platform's test account)");
                 continue;
             }
             let (mut upload, part) = match name {
@@ -301,11 +302,12 @@ fn unused_reason(item: &DownloadItem, finder: &impl Finder) -> Option<&'static s
         () if !path.exists() => None,
         () if !path.is_dir() => (!archive::is_archive(path) && !is_source).then_some(""),
         () if is_made_by_tools(path, name) => Some(""),
-        () if finder.is_toolkit(path) => Some(" (a copy of the toolkit)"),
+        () if finder.is_toolkit(path) => Some(" (a copy of the grader's own source code)"),
         () => {
             let is_graded =
                 ["journal.jsonl", "summary.json"].iter().all(|file| path.join(file).is_file());
-            (is_graded && path.join("reports").is_dir()).then_some(" (grades)")
+            (is_graded && path.join("reports").is_dir())
+                .then_some(" (a folder with grading results)")
         }
     }
 }
@@ -332,7 +334,7 @@ fn upload_from_platform_name(
     let time = time.map(|text| calendar.resolve(&text.parse()?, Meaning::Submitted)).transpose();
     let time = time.map_err(|reason| {
         Error::input(format!(
-            "cannot read the time in the name `{}`: {reason}",
+            "cannot read the submission time in the file name `{}`: {reason}",
             harmless::line(&item.name())
         ))
     })?;

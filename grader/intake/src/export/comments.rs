@@ -57,7 +57,10 @@ pub(crate) fn generate(
         if may_replace(&existing) {
             lines.push([*cells, &[comment]].concat());
         } else if existing.contains(SIGNATURE_PREFIX) && !existing.contains(&normalize(&comment)) {
-            unchanged_students.push(format!("{} (edited by hand, and out of date)", list_line.id));
+            unchanged_students.push(format!(
+                "{} (the comment was edited by hand and is now out of date)",
+                list_line.id
+            ));
         } else {
             unchanged_students.push(list_line.id.clone());
         }

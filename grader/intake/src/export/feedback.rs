@@ -256,15 +256,17 @@ impl<'a> FeedbackRouter<'a> {
         let is_outsider_id =
             owner.is_some_and(|id| self.listed_ids.contains(&id) && !is_member(id));
         if group_ids(row) == GroupIds::Separate && (has_duplicate_id || is_outsider_id) {
-            return Err("the number of the upload is somebody else's, too");
+            return Err("the platform uses this upload's ID for another student or group too, so \
+                        the file could reach the wrong person");
         }
         let is_exported =
             |row: &&Row| members.iter().any(|member| names::is_in(&row.id, &member.list_line.id));
         if !rows.iter().all(is_exported) {
-            return Err("it would reach a partner who is left out of the export");
+            return Err("the file would also reach a group member who is left out of the export");
         }
         if members.iter().any(|member| member.row.suites != row.suites) {
-            return Err("the partners' tests gave different points");
+            return Err("a group shares one feedback file, but the members got different points \
+                        from the tests");
         }
         let page = if members.len() > 1 || is_shared(row) { GROUP_PAGE } else { OWN_PAGE };
         let shown_as = Some(&*origin.file_name).filter(|_| self.importer.renames_feedback);
@@ -279,7 +281,10 @@ impl Delivery<'_> {
             let content = read_page(out, self.row, &format!("{}.{extension}", self.page))?;
             Some(NamedFile { name: format!("feedback.{extension}"), content })
         };
-        let text = read("txt").ok_or("the page is missing; `grader class --again ID` writes it")?;
+        let text = read("txt").ok_or(
+            "the student's report file is missing. To write the report again, run `grader class` \
+             with `--again ID`",
+        )?;
         let files = match self.shown_as {
             Some(name) => vec![archives::pack_to_match_name(name, text, || read("html"))],
             None => [text].into_iter().chain(read("html")).collect(),

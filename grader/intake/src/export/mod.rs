@@ -99,15 +99,20 @@ impl Importer {
             let cell = &cells[sheet.id_column];
             let number = cell.strip_prefix("Participant ").unwrap_or(cell);
             let reason = match user_ids.get(&**id) {
-                _ if number.parse::<u64>().is_err() => format!("`{cell}` is no id of {platform}'s"),
+                _ if number.parse::<u64>().is_err() => {
+                    format!("`{cell}` in the class list is not a valid {platform} ID")
+                }
                 Some(user) if participant_number(user) != participant_number(cell) => {
-                    format!("the download has the id {user} for the student who has `{cell}`")
+                    format!(
+                        "a student has the ID {user} in the download, but the ID `{cell}` in the \
+                         class list"
+                    )
                 }
                 _ => continue,
             };
             return Err(Error::input(format!(
-                "--export {flag}: {reason}; download the list of this assignment again, and do not \
-                 save it from a spreadsheet"
+                "--export {flag}: {reason}. Download this assignment's class list again, and do \
+                 not save the file from a spreadsheet program"
             )));
         }
         Ok(sheet)
@@ -151,7 +156,8 @@ impl Importer {
                     let is_capped = !self.accepts_bonus && points > maximum + 0.005;
                     if is_capped {
                         warnings.push(format!(
-                            "{id} gets {maximum} points, since {} takes no more",
+                            "the grade of {id} is capped at {maximum} points, because {} does not \
+                             accept a grade above the maximum",
                             self.platform
                         ));
                     }
@@ -176,17 +182,26 @@ impl Importer {
         } = CheckedChanges::check(self, &sheet, changes, facts, answers);
         let Sheet { ref list, grade_column, max_points: maximum, .. } = sheet;
         left_out.extend(refused);
-        left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's list)")));
+        left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's class list)")));
         if !left_out.is_empty() {
-            warnings.push(format!("left out of {}: {}", self.file(), left_out.join(", ")));
+            warnings.push(format!(
+                "these students are left out of {}: {}",
+                self.file(),
+                left_out.join(", ")
+            ));
         }
         if !lowered.is_empty() {
             let grades = plural(lowered.len() as u64, "grade");
-            warnings.push(format!("{} lowers {grades}: {}", self.file(), lowered.join(", ")));
+            warnings.push(format!(
+                "importing {} will lower {grades}: {}",
+                self.file(),
+                lowered.join(", ")
+            ));
         }
         if self.may_skip_zero && !zeros.is_empty() {
             warnings.push(format!(
-                "some versions of {} do not import a grade of 0; afterwards, check {}",
+                "some versions of {} do not import a grade of 0. After the import, check the \
+                 grades of these students: {}",
                 self.platform,
                 zeros.join(", ")
             ));
@@ -225,16 +240,21 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
     let fraction = if score.of > 0.0 { score.points / score.of } else { 0.0 };
     let reason = match () {
         () if rows.iter().any(is_under_review) => "under review",
-        () if rows.iter().any(|row| row.is_outdated) => "not graded again yet",
-        () if is_excused => return Err(format!("keeps the platform's {platform_grade}")),
-        () if is_absent(rows) && has_unmatched => "no submission, but an upload has no student yet",
+        () if rows.iter().any(|row| row.is_outdated) => {
+            "the grade is out of date; run `grader class` again"
+        }
+        () if is_excused => return Err(format!("marked as `{platform_grade}` on the platform")),
+        () if is_absent(rows) && has_unmatched => {
+            "has no submission, but may own an upload that is not matched to a student yet"
+        }
         () if rows.iter().any(|row| row.score != first.score) => {
-            "several submissions; set `points` in the exceptions"
+            "has several submissions with different scores; set `points` in the exceptions file"
         }
         () if fraction > MAX_SCORE_FRACTION => {
             let (points, max_points) = (first.score.points, first.score.of);
             return Err(format!(
-                "{points} of {max_points} points; an exception counts in the tests' points"
+                "{points} of {max_points} points is too high; the exceptions file must use the \
+                 tests' point scale, not the platform's"
             ));
         }
         () => return Ok(fraction),

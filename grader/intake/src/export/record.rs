@@ -77,18 +77,22 @@ impl CheckedChanges {
             match column_question.clone().map(Err).or_else(|| decisions.remove(&**id)) {
                 Some(Err(question)) => {
                     let reason = if column_question.is_some() {
-                        "it may be for another assignment".to_owned()
+                        "the uploads may belong to another assignment".to_owned()
                     } else {
-                        format!("the platform has {existing}")
+                        format!("the platform already has the grade {existing}")
                     };
-                    omitted.push(format!("{id} ({reason}; `grader class` asks about it)"));
+                    omitted.push(format!(
+                        "{id} ({reason}; answer the question that `grader class` prints)"
+                    ));
                     questions
                         .extend(change.rows.iter().map(|row| (row.id.clone(), question.clone())));
                 }
                 choice
                     if is_foreign && !matches!(&choice, Some(Ok(answer)) if answer == ACCEPT) =>
                 {
-                    omitted.push(format!("{id} (keeps the platform's {existing})"));
+                    omitted.push(format!(
+                        "{id} (keeps the grade {existing} that is already on the platform)"
+                    ));
                 }
                 _ => {
                     let last = history.record_grade(&cells[sheet.id_column], &change.grade);
@@ -204,13 +208,15 @@ impl ExportHistory {
             return None;
         }
         let text = format!(
-            "{} of {} uploads differ from those of the last export: are they still for the \
-             column `{column}`? If not, name today's list and assignment, and another --out.",
+            "{} of {} uploads have changed since the last export, so this may be a different \
+             assignment. Should the grades still be exported to the column `{column}`? If not, use \
+             the new assignment's --list (and --assignment for Canvas) and a new --out folder.",
             changed.len(),
             old_uploads.len()
         );
-        let ask =
-            |facts: &[&str]| doubt(Topic::Gradebook, facts, &text, "they are for that column");
+        let ask = |facts: &[&str]| {
+            doubt(Topic::Gradebook, facts, &text, "export the grades to this column")
+        };
         let contents = current.iter().flat_map(|(id, content)| [id.as_str(), content]);
         let all_facts: Vec<&str> = [column].into_iter().chain(contents).collect();
         // If a row has disappeared, any current upload may have replaced it. The question for that
@@ -243,8 +249,8 @@ impl ExportHistory {
         };
         let part = |change: &&GradeChange<'_>| {
             let text = format!(
-                "The column `{column}` has {}, which is not what was exported last: does {} \
-                 replace it?",
+                "The gradebook column `{column}` already contains the grade {}, which did not come \
+                 from the last export. Should the new grade {} replace the existing grade?",
                 change.line.cells[sheet.grade_column], change.grade
             );
             replacement_question(&[column, &fact(change)], &text)
@@ -255,8 +261,9 @@ impl ExportHistory {
         let open = shared.open(foreign).len();
         let combined = (open > 1 && open * 2 > wanted.len()).then(|| {
             let text = format!(
-                "The column `{column}` has {open} grades that are not those exported last, so it \
-                 may be another assignment's: are they replaced?"
+                "The gradebook column `{column}` already contains {open} grades that did not come \
+                 from the last export, so the column may belong to another assignment. Should the \
+                 new grades replace the existing grades?"
             );
             Question { id: shared.id, ..replacement_question(&[], &text) }
         });
@@ -268,8 +275,8 @@ impl ExportHistory {
 }
 
 fn replacement_question(facts: &[&str], text: &str) -> Question {
-    let mut question = doubt(Topic::Gradebook, facts, text, "replace what the platform has");
-    question.answers.insert(0, answer(KEEP_ANSWER, "keep what the platform has"));
+    let mut question = doubt(Topic::Gradebook, facts, text, "replace the grade on the platform");
+    question.answers.insert(0, answer(KEEP_ANSWER, "keep the grade on the platform"));
     question
 }
 

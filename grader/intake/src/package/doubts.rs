@@ -14,7 +14,7 @@ use protocol::harmless;
 use reports::class::Topic;
 use reports::remarks;
 
-use super::finder::{Finder, Found, digest_of};
+use super::finder::{Finder, Found, question_digest};
 use super::search::{Candidate, content_hash};
 use super::untested::Untested;
 use super::versions::{self, AlternativeVersion};
@@ -29,7 +29,7 @@ use grader_ledger::hand_in::Assumptions;
 use handin::folders::is_source;
 
 /// The description of the answer `accept` in a question that offers several candidates.
-const KEEP_FIRST_TEXT: &str = "keep the provisional choice, which is the first above";
+const KEEP_FIRST_TEXT: &str = "grade the first choice in this list, which is the default";
 
 /// Words that mark a folder name as a backup. These words only affect which package is chosen
 /// provisionally.
@@ -66,14 +66,15 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     fn choice_doubt(&self, reason: &str, options: &[GradingOption]) -> Doubt {
         let hashes = options.iter().flat_map(|option| [&*option.name, &option.hash]);
         let facts: Vec<&str> = [&*self.upload_name].into_iter().chain(hashes).collect();
-        let mut doubt = Doubt::new(Topic::Upload, &facts, &format!("{reason}: which one counts?"));
+        let mut doubt =
+            Doubt::new(Topic::Upload, &facts, &format!("{reason}. Which one should be graded?"));
         for (option, label) in
             options.iter().zip(answer_labels(options.iter().map(|option| &option.name)))
         {
             let newest =
                 Timestamp::from_second(option.modified).ok().filter(|_| option.modified > 0);
             let date =
-                newest.map(|time| time.strftime(", with files up to %Y-%m-%d %H:%M").to_string());
+                newest.map(|time| time.strftime(", last modified %Y-%m-%d %H:%M").to_string());
             doubt = doubt.or(
                 &label,
                 &format!("grade `{label}`{}", date.unwrap_or_default()),
@@ -141,7 +142,10 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             let is_uncertain = duplicates.len() > 1
                 && (is_source(name.as_ref()) || duplicates.iter().any(has_code));
             let options: Vec<_> = duplicates.iter().filter(|_| is_uncertain).map(option).collect();
-            let reason = format!("It has {} files that were called `{name}`", duplicates.len());
+            let reason = format!(
+                "The upload contains {} files that were submitted under the name `{name}`",
+                duplicates.len()
+            );
             let differ = options.iter().any(|candidate| candidate.hash != options[0].hash);
             let key = stored_keys::several_files(duplicates.len(), name);
             let chosen = if differ { self.pick(&key, &reason, &options) } else { 0 };
@@ -182,22 +186,27 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let mut best = candidates.first()?;
         let is_latest = best.location.attempt == latest;
         if candidates.len() > 1 {
-            let reason = "It has several submissions that differ";
+            let reason = "The upload contains several different versions of the submission";
             let options = self.grading_options(candidates);
             best = &candidates[self.pick(stored_keys::SEVERAL_SUBMISSIONS, reason, &options)];
         }
         if candidates.len() > 1 || !is_latest {
-            notes.push(format!("of all that was handed in, `{}` counts", best.location.name));
+            notes.push(format!(
+                "`{}` was chosen for grading from the uploaded files",
+                best.location.name
+            ));
         }
         for guess in &best.finds.guesses {
             let facts = format!("{guess} {}", best.digest(self.finder));
             let doubt = Doubt::new(
                 Topic::Upload,
                 &[&self.upload_name, &facts],
-                &format!("{guess}: is that right?"),
+                &format!(
+                    "`grader` had to guess how to read the upload: {guess}. Is this guess correct?"
+                ),
             )
             .with_problem_key(&stored_keys::guess(guess));
-            self.raise(doubt.or_else(Role::IfBetter).or_accept("let the score stand"));
+            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
         }
         Some(best.clone())
     }
@@ -264,7 +273,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
             doubt = doubt.or_else(Role::IfBetter);
         }
-        let chosen = self.raise(doubt.or_accept("let the score stand"))?;
+        let chosen = self.raise(doubt.or_accept("keep the current score"))?;
         versions.into_iter().nth(chosen)
     }
 
@@ -272,7 +281,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     pub(crate) fn report_failures(&mut self, failures: &[Refusal], upload: &Upload) {
         for (index, Refusal { key, problem, .. }) in failures.iter().enumerate() {
             let text = format!(
-                "{problem}: does the score stand? If not, unpack it yourself after --repair."
+                "Some or all of the upload could not be read: {problem}. Should the upload keep \
+                 its current score? If not, run the command with `--repair` and the student's ID, \
+                 and unpack the student's files into the new repair folder yourself."
             );
             let content = upload.content();
             let facts =
@@ -286,7 +297,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 .formerly(&oldest_facts);
             doubt.files =
                 upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
-            self.raise(doubt.or_else(Role::IfBetter).or_accept("let the score stand"));
+            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
         }
     }
 
@@ -307,7 +318,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             let relative =
                 names::of_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
             let name = if relative.is_empty() { ".".to_owned() } else { harmless::line(&relative) };
-            let hash = digest_of(package, self.finder);
+            let hash = question_digest(package, self.finder);
             GradingOption {
                 name,
                 hash,
@@ -335,10 +346,14 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             *have_row_each = false;
         }
         let doubt = self
-            .choice_doubt(&format!("It has {} packages", found.len()), &options)
+            .choice_doubt(&format!("The upload contains {} packages", found.len()), &options)
             .with_problem_key(&stored_keys::several_packages(found.len()));
         Some(match have_row_each {
-            true => doubt.or(ACCEPT, "keep a row for each", Role::EachItsOwn),
+            true => doubt.or(
+                ACCEPT,
+                "grade each package in its own row of the summary",
+                Role::EachItsOwn,
+            ),
             false => doubt.or_accept(KEEP_FIRST_TEXT),
         })
     }
@@ -351,24 +366,29 @@ fn untested_question(problem: UntestedProblem, file_names: &[&str]) -> String {
     let files = files.unwrap_or_default();
     match problem {
         UntestedProblem::OverwrittenFiles => format!(
-            "The student wrote code in {files}, but your folder of tests replaces that: does the \
-             score stand? If not, take yours out, and grade into another --out."
+            "The student wrote code in {files}, but your test folder (--tests) overwrites that \
+             code. Should the upload keep its current score? If not, remove your copy of each such \
+             file from the test folder, and grade into a new --out folder."
         ),
         UntestedProblem::FilesBesideWork => format!(
-            "It has {files}, which could be work and is not tested: does the score stand? If not, \
-             choose what is tested, or use --repair."
+            "The upload contains files that may be part of the solution but were not tested: \
+             {files}. Should the upload keep its current score? If not, choose the files to test, \
+             or fix the upload with `--repair ID`."
         ),
         UntestedProblem::FilesWithoutWork => format!(
-            "No work was found in it, but it has {files}: is it worth nothing? If not, choose what \
-             is tested, or use --repair."
+            "No solution was found in the upload, but the upload contains files that were not \
+             tested: {files}. Should the upload get 0 points? If not, choose the files to test, or \
+             fix the upload with `--repair ID`."
         ),
         UntestedProblem::SkippedEntries => {
-            "No work was found in it, but some entries were not unpacked: is it worth nothing?"
+            "No solution was found in the upload, but some entries of its archive were not \
+             unpacked. Should the upload get 0 points?"
                 .to_owned()
         }
         UntestedProblem::HiddenAttempts(platform) => format!(
-            "No work was found in it, but {platform}'s download has only the last attempt: is \
-             there none in an earlier one? If there is, add its files to the download."
+            "No solution was found in the upload, but {platform}'s download contains only the \
+             student's last attempt. Should the upload get 0 points? If an earlier attempt on \
+             {platform} contains a solution, add that attempt's files to the download."
         ),
     }
 }

@@ -94,6 +94,15 @@ impl<S> Finds<S> {
     }
 }
 
+/// Returns the digest that identifies `found` in the ID of a question. If there is no valid
+/// package, hashes the files, so that the ID does not depend on the wording of the error.
+pub(crate) fn question_digest<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {
+    match &found.package {
+        Ok(package) => finder.digest(package),
+        Err(_) => crate::unpack::content::hash(&found.path),
+    }
+}
+
 /// Returns the digest of the package in `found`, or of the reason why there is no package. See
 /// [`Finder::digest`].
 pub fn digest_of<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {

@@ -15,7 +15,7 @@ use confine::walk;
 use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
-use super::finder::{Finder, Finds, Gradable, digest_of};
+use super::finder::{Finder, Finds, Gradable, question_digest};
 use crate::file_name::without_copy_number;
 use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{self, Extraction, Usage};
@@ -67,7 +67,7 @@ pub(crate) struct Candidate<S> {
 impl<S: Gradable> Candidate<S> {
     /// Returns the concatenated digests of the submissions in this candidate.
     pub(crate) fn digest(&self, finder: &impl Finder<Package = S>) -> String {
-        self.finds.found.iter().map(|found| digest_of(found, finder)).collect()
+        self.finds.found.iter().map(|found| question_digest(found, finder)).collect()
     }
 }
 
@@ -288,7 +288,7 @@ impl<'a, F: Finder> Search<'a, F> {
                 () if archives.is_empty() => break,
                 () if nesting > MAX_NESTING => (
                     stored_keys::archives_too_deep(MAX_NESTING),
-                    format!("{MAX_NESTING} archives inside of each other"),
+                    format!("{MAX_NESTING} levels of nested archives"),
                 ),
                 () if self.archive_count + archives.len() > MAX_ARCHIVES => (
                     stored_keys::too_many_archives(MAX_ARCHIVES),
@@ -300,8 +300,12 @@ impl<'a, F: Finder> Search<'a, F> {
                     continue;
                 }
             };
-            let problem = format!("there are more than {limit}");
-            self.failures.push(Refusal::new(&key, &problem, "hand in one archive"));
+            let problem = format!("the upload contains more than {limit}");
+            self.failures.push(Refusal::new(
+                &key,
+                &problem,
+                "submit all files in a single archive",
+            ));
             break;
         }
         Ok(candidates)

@@ -91,14 +91,14 @@ pub(crate) fn key(version: &AlternativeVersion<'_>) -> String {
     stored_keys::version(&replacements, &tested)
 }
 
-/// Describes `version` for messages, for example as "`raft_old.py` in place of the package's
+/// Describes `version` for messages, for example as "`raft_old.py` instead of the package's
 /// `raft.py`".
 pub(crate) fn describe(version: &AlternativeVersion<'_>) -> String {
     let quoted = |text: &str| format!("`{text}`");
     let replacements: Vec<String> = version.iter().map(|(file, _)| quoted(&file.name)).collect();
     let tested: Vec<String> = version.iter().map(|(_, path)| quoted(&file_name(path))).collect();
     protocol::harmless::line(&format!(
-        "{} in place of the package's {}",
+        "{} instead of the package's {}",
         replacements.join(", "),
         tested.join(", ")
     ))
@@ -138,6 +138,6 @@ pub(crate) fn copy_with_version<F: Finder>(
     })?;
     let mut copy = search.search_copy(&best.location, copy);
     copy.finds.notes.clone_from(&best.finds.notes);
-    copy.finds.notes.push(format!("{} is tested", describe(version)));
+    copy.finds.notes.push(format!("tested {}", describe(version)));
     Ok(copy)
 }

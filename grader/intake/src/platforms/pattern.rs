@@ -95,14 +95,16 @@ impl FromStr for NamePattern {
         }
         ensure!(
             OWNER_FIELDS.iter().any(|field| text.contains(&format!("{{{field}}}"))),
-            "expected `blackboard`, `brightspace`, `autolab`, or a pattern with one of {{{}}}",
+            "expected `blackboard`, `brightspace`, `autolab`, or a pattern that identifies the \
+             student with one of the fields {{{}}}",
             OWNER_FIELDS.join("}, {")
         );
         let date = [&["%Y"][..], &["%m", "%b"], &["%d"]];
         let has_any = |codes: &&[&str]| codes.iter().any(|code| text.contains(code));
         ensure!(
             !text.contains('%') || date.iter().all(has_any),
-            "a time needs %Y, %m or %b, and %d"
+            "a time in the pattern must include the year (%Y), the month (%m or %b) and the day \
+             (%d)"
         );
         Ok(Self {
             title: format!("`{}`", protocol::harmless::line(text)),
@@ -138,7 +140,8 @@ fn compile(pattern: &str) -> Result<Regex> {
         }
         None => translate_to_regex(pattern)?,
     };
-    Regex::new(&format!("^{body}$")).or_else(|_| bail!("a field stands twice; keep one"))
+    Regex::new(&format!("^{body}$"))
+        .or_else(|_| bail!("the pattern contains the same field twice. Use each field only once"))
 }
 
 fn translate_to_regex(mut rest: &str) -> Result<String> {
@@ -149,7 +152,10 @@ fn translate_to_regex(mut rest: &str) -> Result<String> {
             (Some((_, text)), _) => regex += text,
             (None, '{' | '%') => {
                 let known = PLACEHOLDERS.map(|(field, _)| field).join(" ");
-                bail!("`{rest}` begins with no field; there are {known}");
+                bail!(
+                    "the pattern has an unknown field at the start of `{rest}`. The valid fields \
+                     are {known}"
+                );
             }
             (None, ' ') => regex += "[ \u{a0}\u{202f}]?",
             (None, _) => regex += &escape(&next.to_string()),
@@ -340,9 +346,9 @@ mod tests {
     fn a_wrong_pattern_is_refused() {
         for (pattern, why) in [
             ("sakai", "expected `blackboard`"),
-            ("{login}_{try}", "`{try}` begins with no field"),
-            ("{login}_{login}", "a field stands twice"),
-            ("{login}_%H%M", "a time needs"),
+            ("{login}_{try}", "the pattern has an unknown field at the start of `{try}`"),
+            ("{login}_{login}", "the pattern contains the same field twice"),
+            ("{login}_%H%M", "a time in the pattern must include"),
         ] {
             let message = pattern.parse::<NamePattern>().expect_err(pattern).to_string();
             assert!(message.starts_with(why), "{message}");

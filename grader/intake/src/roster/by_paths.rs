@@ -104,7 +104,11 @@ pub(super) fn enrol_with_list(
     }
     let mut ids = BTreeSet::new();
     if let Some(other) = class.members.iter().find(|member| !ids.insert(&member.id)) {
-        return Err(list.input_error(format!("two submissions are called {}", other.id)));
+        return Err(list.input_error(format!(
+            "two submissions have the same ID, `{}`. Give each line a different value in the \
+             column `id`",
+            other.id
+        )));
     }
     let taken = matches.matched_authors();
     for (at, author) in others.iter().enumerate().filter(|(at, _)| !taken.contains(at)) {
@@ -139,8 +143,8 @@ fn check_paths(
         if *spelling != written {
             let (one, other) = (names::plain(cell(first)), names::plain(cell(row)));
             return Err(list.input_error(format!(
-                "lines {} and {} have the paths `{one}` and `{other}`, but there is only one such \
-                 submission; correct one of them",
+                "lines {} and {} have the paths `{one}` and `{other}`, but both paths refer to the \
+                 same submission. Correct one of the paths",
                 first.line, row.line
             )));
         }
@@ -151,12 +155,12 @@ fn check_paths(
         Ok(()),
         |[row, owner]| {
             Err(list.input_error(format!(
-            "line {} names two students: its path `{}` is the upload of the student in line {}; \
-             correct the line, or rename the upload",
-            row.line,
-            names::plain(cell(row)),
-            owner.line
-        )))
+                "line {} has the path `{}`, but that upload belongs to the student in line {}. \
+                 Correct the path, or rename the upload",
+                row.line,
+                names::plain(cell(row)),
+                owner.line
+            )))
         },
     )
 }

@@ -16,7 +16,7 @@ use crate::names;
 use crate::upload::Upload;
 
 /// The message that is shown for a listed student who has no upload.
-pub const NO_UPLOAD_MESSAGE: &str = "nothing was handed in";
+pub const NO_UPLOAD_MESSAGE: &str = "nothing was submitted";
 
 /// The students of a class and their uploads.
 #[derive(Debug, Default)]
@@ -114,8 +114,12 @@ impl Enrolment {
         found: LineMatch,
     ) -> Member {
         let mut member = self.new_member(id, author.upload, None);
-        let how = if matches!(found, LineMatch::Assigned(_)) { "as" } else { "by the group" };
-        member.handed_in.notes.push(format!("handed in {how} {}", author.label()));
+        let label = author.label();
+        member.handed_in.notes.push(if matches!(found, LineMatch::Assigned(_)) {
+            format!("submitted under the name {label}")
+        } else {
+            format!("submitted as a group under the name {label}")
+        });
         member
     }
 
@@ -157,7 +161,7 @@ pub(super) fn add_author_details(member: &mut Member, author: &Author<'_>) {
     let partners: Vec<&str> =
         partners.map(|partner| partner.name.as_deref().unwrap_or(&partner.id)).collect();
     if !partners.is_empty() {
-        member.handed_in.notes.push(format!("handed in with {}", partners.join(", ")));
+        member.handed_in.notes.push(format!("submitted together with {}", partners.join(", ")));
     }
     let ids = [&person.email, &person.school_id].into_iter().flatten();
     member.aliases.extend(ids.flat_map(|id| [key(id), mailbox(id)]));

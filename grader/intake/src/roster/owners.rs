@@ -57,9 +57,9 @@ impl OwnerResolver<'_> {
             }
             let student = &self.students[line];
             let text = format!(
-                "{} has the id of {student} and another name, as a group's upload has: whose is \
-                 it? Name all members with commas between them, or add a column `group` to the \
-                 list.",
+                "The upload of {} has the ID of {student} but a different name, so it may be a \
+                 group's upload. Which students does the upload belong to? Answer with the IDs of \
+                 all members, separated by commas, or add a column `group` to the class list.",
                 author.label()
             );
             open[index] = self.ask_for_owner(index, &text, Some(line), matches);
@@ -67,9 +67,9 @@ impl OwnerResolver<'_> {
         let matched = matches.matched_authors();
         for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
             let text = format!(
-                "The list has nobody for the upload of {}: whose is it? If the student has \
-                 enrolled since, download the list again. Any id on the list is an answer, and so \
-                 are several with commas between them.",
+                "The upload of {} matches no student on the class list. Which student does the \
+                 upload belong to? Answer with any ID from the list, or with several IDs separated \
+                 by commas. If the student enrolled recently, download the list again.",
                 self.authors[index].label()
             );
             let earlier =
@@ -100,7 +100,10 @@ impl OwnerResolver<'_> {
         let prompt = question(Topic::Student, &["whose", &self.authors[index].key()], text);
         let mut prompt = self.answers.resting_on(prompt, &[&contents]);
         if let Some(student) = prefix_line.map(|line| &self.students[line]) {
-            prompt.answers.push(answer(student, &format!("it replaces the upload of {student}")));
+            prompt.answers.push(answer(
+                student,
+                &format!("grade this upload for {student}, instead of that student's other upload"),
+            ));
         }
         for line in self.most_similar_lines(index, matches) {
             let name = self.table.name(&self.table.rows[line]);
@@ -108,22 +111,23 @@ impl OwnerResolver<'_> {
             let name = name.filter(|name| name != student).map(|name| format!(" ({name})"));
             let owner = format!("{student}{}", name.unwrap_or_default());
             prompt.answers.push(match matched_line.map(|current| &self.students[current]) {
-                Some(current) => {
-                    answer(&format!("{current},{student}"), &format!("{owner} is a member"))
-                }
-                None => answer(student, &format!("it belongs to {owner}")),
+                Some(current) => answer(
+                    &format!("{current},{student}"),
+                    &format!("grade the upload for both {current} and {owner}"),
+                ),
+                None => answer(student, &format!("grade the upload for {owner}")),
             });
         }
         prompt.answers.push(match matched_line {
             Some(current) => {
-                answer(ACCEPT, &format!("it belongs to {} alone", self.students[current]))
+                answer(ACCEPT, &format!("grade the upload for {} only", self.students[current]))
             }
-            None => answer(ACCEPT, "it belongs to nobody on the list"),
+            None => answer(ACCEPT, "do not assign the upload to any student on the class list"),
         });
         let stored_choice = self.answers.stored_choice(&prompt);
         let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
         let is_valid = |choice: &str| choice == ACCEPT || lines(choice).is_some();
-        // Pass the listed students, so that the stored answer "it belongs to nobody on the list"
+        // Pass the listed students, so that a stored answer that assigns the upload to no student
         // expires when a new student enrols.
         let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
         listed.sort_unstable();
@@ -159,13 +163,16 @@ impl OwnerResolver<'_> {
             (&self.students[line], [given, rival].map(|index| self.authors[index]));
         let [given, rival] = authors.map(|author| author.label());
         let text = format!(
-            "The upload of {given} was given to {student}, who also has that of {rival}: which \
-             counts?"
+            "You assigned the upload of {given} to {student}, but {student} already has the upload \
+             of {rival}. Which upload should be graded?"
         );
         let contents = authors.map(|author| author.upload.content()).concat();
         let facts = [student, &*contents];
-        let mut prompt = doubt(Topic::Student, &facts, &text, &format!("grade that of {given}"));
-        prompt.answers.insert(0, answer(KEEP_OTHER_UPLOAD, &format!("grade that of {rival}")));
+        let mut prompt =
+            doubt(Topic::Student, &facts, &text, &format!("grade the upload of {given}"));
+        prompt
+            .answers
+            .insert(0, answer(KEEP_OTHER_UPLOAD, &format!("grade the upload of {rival}")));
         prompt
     }
 
@@ -278,14 +285,22 @@ impl OwnerResolver<'_> {
                 let group =
                     self.table.cell(&self.table.rows[line], Column::Group).unwrap_or_default();
                 let text = format!(
-                    "Nothing was handed in under this name, but {shown} of the same group \
-                     `{group}` did: does that count for both?"
+                    "This student has no upload, but is in the same group (`{group}`) as {shown}, \
+                     who has an upload. Should that upload be graded for both students?"
                 );
                 let facts = ["partner", &self.students[line], &self.authors[index].key()];
-                let prompt = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
+                let prompt = doubt(
+                    Topic::Upload,
+                    &facts,
+                    &text,
+                    "record that this student submitted nothing",
+                );
                 let mut prompt =
                     self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
-                prompt.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
+                prompt.answers.insert(
+                    0,
+                    answer("partner", &format!("grade the upload of {shown} for this student too")),
+                );
                 // Earlier versions asked this question even for a team whose name is always spelled
                 // the same. The answers that those versions stored still apply.
                 let choice = if is_exact {
@@ -318,18 +333,25 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
     author.platform()?;
     let shown = author.label();
     let issue = match author.person {
-        None => "names no student",
+        None => "does not identify any student",
         Some(person) if author.is_identified_by(Identity::Email) || person.email.is_some() => {
             return None;
         }
         Some(person) if is_group_name(&letters_key(person.name.as_ref().unwrap_or(&person.id))) => {
-            "looks like a group"
+            "seems to belong to a group"
         }
         Some(_) => return None,
     };
-    let text =
-        format!("{shown} {issue}: whose is it? A --list with a column `group` can say that.");
-    let prompt = doubt(Topic::Student, &["unnamed", &author.key()], &text, "keep one row for it");
+    let text = format!(
+        "The upload {shown} {issue}. Should the upload stay a single row in the summary? If not, \
+         assign the upload to its students with a class list (--list) that has a column `group`."
+    );
+    let prompt = doubt(
+        Topic::Student,
+        &["unnamed", &author.key()],
+        &text,
+        "keep a single row for the upload",
+    );
     let prompt = answers.resting_on(prompt, &[&author.upload.content()]);
     answers.choice(&prompt).is_none().then_some(prompt)
 }

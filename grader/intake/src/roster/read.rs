@@ -67,10 +67,10 @@ impl<F: Finder> RosterReader<'_, F> {
             }
         };
         if class.members.is_empty() {
-            let advice =
-                "expected a platform's download, or a folder or an archive for each student";
+            let advice = "Pass a course platform's download, or a folder that contains one folder \
+                          or archive for each student";
             let path = self.path.display();
-            return Err(Error::input(format!("there are no submissions in {path}: {advice}")));
+            return Err(Error::input(format!("there are no submissions in `{path}`. {advice}")));
         }
         class.disambiguate_ids();
         for member in &mut class.members {
@@ -102,11 +102,12 @@ impl<F: Finder> RosterReader<'_, F> {
                 let has_word = keys.iter().any(|key| key.len() > 2 && member.aliases.contains(key));
                 if has_word || member.aliases.iter().any(is_within) {
                     let text = format!(
-                        "Nothing was handed in but `{file}`, which is no archive or source file by \
-                         its name: is it worth nothing?"
+                        "No submission was found for this student. The file `{file}` matches the \
+                         student's name or ID, but was skipped because it does not look like an \
+                         archive or a Rust or Go source file. Should this upload get 0 points?"
                     );
                     let question =
-                        doubt(Topic::Upload, &[&member.id, file], &text, "let the score stand");
+                        doubt(Topic::Upload, &[&member.id, file], &text, "keep the current score");
                     let content = content::hash(&download.folder.join(file));
                     let question = self.answers.resting_on(question, &[&content]);
                     self.answers.settle(question, &mut member.questions);
@@ -126,13 +127,18 @@ impl<F: Finder> RosterReader<'_, F> {
         let is_archive = self.path.is_file();
         let path = if is_archive { self.path.display() } else { folder.display() };
         if self.finder.is_submission(folder) && !has_platform {
-            let advice = "name the folder that holds the class, or use `grader run -S`";
-            return Err(Error::input(format!("{path} is a submission itself; {advice}")));
+            let advice = "Pass the folder that contains all students' uploads, or test this one \
+                          submission with `grader run -S`";
+            return Err(Error::input(format!(
+                "`{path}` is a single submission, not a whole class. {advice}"
+            )));
         }
         if self.out_folder == folder {
             let advice =
-                "the reports would end up among the submissions; name another folder with --out";
-            return Err(Error::input(format!("{path} holds the class: {advice}")));
+                "The reports would be mixed with the uploads. Choose a different folder with --out";
+            return Err(Error::input(format!(
+                "the output folder `{path}` is also the folder with the students' uploads. {advice}"
+            )));
         }
         Ok(())
     }

@@ -117,7 +117,7 @@ pub fn times(
 ) -> Result<Vec<Option<Zoned>>> {
     let parse = |(place, text): &(String, &str)| {
         let moment = (!is_blank(text)).then(|| text.parse::<Moment>()).transpose();
-        moment.map_err(|error| anyhow!("{place}: {error}, not {text:?}"))
+        moment.map_err(|error| anyhow!("{place}: {error}, but found {text:?}"))
     };
     let moments = cells.iter().map(parse).collect::<Result<Vec<_>>>()?;
     let mut calendar = calendar.clone();
@@ -125,8 +125,8 @@ pub fn times(
         let Some(order) = moment.as_ref().and_then(Moment::order) else { continue };
         if *calendar.order.get_or_insert(order) != order {
             bail!(
-                "{place}: {text:?} has day and month in another order than an earlier date or \
-                 `date-order`; write dates as `2026-03-01`"
+                "{place}: the order of day and month in {text:?} conflicts with an earlier date in \
+                 the column or with the setting `date-order`. Write dates in the form `2026-03-01`"
             );
         }
     }
@@ -149,7 +149,7 @@ pub fn deadlines(
     for ((place, text), span) in cells.iter().zip(&spans) {
         ensure!(
             span.is_some() || !text.starts_with('+'),
-            "{place}: expected an extension such as `+2 days` or `+36 hours`, not {text:?}"
+            "{place}: expected an extension such as `+2 days` or `+36 hours`, but found {text:?}"
         );
     }
     let dates = cells.iter().zip(&spans);
@@ -159,7 +159,8 @@ pub fn deadlines(
         let (Some(span), (place, text)) = (span, &cells[index]) else { continue };
         let Some(due) = due else {
             bail!(
-                "{place}: {text:?} needs the class's deadline; set `due` in [late] of grader.toml"
+                "{place}: the extension {text:?} is relative to the class's deadline, but no \
+                 deadline is set. Set `due` in the [late] section of grader.toml"
             );
         };
         times[index] = Some(due.checked_add(span)?);

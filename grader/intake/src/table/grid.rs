@@ -50,20 +50,22 @@ pub(crate) struct Grid {
 /// Returns all possible interpretations of `file` as a grid of cells, and warnings about the file.
 pub(crate) fn read(file: &Path) -> Result<(Vec<Grid>, Vec<String>)> {
     let bytes = files::bytes(file, MAX_LIST_BYTES, Links::Followed)
-        .map_err(|reason| anyhow!("it {reason}"))?;
+        .map_err(|reason| anyhow!("the file {reason}"))?;
     if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) {
-        let advice =
-            "it is no workbook that can be read; save it as .xlsx or CSV, with no password";
+        let advice = "cannot open the workbook (save it as .xlsx or CSV, without a password)";
         return Ok((read_sheets(&bytes).context(advice)?, Vec::new()));
     }
     let (text, is_guessed) = files::decoded(&bytes);
-    let guess = "it is not UTF-8, and is read as Windows-1252; if names look wrong, save it as \
-                 \"CSV UTF-8\"";
+    let guess = "the file is not valid UTF-8, so it was read as Windows-1252. If names look wrong, \
+                 save the file as \"CSV UTF-8\"";
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     // Skip the line `sep=`, in which some spreadsheets declare the separator before the headings.
     let is_hint = text.trim_start_matches('"').starts_with("sep=");
     let text = if is_hint { &text[text.find('\n').unwrap_or(text.len())..] } else { &text };
-    ensure!(text.lines().count() <= MAX_ROWS, "it has over {MAX_ROWS} lines; split the class");
+    ensure!(
+        text.lines().count() <= MAX_ROWS,
+        "the file has more than {MAX_ROWS} lines. Split the class into smaller lists"
+    );
     let separators =
         SEPARATORS.into_iter().filter(|byte| *byte == b',' || text.as_bytes().contains(byte));
     let grids = separators.map(|separator| parse_csv(text, separator)).collect::<Result<_>>()?;
@@ -120,7 +122,11 @@ fn clean_cell(cell: &str) -> String {
 impl Grid {
     fn add_row(&mut self, line: u64, mut cells: Vec<String>) -> Result<()> {
         if let Some(last) = cells.iter().rposition(|cell| !cell.is_empty()) {
-            ensure!(last < MAX_COLUMNS, "line {line} has over {MAX_COLUMNS} cells; remove some");
+            ensure!(
+                last < MAX_COLUMNS,
+                "line {line} has more than {MAX_COLUMNS} cells. Remove the columns that you do not \
+                 need"
+            );
             cells.truncate(MAX_COLUMNS);
             self.rows.push(Row { line, cells });
         }
@@ -132,7 +138,11 @@ impl Grid {
 fn read_sheets(bytes: &[u8]) -> Result<Vec<Grid>> {
     if let Ok(zip) = zip::ZipArchive::new(Cursor::new(bytes)) {
         let size = zip.decompressed_size().unwrap_or(0);
-        ensure!(size <= MAX_WORKBOOK_BYTES, "it unpacks to over {} MiB", MAX_WORKBOOK_BYTES >> 20);
+        ensure!(
+            size <= MAX_WORKBOOK_BYTES,
+            "the unpacked workbook is larger than the limit of {} MiB",
+            MAX_WORKBOOK_BYTES >> 20
+        );
     }
     let mut book = calamine::open_workbook_auto_from_rs(Cursor::new(bytes))?;
     let visible =
@@ -144,7 +154,10 @@ fn read_sheets(bytes: &[u8]) -> Result<Vec<Grid>> {
             let (text, column) = (clean_cell(&cell_text(value)), column as usize);
             if !text.is_empty() {
                 let is_small = column < MAX_COLUMNS && rows.len() < MAX_ROWS;
-                ensure!(is_small, "it has over {MAX_ROWS} lines or {MAX_COLUMNS} columns");
+                ensure!(
+                    is_small,
+                    "a sheet has more than {MAX_ROWS} rows or more than {MAX_COLUMNS} columns"
+                );
                 let cells = rows.entry(row).or_default();
                 cells.resize(cells.len().max(column + 1), String::new());
                 cells[column] = text;

@@ -83,17 +83,22 @@ impl Table {
             top.filter_map(move |(row, cells)| Some((heading_score(cells)?, (grid, row))))
         });
         let (_, (grid, top)) = lines.min_by(|a, b| b.0.cmp(&a.0)).context(
-            "no column says whose each line is; put a heading `id`, `login`, `email`, `name` or \
-             `path` above it",
+            "no column identifies the students. Give the column with the students one of the \
+             headings `id`, `login`, `email`, `name` or `path`",
         )?;
         let Grid { mut rows, sheet, open_quote } = grids.remove(grid);
         if let Some(line) = open_quote {
-            bail!("line {line} opens a quotation mark that nothing closes; remove or close it");
+            bail!(
+                "line {line} has an opening quotation mark without a closing one. Remove the mark, \
+                 or add the closing mark"
+            );
         }
         let others = grids.iter().filter(|candidate| !candidate.rows.is_empty());
         let others: Vec<&str> = others.filter_map(|candidate| candidate.sheet.as_deref()).collect();
         if let Some((sheet, others)) = sheet.zip(remarks::listed(&others)) {
-            remarks.push(format!("the sheet {sheet} is read, and not {others}"));
+            remarks.push(format!(
+                "only the sheet {sheet} is read. The other sheets are ignored: {others}"
+            ));
         }
         let body = rows.split_off(top + 1);
         let headings = rows.pop().map(|row| row.cells).unwrap_or_default();
@@ -111,8 +116,8 @@ impl Table {
             let is_comment = is_comment(&row.cells[0], filled == 1);
             ensure!(
                 filled <= width || is_comment,
-                "line {} has {filled} cells, but there are {width} headings; put quotation marks \
-                 around a cell that has a separator in it",
+                "line {} has {filled} cells, but the table has only {width} headings. If a cell \
+                 contains the separator (such as a comma), put quotation marks around that cell",
                 row.line
             );
             row.cells.resize(width, String::new());
@@ -130,7 +135,11 @@ impl Table {
             {
                 skipped.push(row.line);
             } else if has_no_student {
-                bail!("line {} does not say whose it is; fill in its first columns", row.line);
+                bail!(
+                    "line {} does not identify a student. Fill in the student's ID, login, email \
+                     address or name",
+                    row.line
+                );
             } else {
                 self.rows.push(row);
             }
@@ -139,7 +148,8 @@ impl Table {
         if let Some(lines) = remarks::listed(&lines.iter().map(String::as_str).collect::<Vec<_>>())
         {
             let s = if skipped.len() > 1 { "s" } else { "" };
-            self.remarks.push(format!("not used, since it names no student: line{s} {lines}"));
+            self.remarks
+                .push(format!("ignored line{s} {lines}, because no student is listed there"));
         }
         self.drop_blank_columns(headings);
         Ok(())
@@ -149,7 +159,10 @@ impl Table {
         for (index, heading) in headings.iter().enumerate() {
             let (mut name, meaning) = (harmless::line(heading), Column::of(heading));
             let is_taken = self.headings.iter().any(|other| other.eq_ignore_ascii_case(&name));
-            ensure!(!is_taken || meaning.is_none(), "two columns are called `{name}`; remove one");
+            ensure!(
+                !is_taken || meaning.is_none(),
+                "two columns have the heading `{name}`. Remove or rename one of the columns"
+            );
             if is_taken || name.is_empty() {
                 name = format!("{name}{}(column {})", if is_taken { " " } else { "" }, index + 1);
             }
@@ -306,13 +319,13 @@ mod tests {
     #[test]
     fn a_mistake_is_named_by_its_line() {
         for (text, why) in [
-            ("", "no column says whose each line is"),
-            ("room;desk\n", "no column says whose each line is"),
-            ("path;name\na;b\nc;d;e\n", "line 3 has 3 cells, but there are 2 headings"),
+            ("", "no column identifies the students"),
+            ("room;desk\n", "no column identifies the students"),
+            ("path;name\na;b\nc;d;e\n", "line 3 has 3 cells, but the table has only 2 headings"),
             ("sep=;\r\npath;name\r\n\r\nc;d;e\r\n", "line 4 has 3 cells"),
-            ("id,name\na,\"Ann\nb,Bob\n", "line 2 opens a quotation mark"),
-            ("id,points\n,5\n", "line 2 does not say whose it is"),
-            ("id,due,Due\n", "two columns are called `Due`"),
+            ("id,name\na,\"Ann\nb,Bob\n", "line 2 has an opening quotation mark"),
+            ("id,points\n,5\n", "line 2 does not identify a student"),
+            ("id,due,Due\n", "two columns have the heading `Due`"),
         ] {
             let message = read(text).expect_err(text);
             assert!(message.starts_with(why), "{message}");

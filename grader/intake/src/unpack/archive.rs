@@ -124,8 +124,8 @@ pub(crate) fn read(file: &Path, visit: Visitor<'_>) -> Result<(), UnpackError> {
     if block.get(257..262) != Some(b"ustar") {
         return Err(UnpackError::Refused(Refusal::new(
             stored_keys::UNKNOWN_FORMAT,
-            "is no zip or tar.gz file",
-            "hand in one of those",
+            "is not a zip or tar.gz archive",
+            "pack the files as a zip or tar.gz archive",
         )));
     }
     read_tar(&mut block.as_slice().chain(stream), visit)
@@ -143,8 +143,8 @@ fn read_zip<R: Read + Seek>(index: R, mut body: R, visit: Visitor<'_>) -> Result
             if file.encrypted() {
                 return Err(UnpackError::Refused(Refusal::new(
                     stored_keys::ENCRYPTED,
-                    "has a password",
-                    "pack it without one",
+                    "is protected by a password",
+                    "create the archive again without a password",
                 )));
             }
             let content = file.with_reader(&mut body, ZipReadOptions::new());

@@ -70,7 +70,7 @@ impl Usage {
 pub(crate) struct Extraction {
     pub(crate) usage: Usage,
     /// The reason why the archive was rejected and nothing was unpacked. The text is a sentence
-    /// without its subject, such as "unpacks to more than …".
+    /// without its subject, such as "exceeds the size limit of …".
     pub(crate) refusal: Option<Refusal>,
     /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,
@@ -251,8 +251,8 @@ impl Extraction {
 
     /// Returns one message for each kind of entry that was skipped.
     pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
-        let escapes = self.escapes.note("paths that lead out of the archive are");
-        escapes.into_iter().chain(self.links.note("links are"))
+        let escapes = self.escapes.note("paths that point outside the archive were");
+        escapes.into_iter().chain(self.links.note("links in the archive were"))
     }
 }
 

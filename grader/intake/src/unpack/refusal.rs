@@ -13,7 +13,7 @@ pub(crate) struct Refusal {
     /// Identifies the problem, regardless of how `problem` is worded. The key comes from
     /// [`stored_keys`], and is empty if no question can be about the problem.
     pub(crate) key: String,
-    /// Describes the problem. The text may lack its subject, as in "has a password".
+    /// Describes the problem. The text may lack its subject, as in "is protected by a password".
     pub(crate) problem: String,
     /// Tells the author of the archive what to do. May be empty.
     advice: String,

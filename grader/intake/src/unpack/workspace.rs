@@ -70,9 +70,10 @@ impl Workspace {
         fill: impl FnOnce(&Path) -> io::Result<T>,
     ) -> Result<(PathBuf, T)> {
         self.try_fill(stamp, fill).map_err(|error| {
-            let advice = "see that it has room and can be written, and run the command again";
+            let advice = "Check that the folder is writable and that the disk has free space, and \
+                          then run the command again";
             let folder = self.folder.display();
-            Error::Write(format!("cannot unpack into {folder}: {error}; {advice}"))
+            Error::Write(format!("cannot unpack files into `{folder}`: {error}. {advice}"))
         })
     }
 
@@ -146,7 +147,10 @@ impl Workspace {
         self.edits().into_iter().try_for_each(|edit| {
             let folder = edit.folder.display().to_string();
             edit.set_aside(self.path()).map_err(|error| {
-                Error::Write(format!("cannot keep the edit in {folder}: {error}; move it away"))
+                Error::Write(format!(
+                    "cannot save the files that were edited by hand in `{folder}`: {error}. Move \
+                     that folder elsewhere, and run the command again"
+                ))
             })
         })
     }
@@ -169,8 +173,11 @@ impl Workspace {
         let files = walk::entries(self.path().with_file_name(EDITS_FOLDER)).map(|entry| entry.path);
         let notes = files.filter(|file| file.extension().is_some_and(|ending| ending == "json"));
         let read = |note: PathBuf| {
-            let mut edit: Edit = stored::read(&note, SCHEMA)
-                .map_err(|reason| Error::input(format!("cannot read {reason}; remove it")))?;
+            let mut edit: Edit = stored::read(&note, SCHEMA).map_err(|reason| {
+                Error::input(format!(
+                    "cannot read {reason}. Delete that file, and run the command again"
+                ))
+            })?;
             (edit.folder, edit.kept) = (root.join(edit.folder), note.with_extension(""));
             let differs =
                 |path: &String| hashes(&edit.kept.join(path)) != hashes(&edit.folder.join(path));

@@ -33,16 +33,34 @@ impl Loss {
         }
     }
 
-    /// Returns the end of the question, which follows "3 of 4 students".
-    fn text(self) -> &'static str {
+    /// Returns the question for a class in which `affected` of `total` students have this loss.
+    fn text(self, affected: usize, total: usize) -> String {
         match self {
-            Self::Absent => {
-                "have no submission: is the download whole, and is it this assignment's?"
-            }
-            Self::Late => "are too late for any points: is `due` right?",
-            Self::OutOfTime => "are out of time: is --submission-time long enough?",
-            Self::Unbuilt => "do not build: are the starter and [build] this lab's?",
-            Self::Untested => "implement nothing that is tested: are the suites this lab's?",
+            Self::Absent => format!(
+                "{affected} of {total} students have no submission. Should these students get 0 \
+                 points? If not, check that the download is complete and belongs to this \
+                 assignment."
+            ),
+            Self::Late => format!(
+                "{affected} of {total} students submitted too late to get any points. Should these \
+                 students get 0 points? If not, correct `due` in the `[late]` table of \
+                 `grader.toml`."
+            ),
+            Self::OutOfTime => format!(
+                "The submissions of {affected} of {total} students ran out of time before earning \
+                 any points. Should these students get 0 points? If not, increase \
+                 `--submission-time`."
+            ),
+            Self::Unbuilt => format!(
+                "The submissions of {affected} of {total} students do not build. Should these \
+                 students get 0 points? If not, check that the starter code (`--starter`) and the \
+                 `[build]` table in `grader.toml` are correct for this lab."
+            ),
+            Self::Untested => format!(
+                "The submissions of {affected} of {total} students implement nothing that the \
+                 selected suites test. Should these students get 0 points? If not, check that you \
+                 selected the suites of this lab."
+            ),
         }
     }
 
@@ -90,13 +108,15 @@ pub(super) fn check_plausibility(ledger: &Ledger, policy: &Policy, grades: &mut 
         if losers.len() < 2 || losers.len() * 2 <= among {
             continue;
         }
-        let text = format!("{} of {among} students {}", losers.len(), loss.text());
+        let text = loss.text(losers.len(), among);
         let time = due.as_deref().filter(|_| matches!(loss, Loss::Absent | Loss::Late));
         for at in losers {
             let fact = format!("{} {}", grades[at].row, digest_of(&grades[at]).unwrap_or_default());
             let doubt =
                 Doubt::new(Topic::Class, &[loss.key(), &fact, time.unwrap_or_default()], &text);
-            let doubt = doubt.or_accept("they all get 0").shared_as(&[loss.key()], &text);
+            let doubt = doubt
+                .or_accept("yes, give 0 points to all of these students")
+                .shared_as(&[loss.key()], &text);
             raise(ledger, &mut grades[at], doubt);
         }
     }

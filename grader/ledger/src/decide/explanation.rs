@@ -54,7 +54,11 @@ pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
     all.sort_by_key(|one| (matches!(one.hand_in.source, Source::Repair { .. }), one.order()));
     let listed = |one: &Candidate<'_>| match counted.filter(|_| is_counted(one)) {
         Some(counted) => {
-            let why = if all.len() == 1 { "it is the only work" } else { why(counted.rule) };
+            let why = if all.len() == 1 {
+                "this is the student's only submission"
+            } else {
+                why(counted.rule)
+            };
             let mut listed = describe(row, one, &counted.work, why);
             listed.counts = true;
             listed.report = Some("report".to_owned());
@@ -72,14 +76,14 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
         Source::Upload { name, .. } => format!("upload {name}"),
         Source::Commit { branch: None, .. } => format!("commit {commit}"),
         Source::Commit { branch: Some(name), .. } => format!("commit {commit} on {}", local(name)),
-        Source::WorkingTree => "the files in the clone".to_owned(),
+        Source::WorkingTree => "the repository's working tree".to_owned(),
         Source::Repair { name, .. } => format!("repair {name}"),
     };
     let history = row.ledger.history(one.account);
     let is_in_clone = history.zip(hand_in.handed_in.commit.as_ref());
     let is_in_clone = is_in_clone.is_some_and(|(history, id)| history.position(id).is_some());
     if !hand_in.is_present && !is_in_clone {
-        what += " (no longer in the download)";
+        what += " (missing from the latest download)";
     }
     let deadline = row.deadline();
     let mut listed = ListedHandIn::new(&what, why);
@@ -87,10 +91,10 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
     let own_time = hand_in.handed_in.time.filter(|own| Some(*own) != one.time());
     listed.time = match one.when {
         When::At(at) => Some(match own_time {
-            Some(own) => format!("{}, counted as {}", shown(own), shown(at)),
+            Some(own) => format!("{}, but treated as submitted at {}", shown(own), shown(at)),
             None => shown(at),
         }),
-        When::MarkedLate => Some("marked as late".to_owned()),
+        When::MarkedLate => Some("marked as late by the course platform".to_owned()),
         _ => None,
     };
     listed.days_late = deadline.days_late(one.when);
@@ -106,19 +110,21 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
 /// Returns a clause that explains why a hand-in counts.
 fn why(rule: Rule) -> &'static str {
     match rule {
-        Rule::Latest => "it is the latest work that can get points",
-        Rule::Best => "it gives the most points",
-        Rule::OnlyLateWork => "there is no earlier work",
-        Rule::NoSolution => "there is no other work",
-        Rule::Repair => "it is the course's repair",
-        Rule::Pinned => "another version of the grader chose it",
+        Rule::Latest => "this is the latest submission that can get points",
+        Rule::Best => "this submission gets the most points",
+        Rule::OnlyLateWork => "the student submitted no solution early enough to get points",
+        Rule::NoSolution => "none of the student's submissions contains a solution",
+        Rule::Repair => "this is the copy that the course staff repaired",
+        Rule::Pinned => "a different version of `grader` selected this submission",
     }
 }
 
 /// Why `one` does not count, as a clause.
 fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>) -> &'static str {
     let counting = counted.and_then(|counted| row.ledger.hand_in(&counted.hand_in));
-    let Some((counted, counting)) = counted.zip(counting) else { return "it is not graded yet" };
+    let Some((counted, counting)) = counted.zip(counting) else {
+        return "no submission of this student has been graded yet";
+    };
     let work = one.hand_in.work();
     let is_last_of_its_day = !matches!(one.hand_in.source, Source::Commit { .. })
         || row.deadline().cost(one.when) != row.deadline().cost(counted.when);
@@ -126,21 +132,29 @@ fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>)
     let is_earlier =
         counted.rule == Rule::Latest || one.order() < Candidate::new("", "", counting).order();
     match (&one.hand_in.source, &counting.source) {
-        (_, Source::Repair { original, .. }) if *original == work.digest => "its repair counts",
-        _ if work.kind == WorkKind::Starter => "it is the untouched starter",
-        _ if work.why_missing().is_some() => "it has nothing to test",
-        _ if work.digest == counted.work.digest => "the same files count",
-        _ if !row.deadline().cost(one.when).is_accepted() => "it is too late for any points",
-        (Source::Repair { .. }, _) => "it repairs other work than counts",
-        (_, Source::Repair { .. }) => "a repair counts",
-        (Source::WorkingTree, _) => "the commits count",
+        (_, Source::Repair { original, .. }) if *original == work.digest => {
+            "the staff's repaired copy of this submission is graded instead"
+        }
+        _ if work.kind == WorkKind::Starter => "this submission is the unchanged starter code",
+        _ if work.why_missing().is_some() => "this submission contains no code that can be tested",
+        _ if work.digest == counted.work.digest => {
+            "another submission with identical files is graded instead"
+        }
+        _ if !row.deadline().cost(one.when).is_accepted() => {
+            "this submission is too late to get any points"
+        }
+        (Source::Repair { .. }, _) => {
+            "this repaired copy is not based on the submission that is graded"
+        }
+        (_, Source::Repair { .. }) => "a copy that the course staff repaired is graded instead",
+        (Source::WorkingTree, _) => "only committed work is graded",
         (Source::Commit { branch, .. }, Source::Commit { branch: other, .. })
             if branch != other =>
         {
-            "another branch counts"
+            "a different branch is graded instead"
         }
-        _ if is_outdone => "it gives no more points",
-        _ if is_earlier => "later work counts in its place",
-        _ => "it gives no more points",
+        _ if is_outdone => "this submission does not get more points than the graded submission",
+        _ if is_earlier => "a later submission is graded instead",
+        _ => "this submission does not get more points than the graded submission",
     }
 }

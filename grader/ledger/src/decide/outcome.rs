@@ -119,12 +119,12 @@ impl<'a> Scenario<'_, 'a> {
         else {
             return &student.accounts;
         };
-        let text = "In most groups of the list, the members have handed in different work: is each \
-                    group a team, with one grade? If they are tutorials, you can also rename the \
-                    column.";
+        let text = "The student list puts students into groups, but in most groups the members \
+                    submitted different work. Is each group a team that shares one grade? If the \
+                    groups are tutorial sections, you can also rename the list's group column.";
         let doubt = Doubt::new(Topic::Class, &[stored_keys::GROUPS_ARE_TEAMS], text)
-            .or("alone", "no, each student is graded alone", Role::IfDifferent)
-            .or_accept("yes, one upload counts for all members");
+            .or("alone", "no, grade each student separately", Role::IfDifferent)
+            .or_accept("yes, grade one upload for all members of a group");
         &student.accounts
             [..self.choose(doubt).map_or(student.accounts.len(), |_| group.own_accounts)]
     }
@@ -225,7 +225,7 @@ impl<'a> Scenario<'_, 'a> {
             }
         }
         if read.work.kind == WorkKind::Starter {
-            handed_in.notes.push("it is the untouched starter".to_owned());
+            handed_in.notes.push("the submission is the unchanged starter code".to_owned());
         }
         if handed_in.commit.is_some() {
             handed_in.time = candidate.time().or(handed_in.time);
@@ -314,16 +314,16 @@ impl<'a> Scenario<'_, 'a> {
                 student.earlier_score.filter(|_| !policy.accepts_missing)
             {
                 let text = format!(
-                    "It had {points} of {of} points in the earlier grading, and now it has no \
-                     work: is it worth nothing? If not, download again, or give `points` in the \
-                     exceptions."
+                    "The student had {points} of {of} points in the earlier grading, but now has \
+                     no submission. Should the student get 0 points? If not, download the uploads \
+                     again, or set `points` in the `--exceptions` file."
                 );
                 let doubt = Doubt::new(
                     Topic::Class,
                     &[&self.row.id, stored_keys::TAKEN_OVER, content],
                     &text,
                 );
-                let doubt = doubt.or_else(Role::IfBetter).or_accept("it gets 0");
+                let doubt = doubt.or_else(Role::IfBetter).or_accept("yes, give 0 points");
                 self.doubt_completeness(doubt, When::DaysLate(0));
             }
             return;
@@ -331,8 +331,8 @@ impl<'a> Scenario<'_, 'a> {
         let why = match today.as_ref().map(|one| one.hand_in.work().why_missing()) {
             Some(None) => return,
             Some(Some(why)) => why,
-            None if student.is_listed => "nothing was handed in",
-            None => "its folder is gone",
+            None if student.is_listed => "the download contains no upload from the student",
+            None => "the student's folder is missing from the download",
         };
         let hand_in = ledger.hand_in(&counted.hand_in);
         if hand_in.is_some_and(|hand_in| hand_in.is_present) && today.is_some() {
@@ -345,21 +345,22 @@ impl<'a> Scenario<'_, 'a> {
         }
         let text = |work: &str, more: &str| {
             format!(
-                "The download lacks {work} that it had before: does the earlier grade stand?{more} \
-                 If not, download again, or add --accept-missing to give 0."
+                "The download no longer contains {work}.{more} Should the points from the earlier \
+                 download be kept? If not, download the uploads again, or add `--accept-missing` \
+                 to give 0 points."
             )
         };
         let had = student
             .earlier_score
-            .map(|had| format!(" It had {} of {} points.", had.points, had.of));
+            .map(|had| format!(" The student had {} of {} points.", had.points, had.of));
         let fact = format!("{} {} {content}", self.row.id, counted.work.digest);
         let due = self.deadline.late.map(|late| late.due.timestamp().to_string());
-        let own = text("the work", &had.unwrap_or_default());
+        let own = text("the student's submission", &had.unwrap_or_default());
         let doubt = Doubt::new(Topic::Class, &[&fact, &due.unwrap_or_default()], &own)
             .or_else(Role::IfDifferent)
             .or_else(Role::IfBetter)
-            .or_accept("the earlier grade stands")
-            .shared_as(&["upload-gone"], &text("{} submissions", ""));
+            .or_accept("yes, keep the points from the earlier download")
+            .shared_as(&["upload-gone"], &text("the submissions of {} students", ""));
         match self.choose(doubt) {
             Some(0) => counted.when = When::Never,
             // A new download may have later work.
@@ -380,11 +381,14 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         let text = format!(
-            "Its files have changed since an exception set its points to {points}: does that \
-             hold? If not, change the exception."
+            "The `--exceptions` file sets the student's grade to {points} points, but the \
+             submission has changed since you set that grade. Should the grade also apply to the \
+             new submission? If not, change `points` in that file."
         );
         let doubt = Doubt::new(Topic::Exception, &[&row.id, &statement, digest], &text);
-        let doubt = doubt.or_else(Role::IfDifferent).or_accept("it holds for the new files, too");
+        let doubt = doubt
+            .or_else(Role::IfDifferent)
+            .or_accept("yes, keep the manual grade for the new submission");
         if self.choose(doubt).is_some() {
             exception.points = None;
         }

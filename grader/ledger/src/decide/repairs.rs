@@ -41,12 +41,17 @@ impl<'a> Scenario<'_, 'a> {
         if let Some(why) = read.work.why_missing() {
             let folder = &read.work.path;
             let text = format!(
-                "Its repair has no work to grade ({why}): can you mend {folder}, or delete it?"
+                "Your repaired copy of the submission contains nothing to grade ({why}). Should \
+                 the student's upload be graded instead? If not, fix the files in `{folder}`. To \
+                 withdraw the repair, delete that folder."
             );
             let doubt =
                 Doubt::new(Topic::Upload, &[&row.id, today, REPAIR, &read.work.digest], &text);
             let doubt = Doubt { files: vec![folder.clone()], ..doubt.or_else(Role::IfBetter) };
-            self.doubt_completeness(doubt.or_accept("grade the upload"), selected.candidate.when);
+            self.doubt_completeness(
+                doubt.or_accept("yes, grade the student's upload without the repair"),
+                selected.candidate.when,
+            );
             return Ok(());
         }
         for raised in self.raised.iter_mut().filter(|one| settles.contains(&one.doubt.id)) {
@@ -60,9 +65,9 @@ impl<'a> Scenario<'_, 'a> {
             repair.hand_in.handed_in.repaired.iter().map(|file| &**file).collect();
         let changed = harmless::line(&remarks::listed(&changed).unwrap_or_default());
         let which =
-            if is_current || original.is_empty() { "" } else { "an earlier upload counts, " };
+            if is_current || original.is_empty() { "" } else { "an earlier upload is graded; " };
         *selected = Selected::new(candidate, read, Rule::Repair);
-        selected.notes.push(format!("{which}repaired by the course: {changed}"));
+        selected.notes.push(format!("{which}the course staff repaired these files: {changed}"));
         Ok(())
     }
 
@@ -75,21 +80,29 @@ impl<'a> Scenario<'_, 'a> {
         today: &str,
     ) -> Doubt {
         let text = if original.is_empty() {
-            "Its unpacked work was edited, and may have been handed in again since: which counts?"
+            "The unpacked copy of the submission was edited, which counts as a repair. The student \
+             may have submitted new work since that edit. Which version should be graded?"
         } else {
-            "It was repaired, and other work has been handed in since: which counts?"
+            "You repaired a copy of the submission, but the student has submitted different work \
+             since then. Which version should be graded?"
         };
         let scheme = &self.row.policy.scheme;
         let result = self.row.ledger.result(self.row.student, repair.digest());
         let earned = result.filter(|(_, result)| !result.counts.is_empty()).map(|(_, result)| {
             let score = scheme.score(&result.counts).rounded();
-            format!(" (it had {} of {} points)", score.points, score.of)
+            format!(
+                " (the repaired copy earned {} of {} points in the tests)",
+                score.points, score.of
+            )
         });
         let states_points = earned.is_some();
-        let meaning = format!("grade the repair, with its own time{}", earned.unwrap_or_default());
+        let meaning = format!(
+            "grade the repaired copy, with its original submission time{}",
+            earned.unwrap_or_default()
+        );
         let mut doubt = Doubt::new(Topic::Upload, &[REPAIR, name, original, today], text)
             .or(REPAIR, &meaning, Role::IfDifferent)
-            .or_accept("grade today's upload");
+            .or_accept("grade the student's current submission");
         doubt.choices[0].states_points = states_points;
         Doubt { files: vec![repair.hand_in.work().path.clone()], ..doubt }
     }

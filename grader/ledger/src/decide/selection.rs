@@ -89,15 +89,16 @@ impl<'a> Scenario<'_, 'a> {
             .iter()
             .flat_map(|at| [candidates[*at].account, candidates[*at].digest()])
             .collect();
-        let text = "The team has several uploads, and nothing shows which is the latest: which \
-                    one counts?";
+        let text = "Several members of the team uploaded work, and `grader` cannot tell which \
+                    upload is the latest. Which upload should be graded?";
         let mut doubt = Doubt::new(Topic::Upload, &facts, text);
         for at in &tied {
             let role = if *at == tied[0] { Role::Provisional } else { Role::IfDifferent };
             let account = candidates[*at].account;
-            doubt = doubt.or(account, &format!("grade the upload of {account}"), role);
+            doubt = doubt.or(account, &format!("grade the upload from `{account}`"), role);
         }
-        let chosen = self.choose(doubt.or_accept("keep the first above")).unwrap_or(0);
+        let chosen =
+            self.choose(doubt.or_accept("keep grading the first upload listed above")).unwrap_or(0);
         candidates[first..=tied[chosen]].rotate_right(1);
     }
 
@@ -169,7 +170,7 @@ impl<'a> Scenario<'_, 'a> {
     fn note_on_loser(&self, loser: &Candidate<'a>) -> Option<String> {
         let commit = short(loser.hand_in.handed_in.commit.as_ref()?);
         let late = if self.cost(loser.when).is_late { "late" } else { "other" };
-        Some(format!("the {late} commit {commit} gives no more"))
+        Some(format!("the {late} commit {commit} would not get more points"))
     }
 
     /// The sentence that says which of several `uploads` is `selected`, the latest being first.
@@ -189,11 +190,16 @@ impl<'a> Scenario<'_, 'a> {
             _ if count < 2 => return None,
             Counts::Best => "best",
             Counts::Latest if is_latest => "latest",
-            Counts::Latest if self.cost(uploads[0].when).is_accepted() => "latest with work in it",
-            Counts::Latest => "latest that is not too late for any points",
+            Counts::Latest if self.cost(uploads[0].when).is_accepted() => {
+                "latest upload that contains a solution"
+            }
+            Counts::Latest => "latest upload that is early enough to get points",
         };
         let is_team = uploads.iter().any(|one| one.account != selected.account);
         let all = plural(count, if is_team { "upload" } else { "attempt" });
-        Some(format!("of {all}{}, the {which} counts", if is_team { " of the team" } else { "" }))
+        Some(format!(
+            "{all}{} were found, and the {which} is graded",
+            if is_team { " from the team" } else { "" }
+        ))
     }
 }

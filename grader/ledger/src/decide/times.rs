@@ -56,10 +56,13 @@ impl<'a> Stated<'a> {
 /// Returns a clause that explains why the grace days are uncertain.
 fn explain_grace_doubt(GraceDoubt { lab, problem }: &GraceDoubt) -> String {
     match problem {
-        GraceProblem::UnderReview => format!("{lab} is under review for the student"),
-        GraceProblem::Unfinished => format!("{lab} is not graded to the end"),
+        GraceProblem::UnderReview => {
+            format!("the student's grade in the earlier lab `{lab}` is outdated or under review")
+        }
+        GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
         GraceProblem::UnmatchedRows => format!(
-            "{lab} has no row for the student, and has days for others who are not in this class"
+            "the student is missing from the earlier lab `{lab}`, and some students who used grace \
+             days in that lab cannot be found in this class"
         ),
     }
 }
@@ -93,14 +96,18 @@ impl<'a> Scenario<'_, 'a> {
         let mut spent = today;
         if let Some(&before) = ledger.grace_spent.get(&student.id).filter(|days| **days != today) {
             let text = format!(
-                "Earlier labs had used {} when it was graded, and now they use {today}: which \
-                 counts?",
+                "When this submission was graded, the student had used {} in earlier labs. That \
+                 number is now {today}. Which number should be used for the late penalty?",
                 plural(before, "grace day")
             );
             let facts = [&*student.id, "grace", &before.to_string(), &today.to_string()];
             let doubt = Doubt::new(Topic::Late, &facts, &text)
-                .or("keep", "keep the grade as it was", Role::IfDifferent)
-                .or_accept("grade with the grace days that are left now");
+                .or(
+                    "keep",
+                    "use the old number of grace days, so the grade stays the same",
+                    Role::IfDifferent,
+                )
+                .or_accept("use the new number of grace days, and recompute the grade");
             if self.choose(doubt).is_some() {
                 spent = before;
             }
@@ -109,12 +116,15 @@ impl<'a> Scenario<'_, 'a> {
         if let Some(cause) = &student.grace.doubt {
             let key = stored_keys::grace_doubt(cause);
             let why = explain_grace_doubt(cause);
-            let text =
-                format!("Its grace days are not certain, because {why}: can you settle that?");
+            let text = format!(
+                "The number of remaining grace days is uncertain, because {why}. Should the \
+                 current number be used anyway? If not, finish or correct the grading of that lab \
+                 first."
+            );
             let doubt = Doubt::new(Topic::Late, &[&student.id, "grace", &key], &text)
                 .or_else(Role::IfDifferent)
                 .or_else(Role::IfDifferent)
-                .or_accept("take the days that the earlier labs show now")
+                .or_accept("yes, use the grace days that the earlier labs show now")
                 .shared_as(&["grace", &key], &text);
             spent = self.choose(doubt).map_or(spent, |choice| [0, allowed][choice]);
         }
@@ -130,16 +140,18 @@ impl<'a> Scenario<'_, 'a> {
         let of_class = (*own < late.due).then_some(&late.due);
         for (is_other_listed, other) in [(true, listed), (false, of_class)] {
             let Some(other) = other else { continue };
-            let source = if is_other_listed { "the list" } else { "grader.toml" };
+            let source = if is_other_listed { "the student list" } else { "`grader.toml`" };
             let text = format!(
-                "It counts as due on {}, but {source} says {}: is the first right? If not, \
-                 correct `due` in the exceptions.",
+                "The student's deadline is set to {}, but {source} specifies {}. Is the first \
+                 deadline correct? If not, correct `due` in the `--exceptions` file.",
                 shown(own),
                 shown(other)
             );
             let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed };
             let doubt = self.time_doubt(&facts, upload.digest(), stated, &text);
-            let doubt = doubt.or_else(Role::IfDifferent).or_accept("the first due time counts");
+            let doubt = doubt
+                .or_else(Role::IfDifferent)
+                .or_accept("yes, use the first of the two deadlines");
             if self.choose(doubt).is_some() {
                 self.deadline = Deadline { due: Some(other), ..self.deadline };
             }
@@ -190,14 +202,15 @@ impl<'a> Scenario<'_, 'a> {
         let statement = time_key.clone() + if upload.is_excepted { "" } else { &whose };
         let is_own = self.subject_of(statement, digest) == digest;
         let text = format!(
-            "Its files have changed, but its time is still {}: does that hold? If not, download \
-             the list again, or correct `submitted`.",
+            "The uploaded files have changed, but the submission time is still {}. Does this time \
+             also apply to the new files? If not, download the student list again, or correct the \
+             column `submitted` in the list or the `--exceptions` file.",
             shown(time)
         );
         let doubt = Doubt::new(Topic::Late, &[&row.id, &time_key, digest], &text)
             .or_else(Role::IfDifferent)
             .or_else(Role::IfDifferent)
-            .or_accept("it holds for the new files, too");
+            .or_accept("yes, use the same submission time for the new files");
         if is_own || self.is_ruled(&doubt.id) {
             self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
         }
@@ -236,17 +249,20 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         let facts = [&*self.row.id, upload.digest(), &stored_keys::submitted_time(later)];
-        let text = "The list has a later time for it than before, but its files are the same: is \
-                    the download as new as the list? If not, download it again.";
+        let text = "The student list now shows a later submission time than before, but the \
+                    uploaded files have not changed. Is your download of the uploads as recent as \
+                    the list? If not, download the uploads again.";
         let doubt = Doubt::new(Topic::Untested, &facts, text)
             .formerly(&[facts[0], facts[1], &stored_keys::local_time(later)])
             .with_problem_key("later-time")
             .or_else(Role::IfBetter);
-        let keep = "the same files came again, and keep their first time";
+        let keep = "yes, the student uploaded the same files again, so keep the earlier time";
         let choice = self.choose(if is_platforms {
             doubt.or_accept(keep)
         } else {
-            doubt.or("first", keep, Role::IfBetter).or_accept("the later time is the right one")
+            doubt
+                .or("first", keep, Role::IfBetter)
+                .or_accept("yes, but the earlier time was wrong, so use the later time")
         });
         let later = later.timestamp();
         upload.when = When::At(if is_platforms || choice == Some(1) { first } else { later });
@@ -287,7 +303,7 @@ impl<'a> Scenario<'_, 'a> {
     ) {
         let says = match by_platform {
             When::At(time) if time != listed.timestamp() => {
-                shown(&time.to_zoned(listed.time_zone().clone()))
+                format!("at {}", shown(&time.to_zoned(listed.time_zone().clone())))
             }
             When::MarkedLate if self.cost(by_platform) > self.cost(upload.when) => {
                 "late".to_owned()
@@ -296,15 +312,20 @@ impl<'a> Scenario<'_, 'a> {
             _ => return,
         };
         let text = format!(
-            "The list says that it came at {}, and the download says {says}: does the list's time \
-             count? If not, give `submitted` in the exceptions.",
+            "According to the student list, the upload was submitted at {}. According to the \
+             download, the upload was submitted {says}. Is the student list correct? If not, set \
+             `submitted` in the `--exceptions` file.",
             shown(listed)
         );
         let uploaded = upload.hand_in.handed_in.time;
         let facts = TimeFacts::TwoTimes { listed, by_platform, uploaded };
         let doubt = self.time_doubt(&facts, upload.digest(), stated, &text);
         if self
-            .choose(doubt.or_else(Role::IfDifferent).or_accept("the list's time counts"))
+            .choose(
+                doubt
+                    .or_else(Role::IfDifferent)
+                    .or_accept("yes, use the submission time from the student list"),
+            )
             .is_some()
         {
             upload.when = by_platform;
@@ -323,13 +344,20 @@ impl<'a> Scenario<'_, 'a> {
                 let platform = platform.unwrap_or_default();
                 let is_late = self.cost(upload.when).is_late;
                 let (guess, if_accepted) = if is_late {
-                    ("is it one day", "one day for all")
+                    (
+                        "Should the upload count as one day late?",
+                        "yes, count each upload as one day late",
+                    )
                 } else {
-                    ("did it come within its extension", "all came within their extensions")
+                    (
+                        "Did the upload arrive before the student's extended deadline?",
+                        "yes, count each upload as on time",
+                    )
                 };
                 let text = format!(
-                    "{platform} marks this work as late, and does not say by how much: {guess}? If \
-                     not, give a table of times, with `id` and `submitted`, as --exceptions."
+                    "{platform} marks the upload as late, but does not report how late. {guess} If \
+                     not, write the real times in a CSV file with the columns `id` and \
+                     `submitted`, and pass that file with `--exceptions`."
                 );
                 let due = late.due.timestamp().to_string();
                 Doubt::new(Topic::Late, &["marked", &row.student.id, upload.digest(), &due], &text)
@@ -342,12 +370,13 @@ impl<'a> Scenario<'_, 'a> {
             (When::Unknown, _)
                 if has_package && (row.facts.has_times || stated.status.is_some()) =>
             {
-                let text = "Others have a time, but nothing says when this was handed in: was it \
-                            on time? If not, give `submitted` in the exceptions.";
+                let text = "The submission time of this upload is unknown, although other uploads \
+                            have a time. Was the upload on time? If not, set `submitted` in the \
+                            `--exceptions` file.";
                 self.time_doubt(&TimeFacts::NoTime, upload.digest(), stated, text)
                     .or_else(Role::IfDifferent)
                     .or_else(Role::IfDifferent)
-                    .or_accept("it was on time")
+                    .or_accept("yes, treat the upload as on time")
             }
             _ => return,
         };
@@ -367,11 +396,14 @@ impl<'a> Scenario<'_, 'a> {
         let digest = upload.digest();
         if status.is_draft {
             let text = format!(
-                "{platform} has it as a draft that was not submitted: does it count? If not, give \
-                 `points` in the exceptions."
+                "{platform} lists the upload as a draft that the student did not submit. Should \
+                 the draft be graded? If not, set `points` in the `--exceptions` file."
             );
             let doubt = self.time_doubt(&TimeFacts::Draft { platform }, digest, stated, &text);
-            if self.choose(doubt.or_else(Role::IfDifferent).or_accept("it counts")).is_some() {
+            if self
+                .choose(doubt.or_else(Role::IfDifferent).or_accept("yes, grade the draft"))
+                .is_some()
+            {
                 upload.when = When::Never;
                 // A draft in a new attempt hides the attempt that was submitted.
                 status.is_reopened.then(|| self.suppose_untested(When::DaysLate(0)));
@@ -386,19 +418,21 @@ impl<'a> Scenario<'_, 'a> {
         let by_status = When::DaysLate(u64::from(status.is_late && days == Some(0)));
         let (doubt, other) = if !status.unknown.is_empty() {
             let text = format!(
-                "{platform}'s remark `{}` is not understood: does it change anything? An extension \
-                 can be given as `due` in the exceptions.",
+                "The student's status on {platform} contains the remark `{}`, which `grader` does \
+                 not understand. Can the remark be ignored? If the remark grants an extension, set \
+                 `due` in the `--exceptions` file.",
                 status.unknown.join(" - ")
             );
             let facts = TimeFacts::UnknownRemarks { platform, remarks: &status.unknown };
             let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             // Beside a known status, a remark can only be about the time.
             let other = if status.is_submitted { by_status } else { When::Never };
-            (doubt.or_accept("it changes nothing"), other)
+            (doubt.or_accept("yes, ignore the remark"), other)
         } else if days > Some(0) && status.is_submitted && !status.is_late {
             let text = format!(
-                "{platform} does not call it late, but it counts as {}: are `due` and `time-zone` \
-                 right?",
+                "{platform} does not mark the upload as late, but `grader` treats the upload as \
+                 late: {}. Is the upload really late? If not, correct `due` or `time-zone` in the \
+                 `[late]` table of `grader.toml`.",
                 self.deadline.explain(upload.when, platform).unwrap_or_default()
             );
             let facts = TimeFacts::LateButNotMarked(Timing {
@@ -409,24 +443,29 @@ impl<'a> Scenario<'_, 'a> {
             });
             let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             let for_many = format!(
-                "{platform} does not call the work of {{}} students late, but it counts as late: \
-                 are `due` and `time-zone` right?"
+                "{platform} does not mark the uploads of {{}} students as late, but `grader` \
+                 treats these uploads as late. Are the uploads really late? If not, correct `due` \
+                 or `time-zone` in the `[late]` table of `grader.toml`."
             );
-            let doubt = doubt.or_accept("the penalty stands");
+            let doubt = doubt.or_accept("yes, keep the late penalty");
             (doubt.shared_as(&["unmarked", platform], &for_many), by_status)
         } else if days == Some(0) && status.is_late {
             let text = format!(
-                "{platform} calls it late, but it counts as on time: are `due` and `time-zone` \
-                 right?"
+                "{platform} marks the upload as late, but `grader` treats the upload as on time. \
+                 Was the upload on time? If not, correct `due` or `time-zone` in the `[late]` \
+                 table of `grader.toml`."
             );
             let facts = TimeFacts::MarkedButOnTime { platform };
             let doubt = self.time_doubt(&facts, digest, stated, &text).or_else(Role::IfDifferent);
             let for_many = format!(
-                "{platform} calls the work of {{}} students late, but it counts as on time: are \
-                 `due` and `time-zone` right?"
+                "{platform} marks the uploads of {{}} students as late, but `grader` treats these \
+                 uploads as on time. Were the uploads on time? If not, correct `due` or \
+                 `time-zone` in the `[late]` table of `grader.toml`."
             );
             (
-                doubt.or_accept("it was on time").shared_as(&["overdue", platform], &for_many),
+                doubt
+                    .or_accept("yes, apply no late penalty")
+                    .shared_as(&["overdue", platform], &for_many),
                 by_status,
             )
         } else {
@@ -461,32 +500,52 @@ impl<'a> Scenario<'_, 'a> {
             );
         };
         if digest.is_empty() && (is_submitted || stated.time().is_some()) {
-            let source = if is_submitted { "worksheet" } else { "time in your table" };
+            let evidence = if is_submitted {
+                "The grading worksheet shows that the student submitted work"
+            } else {
+                "The student list or the `--exceptions` file contains a submission time for the \
+                 student"
+            };
             let text = format!(
-                "The {source} says that work was submitted, and the download has none: can you \
-                 download it again?"
+                "{evidence}, but the download contains no upload from the student. Should the \
+                 student get 0 points? If not, download the uploads again."
             );
             let facts = TimeFacts::MissingUpload { is_submitted };
-            ask(facts, Topic::Upload, &text, "nothing was handed in");
+            ask(
+                facts,
+                Topic::Upload,
+                &text,
+                "yes, give 0 points because the student submitted nothing",
+            );
         } else if let Some(status) = status.filter(|status| digest.is_empty() && status.is_reopened)
         {
             let text = format!(
-                "{} has reopened it, and the download lacks the earlier attempt: is that worth \
-                 nothing? If not, put its files into the download, or give `points` in the \
-                 exceptions.",
+                "The student's submission was reopened on {}, and the download does not contain \
+                 the earlier attempt. Should the student get 0 points? If not, add the files of \
+                 that attempt to the download, or set `points` in the `--exceptions` file.",
                 status.platform
             );
             let facts = TimeFacts::Reopened { platform: status.platform };
-            ask(facts, Topic::Upload, &text, "it gets 0");
+            ask(facts, Topic::Upload, &text, "yes, give 0 points");
         }
         let Deadline { late, due, .. } = row.deadline();
         let is_running = |due: &&Zoned| {
             late.is_some_and(|late| **due > late.due) && due.timestamp() > row.policy.now
         };
         if let Some(due) = due.filter(is_running) {
-            let text = format!("Its extension runs until {}: can the grade wait?", shown(due));
+            let text = format!(
+                "The student has no work to grade yet, but has an extension until {}. Should the \
+                 student get 0 points now? If not, download and grade the uploads again after the \
+                 extension ends.",
+                shown(due)
+            );
             let facts = TimeFacts::RunningExtension { due };
-            ask(facts, Topic::Time, &text, "no, nothing was handed in");
+            ask(
+                facts,
+                Topic::Time,
+                &text,
+                "yes, give 0 points without waiting for the extension to end",
+            );
         }
     }
 }

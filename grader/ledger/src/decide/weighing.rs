@@ -139,7 +139,7 @@ impl<'r, 'a> Weighing<'r, 'a> {
             let outcome = other.as_ref().unwrap_or(self.base);
             let words = match choice.role {
                 Role::EachItsOwn => continue,
-                Role::RuledOut => "you chose against it".to_owned(),
+                Role::RuledOut => "you rejected this choice earlier".to_owned(),
                 _ => self.words(outcome, own != Verdict::Same, is_combined),
             };
             if !choice.states_points {
@@ -268,10 +268,10 @@ impl<'r, 'a> Weighing<'r, 'a> {
         let earned = self.row.ledger.result(self.row.student, outcome.digest().unwrap_or_default());
         let earned = earned.map(|(_, result)| self.row.policy.scheme.score(&result.counts).points);
         if outcome.adjustment.cost.off * earned.unwrap_or(0.0) > 0.0 {
-            words += " after the penalty";
+            words += " after the late penalty";
         }
         if let days @ 1.. = outcome.adjustment.cost.grace_days {
-            words = format!("{words}, with {}", plural(days, "grace day"));
+            words = format!("{words}, using {}", plural(days, "grace day"));
         }
         match outcome.status {
             _ if outcome.at_most > points || (matters && is_combined) => words + ", or more",

@@ -304,13 +304,14 @@ impl<'a> Class<'a> {
         let own = self.ledger.accounts_of(&self.policy.students[grade.student]);
         let uploads = own.flat_map(|(_, account)| account.hand_ins.values());
         let marked = uploads.filter(|one| one.handed_in.is_late == Some(true)).count();
-        for place in (0..marked).filter(|_| question.text.contains("marks this work as late")) {
+        let is_marked_late =
+            question.text.contains("marks the upload as late, but does not report");
+        for place in (0..marked).filter(|_| is_marked_late) {
             all.extend([-1, 60, 400].map(|hour| Answer::LearnTime(place, hour)));
         }
         all.extend(question.text.contains("--accept-missing").then_some(Answer::AcceptMissing));
-        let may_download =
-            ["download it again", "download again"].map(|words| question.text.contains(words));
-        all.extend(may_download.contains(&true).then_some(Answer::DownloadAgain));
+        let may_download = question.text.contains("download the uploads again");
+        all.extend(may_download.then_some(Answer::DownloadAgain));
         all
     }
 

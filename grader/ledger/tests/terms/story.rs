@@ -127,7 +127,10 @@ impl Truth {
 
 /// Whether most of the class gets 0. The other answer to that is to correct the settings.
 pub(super) fn is_about_settings(question: &Question) -> bool {
-    question.answers.iter().any(|answer| answer.meaning == "they all get 0")
+    question
+        .answers
+        .iter()
+        .any(|answer| answer.meaning == "yes, give 0 points to all of these students")
 }
 
 impl Team {

@@ -43,7 +43,7 @@ pub(super) fn measure_builtin_course(base: &BaseConfig, interrupt: &Interrupt) -
         return Ok(metrics);
     }
     if let Err(stop) = base.go_builder(false, interrupt, false) {
-        terminal::warn(&format!("labs in Go are not measured: {}", stop.message));
+        terminal::warn(&format!("skipping the benchmarks for Go labs: {}", stop.message));
         return Ok(metrics);
     }
     for (folder, key) in LABS {
@@ -116,8 +116,8 @@ impl<'a> BuiltLab<'a> {
         if failed_runs + errors > 0 {
             let (lab, failed) = (&self.harness.catalogue.submission, failed_runs + errors);
             terminal::warn(&format!(
-                "{failed} of {} runs of {lab} did not pass, which distorts its figures; \
-                 `grader run` says why",
+                "{failed} of {} runs of the lab `{lab}` did not pass, so the benchmark results for \
+                 this lab are unreliable. Run `grader run` on the lab to see the failures",
                 runs + errors
             ));
         }

@@ -72,8 +72,9 @@ pub(super) fn measure_build_and_grading(
     interrupt: &Interrupt,
 ) -> Result<Metrics> {
     let toolkit = base.toolkit()?;
-    let folder = tempfile::tempdir()
-        .map_err(|error| Stop::new(SETUP, format!("cannot create a folder: {error}")))?;
+    let folder = tempfile::tempdir().map_err(|error| {
+        Stop::new(SETUP, format!("cannot create a temporary folder for the benchmark: {error}"))
+    })?;
     write_class(&toolkit, &folder)?;
     Ok(collect_metrics([
         ("submission_build_s", median_build_seconds(&toolkit, &folder, base, interrupt)?),
@@ -84,8 +85,12 @@ pub(super) fn measure_build_and_grading(
 /// Writes the submissions of the benchmark class to the subfolder `class` of `folder`.
 fn write_class(toolkit: &Toolkit, folder: &TempDir) -> Result<()> {
     let raft = toolkit.package_folder("raft");
-    let write_error =
-        |reason: String| Stop::new(SETUP, format!("cannot write submissions to measure: {reason}"));
+    let write_error = |reason: String| {
+        Stop::new(
+            SETUP,
+            format!("cannot create the sample submissions for the benchmark: {reason}"),
+        )
+    };
     let sources = Sources::read(&raft)
         .map_err(|refusals| write_error(format!("{}/{}", raft.display(), refusals[0])))?;
     // Write the edition into each manifest, because the copies are outside the workspace, like real
@@ -104,7 +109,8 @@ fn write_class(toolkit: &Toolkit, folder: &TempDir) -> Result<()> {
             {
                 if !text.contains(from) {
                     return Err(write_error(format!(
-                        "{edited_file} in raft has no `{from}` any more"
+                        "the file `{edited_file}` of the reference Raft no longer contains \
+                         `{from}`, which the benchmark needs to replace"
                     )));
                 }
                 text = text.replace(from, to);

@@ -60,7 +60,9 @@ impl ShardProgress {
         match self.expected_total {
             _ if done == 0 => {}
             Some((total, _)) if done >= total => {
-                bar.set_style(style("{spinner} all shards are made, and are merged, {elapsed}"));
+                bar.set_style(style(
+                    "{spinner} all shards have finished, merging their results, {elapsed}",
+                ));
             }
             Some((total, unit)) => {
                 bar.set_length(total);

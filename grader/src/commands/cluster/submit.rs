@@ -33,8 +33,11 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// code that the command would have on a single machine.
 pub(super) fn submit_jobs(folder: &Path, mode: ProgressMode) -> Result<u8> {
     if let Err(error) = Command::new("sbatch").arg("--version").output() {
-        let message = "cannot start `sbatch`, which is on the machines of a cluster with Slurm";
-        return Err(Stop::new(SETUP, format!("{message}: {error}")));
+        let message = format!(
+            "cannot run Slurm's `sbatch` command: {error}. Run this command on a machine that \
+             belongs to a Slurm cluster"
+        );
+        return Err(Stop::new(SETUP, message));
     }
     let interrupt = Interrupt::listen()?;
     let path = folder.display();
@@ -43,15 +46,20 @@ pub(super) fn submit_jobs(folder: &Path, mode: ProgressMode) -> Result<u8> {
         let _ = fs::remove_file(folder.join(file));
     }
     let end = run_submit_script(folder, mode, &interrupt)
-        .map_err(|error| Stop::new(SETUP, format!("cannot start {path}/submit.sh: {error}")))?;
+        .map_err(|error| Stop::new(SETUP, format!("cannot run `{path}/submit.sh`: {error}")))?;
     if let (End::Interrupted, Some(signal)) = (end, interrupt.signal()) {
-        terminal::tell("the jobs go on; `scancel` followed by their numbers ends them\n");
+        terminal::tell(
+            "the Slurm jobs were not cancelled. To cancel them, run `scancel` with their job IDs\n",
+        );
         return Ok(exit::interrupted(signal));
     }
     let read = |file| files::text(&folder.join(file), MAX_FILE_BYTES, Links::Followed);
     let code = read(EXIT_CODE_FILE).ok().and_then(|code| code.trim().parse().ok());
     let code = code.ok_or_else(|| {
-        Stop::new(SETUP, format!("the jobs gave no result; what they said is in {path}/*.log"))
+        Stop::new(
+            SETUP,
+            format!("the Slurm jobs did not produce a result. See their output in `{path}/*.log`"),
+        )
     })?;
     // If the build failed, there is no merge log, so print the build log instead.
     let log = read(MERGE_LOG_FILE).or_else(|_| read(BUILD_LOG_FILE));

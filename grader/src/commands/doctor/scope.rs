@@ -90,7 +90,9 @@ impl CheckScope {
             })
         };
         if self.is_unrestricted {
-            return "all, since this folder has no lab; `grader doctor go` checks one".to_owned();
+            return "all languages, because this folder contains no lab. To check only Go, for \
+                    example, run `grader doctor go`"
+                .to_owned();
         }
         names.iter().map(String::as_str).filter(is_required).collect::<Vec<_>>().join(", ")
     }

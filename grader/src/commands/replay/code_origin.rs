@@ -18,9 +18,9 @@ pub(super) fn print_source_folder(source: &Source) -> Result<()> {
     let current_dir = current_folder()?;
     if !current_dir.starts_with(source.path()) {
         let remedy = package::enclosing_submission(&current_dir)
-            .map_or("", |_| "; for the code here, add -S .");
+            .map_or("", |_| ". To replay the code in the current folder instead, add `-S .`");
         terminal::tell(&format!(
-            "note: this runs the code in {}{remedy}\n",
+            "note: this replay runs the code in `{}`{remedy}\n",
             source.path().display()
         ));
     }
@@ -51,14 +51,14 @@ pub(crate) fn remove_foreign_paths(args: &mut ReplayArgs, global: &mut GlobalArg
         let fallback = if foreign.ends_with(COURSE_SETTINGS) && Path::new(COURSE_SETTINGS).is_file()
         {
             *path = Some(COURSE_SETTINGS.into());
-            "the one in this folder is used"
+            "Using the course's settings file in the current folder instead"
         } else if option == "-S" {
-            "the code in this folder is used"
+            "Using the code in the current folder instead"
         } else {
-            "it is left out"
+            "The replay ignores this option"
         };
         terminal::warn(&format!(
-            "{option} {} is not on this machine; {fallback}",
+            "the path in `{option} {}` does not exist on this machine. {fallback}",
             foreign.display()
         ));
     }

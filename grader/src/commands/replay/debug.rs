@@ -36,19 +36,18 @@ const RUN_ENDED_FILE: &str = "ended";
 /// Name of the marker file that is created when the user quits pdb.
 const USER_QUIT_FILE: &str = "quit";
 
-const GDB_HINT: &str = "\
-gdb holds the run at its start. Set a breakpoint, then type `continue`:
-  break FILE.rs:88                                      in every server
-  break FILE.rs:88 if $server() == 2 && $time() > 1.5   in one, after 1.5 s
-Then try `bt`, `info locals`, `print x`, `next` and `quit`. A panic stops the
-run by itself, and so does Ctrl-C.
-";
+const GDB_HINT: &str = "gdb has paused the run at its start. Set a breakpoint, then type \
+                        `continue`.\nTo stop in every server:\n  break FILE.rs:88\nTo stop only in \
+                        server 2, after 1.5 s:\n  break FILE.rs:88 if $server() == 2 && $time() > \
+                        1.5\nAt a breakpoint, try `bt`, `info locals`, `print x`, `next` and \
+                        `quit`.\ngdb also pauses the run when your code panics, or when you press \
+                        Ctrl-C.\n";
 
-const PDB_HINT: &str = "\
-The run stops at each breakpoint() in your code, and at an exception:
-  if self.me == 2 and self.now > 1500: breakpoint()     one server, after 1.5 s
-Then try `where`, `p x`, `next` and `continue`. `quit` or Ctrl-C ends the run.
-";
+const PDB_HINT: &str = "pdb pauses the run at each `breakpoint()` in your code, and at an \
+                        uncaught\nexception. To pause only in server 2, after 1.5 s, add this line \
+                        to your code:\n  if self.me == 2 and self.now > 1500: breakpoint()\nAt a \
+                        breakpoint, try `where`, `p x`, `next` and `continue`.\nTo end the run, \
+                        type `quit` or press Ctrl-C.\n";
 
 /// The debugger for the submission's language: gdb for Rust, or pdb for Python.
 pub(super) enum Debugger {
@@ -69,24 +68,28 @@ impl Debugger {
     /// terminal, or gdb is not installed.
     pub(super) fn for_submission(source: &Source, base: &BaseConfig) -> Result<Self> {
         if source.package().is_none() && !source.servers().is_some_and(is_python) {
-            let message =
-                "--debug is only for sources in Rust and Python; --log shows what yours print";
+            let message = "`--debug` works only with source code in Rust or Python. Use `--log` \
+                           instead to see the output of your code";
             return Err(Stop::usage(message));
         }
         if base.sandbox.mode() == Mode::Require {
             return Err(Stop::usage(
-                "--debug runs code outside the sandbox, which is required here; if you trust \
-                 the code, add --sandbox auto",
+                "`--debug` runs the code outside the sandbox, but the sandbox is set to `require`. \
+                 If you trust the code, add `--sandbox auto`",
             ));
         }
         if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-            return Err(Stop::usage("--debug needs a terminal; type it without a pipe or `>`"));
+            return Err(Stop::usage(
+                "`--debug` needs an interactive terminal. Run the command in a terminal, without a \
+                 pipe or a redirection such as `>`",
+            ));
         }
         let Some(package) = source.package() else { return Ok(Self::Pdb) };
         let mut trial = Command::new("gdb");
         trial.args(["-nx", "-batch", "-ex", "python pass"]).stdin(Stdio::null());
         if !trial.output().is_ok_and(|output| output.status.success()) {
-            let message = "--debug needs gdb with its Python; install it: sudo apt-get install gdb";
+            let message = "`--debug` needs gdb with Python support. Install gdb with `sudo apt-get \
+                           install gdb`";
             return Err(Stop::new(MACHINE, message));
         }
         let rust_gdb = compiler::find(&base.toolkit()?)?.tool("rust-gdb");
@@ -102,13 +105,21 @@ impl Debugger {
     pub(super) fn check_debuggable(test: &PlannedTest, source: &Source) -> Result<()> {
         if test.clock == Clock::Sim && !test.allowance.processes {
             let path = source.path().display();
-            terminal::warn(&format!("--debug runs the code in {path} outside the sandbox, as you"));
+            terminal::warn(&format!(
+                "`--debug` runs the code in `{path}` outside the sandbox, with all the permissions \
+                 of your user account"
+            ));
             return Ok(());
         }
-        Err(Stop::usage(
-            "--debug needs the simulated clock, since the real one goes on at a breakpoint; \
-             --vlevel 2 shows the submission's own log",
-        ))
+        let reason = if test.clock == Clock::Sim {
+            "`--debug` does not support tests that start the submission's processes themselves"
+        } else {
+            "`--debug` needs the simulated clock, because the real clock keeps running at a \
+             breakpoint"
+        };
+        Err(Stop::usage(format!(
+            "{reason}. Use `--vlevel 2` instead to see the submission's own log"
+        )))
     }
 
     /// Performs the run of `request` while the debugger controls the terminal. `rebuilt` contains
@@ -156,7 +167,10 @@ impl Debugger {
         if result.ending == Ending::Cancelled
             || (has_run_gdb && !folder.join(RUN_ENDED_FILE).exists())
         {
-            return Err(Stop::new(UNDETERMINED, "the debugger was left before the run had ended"));
+            return Err(Stop::new(
+                UNDETERMINED,
+                "the run has no result, because you quit the debugger before the run finished",
+            ));
         }
         Ok(result)
     }
@@ -245,7 +259,10 @@ fn run_gdb(mut gdb: Command, folder: &Path, interrupt: &Interrupt) -> io::Result
     // which occurs if the terminal has been closed.
     let _ = tcsetattr(io::stdin(), OptionalActions::Now, &modes);
     if folder.join(WAITING).exists() && interrupt.signal().is_none() {
-        return Err(io::Error::other("gdb did not attach; a container needs --cap-add SYS_PTRACE"));
+        return Err(io::Error::other(
+            "gdb could not attach to the test process. If you work in a container, start the \
+             container with `--cap-add SYS_PTRACE`",
+        ));
     }
     Ok(())
 }

@@ -27,16 +27,17 @@ pub(super) fn forwarded_variables(source: &Source) -> Vec<String> {
             Ok(value) if !is_valid_name || value.is_empty() => {}
             Ok(value) if is_allowed_value(&value) => forwarded.push(format!("{name}={value}")),
             Ok(_) => terminal::warn(&format!(
-                "the lab reads {name} but does not get it, since its value may be a secret; use \
-                 a number below 1000, or a word such as `true` or `debug`"
+                "the environment variable `{name}` is not passed to your code, because its value \
+                 might be a secret. Set the variable to a number below 1000, or to a word such as \
+                 `true` or `debug`"
             )),
             Err(_) => {}
         }
     }
     if !forwarded.is_empty() {
         terminal::warn(&format!(
-            "this replay gets {}, unlike a graded run; that may change the run, since even \
-             printing takes simulated time",
+            "this replay passes `{}` to your code, but a graded run does not. The replay may \
+             therefore behave differently, because even printing takes simulated time",
             forwarded.join(" ")
         ));
     }

@@ -36,7 +36,9 @@ impl<'a> LogView<'a> {
             && from > to
         {
             let (from, to) = (seconds(from), seconds(to));
-            return Err(Stop::usage(format!("--from {from} is after --to {to}")));
+            return Err(Stop::usage(format!(
+                "`--from {from}` is later than `--to {to}`. Swap the two times"
+            )));
         }
         let writer = Writer::open(file).map_err(exit::write_failed)?;
         Ok(Some(Self { args, writer }))
@@ -86,7 +88,7 @@ impl<'a> LogView<'a> {
         };
         let (from, to) = (seconds(window.from_ns), seconds(window.to_ns));
         let note = format!(
-            "this is the log from {from:.3} s to {to:.3} s, {place}; `--from 0` shows \
+            "showing only the log from {from:.3} s to {to:.3} s, {place}. Add `--from 0` to see \
              all {} lines",
             count(lines as u64)
         );
@@ -118,8 +120,14 @@ impl<'a> LogView<'a> {
             return Ok(());
         };
         Err(Stop::usage(match servers {
-            0 => format!("--server {unknown}: this test has no cluster"),
-            _ => format!("--server {unknown}: this test has servers 0 to {}", servers - 1),
+            0 => format!(
+                "cannot use `--server {unknown}`, because this test has no cluster of servers. \
+                 Remove `--server`"
+            ),
+            _ => format!(
+                "cannot use `--server {unknown}`, because this test has only the servers 0 to {}",
+                servers - 1
+            ),
         }))
     }
 

@@ -48,7 +48,9 @@ pub(super) fn find_failure(
     let words = replay::words(&failure.replay).unwrap_or_default();
     let Ok(Command::Replay(mut recorded)) = cli::parse(words).map(|cli| cli.command) else {
         let line = &failure.replay;
-        return Err(setup_error(format!("{name} has an unexpected replay line: {line}")));
+        return Err(setup_error(format!(
+            "the report ({name}) contains an invalid replay command: {line}"
+        )));
     };
     let is_unconfined_file = args.debug && args.report.as_deref().is_some_and(Path::is_file);
     let race = args.submission.go.race.or(recorded.submission.go.race);
@@ -58,15 +60,15 @@ pub(super) fn find_failure(
         return Err(untrusted_harness_error(&name, harness));
     } else if let Some(node) = recorded.submission.node.as_ref().filter(|_| is_unconfined_file) {
         return Err(Stop::usage(format!(
-            "{name} names a command, which --debug would run outside the sandbox; if you trust \
-             it, add {}",
+            "the report ({name}) specifies a command that starts the servers, and `--debug` would \
+             run that command outside the sandbox. If you trust the command, add `{}`",
             replay::line(["--node", node])
         )));
     } else if let Some(path) = recorded.submission.submission.take_if(|path| !path.exists()) {
         let path = path.display();
         terminal::warn(&format!(
-            "{name} is about {path}, which is not on this machine; the package in the current \
-             folder is used"
+            "the report ({name}) is for the submission `{path}`, which does not exist on this \
+             machine. Using the package in the current folder instead"
         ));
     }
     recorded.submission.go.race = race;
@@ -108,7 +110,8 @@ fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
     latest.ok_or_else(|| {
         let (store, sessions) = (store.folder().display(), plural(entries.len() as u64, "session"));
         let message = format!(
-            "nothing to replay: no run failed in the {sessions} of this folder that {store} keeps"
+            "there is no failed run to replay. `grader` searched {sessions} in the history \
+             (`{store}`). Use `grader run` to run the tests"
         );
         Stop::new(NO_TESTS, message)
     })
@@ -118,8 +121,9 @@ fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
 /// executable is not started, because the report may come from someone else.
 fn untrusted_harness_error(report: &str, harness: &Path) -> Stop {
     Stop::usage(format!(
-        "{report} was made with the executable {}, and a report alone cannot start a program; if \
-         you trust it, add {}",
+        "the report ({report}) was created with the executable `{}`. For security, `grader` does \
+         not start a program just because a report refers to it. If you trust the executable, add \
+         `{}`",
         harness.display().to_string().escape_debug(),
         replay::line([OsStr::new("--harness"), harness.as_os_str()])
     ))
@@ -134,7 +138,7 @@ fn select_failure<'a>(
 ) -> Result<(&'a TestReport, &'a FailureGroup)> {
     let regex = args.test.as_deref().map(Regex::new).transpose().map_err(|_| {
         let pattern = args.test.as_deref().unwrap_or_default();
-        Stop::usage(format!("--test {pattern:?} is not a regular expression"))
+        Stop::usage(format!("the `--test` pattern {pattern:?} is not a valid regular expression"))
     })?;
     let is_selected = |id: &str, course_name: &str| {
         regex.as_ref().is_none_or(|regex| regex.is_match(id) || regex.is_match(course_name))
@@ -142,14 +146,23 @@ fn select_failure<'a>(
     let failures: Vec<_> =
         report.replayable().filter(|(test, _)| is_selected(&test.id, &test.course_name)).collect();
     let filter_text =
-        regex.as_ref().map_or_else(String::new, |regex| format!(" of tests matching `{regex}`"));
+        regex.as_ref().map_or_else(String::new, |regex| format!(" in tests that match `{regex}`"));
     if failures.is_empty() {
-        return Err(Stop::new(NO_TESTS, format!("{name} has no failures{filter_text}")));
+        return Err(Stop::new(
+            NO_TESTS,
+            format!(
+                "there is nothing to replay, because the report ({name}) contains no \
+                 failures{filter_text}"
+            ),
+        ));
     }
     let number = args.failure.map_or(1, Count::get);
     failures.get(number as usize - 1).copied().ok_or_else(|| {
         let count = plural(failures.len() as u64, "distinct failure");
-        Stop::usage(format!("--failure {number}: {name} has {count}{filter_text}"))
+        Stop::usage(format!(
+            "cannot use `--failure {number}`, because the report ({name}) contains only \
+             {count}{filter_text}"
+        ))
     })
 }
 

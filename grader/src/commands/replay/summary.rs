@@ -45,7 +45,7 @@ pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Scree
             text += &format_line(format!("warning: {warning}"));
         }
         text += &screen.wrapped(&format!(
-            "{} on the {} clock; {:.3} s wall, {:.3} s CPU, {} steps",
+            "{} on the {} clock; {:.3} s wall time, {:.3} s CPU time, {} scheduler steps",
             record.figures(),
             record.clock.name(),
             record.wall_s,
@@ -68,15 +68,18 @@ pub(super) fn preview_outcome(result: &RunResult, previous_mark: Option<Mark>) -
     let time = result.record.as_ref().map(|record| format!(" at {:.6} s", record.virtual_s));
     let time = time.unwrap_or_default();
     let outcome = result.failure().map_or_else(
-        || format!("This run passes{time}."),
-        |failure| format!("This run fails{time}: {}", failure.headline()),
+        || format!("Without the debugger, this run passes{time}."),
+        |failure| format!("Without the debugger, this run fails{time}: {}", failure.headline()),
     );
     let location = result.failure().and_then(|failure| failure.location.as_ref());
     let location = location.map(|location| format!("\n  at {location}")).unwrap_or_default();
     let is_different =
         previous_mark.is_some_and(|mark| mark.is_same_run(result.mark()) == Some(false));
-    let note =
-        if is_different { "\nIt is another run than the one that failed before." } else { "" };
+    let note = if is_different {
+        "\nThis run is not identical to the run that failed earlier."
+    } else {
+        ""
+    };
     format!("{outcome}{location}{note}")
 }
 
@@ -90,12 +93,14 @@ pub(super) fn debugger_divergence_warning(
     let kind = |run: &RunResult| run.failure().map(|failure| failure.kind);
     match hash(ordinary).filter(|hash| !hash.is_empty()) {
         Some(usual) if hash(debugged).as_ref() != Some(&usual) => Some(format!(
-            "without --debug the trace hash is {usual}, so this was another run: a variable was \
-             set in the debugger, or the code depends on addresses, the machine or optimization"
+            "the run in the debugger differed from the run without `--debug`, whose trace hash is \
+             {usual}. Either you changed a variable in the debugger, or your code depends on \
+             memory addresses, the machine or compiler optimizations"
         )),
         _ if kind(ordinary) == kind(debugged) => None,
         _ => Some(format!(
-            "--debug checks neither wall time nor determinism; without it, the run {}",
+            "the result differs in the debugger, because `--debug` does not check wall time or \
+             determinism. Without `--debug`, the run {}",
             ordinary
                 .failure()
                 .map_or("passes".into(), |failure| format!("fails: {}", failure.headline()))
@@ -143,23 +148,35 @@ pub(super) fn compare_with_report(
     change_reason: &str,
 ) -> (String, u8) {
     let RecordedFailure { report_name: name, failure: expected, is_from_this_version } = recorded;
-    let reported = format!("{name} says: {}: {}", expected.title(), expected.message);
+    let reported = format!(
+        "The report ({name}) contains this failure: {}: {}",
+        expected.title(),
+        expected.message
+    );
     let Some(failure) = result.failure() else {
-        return (format!("it passes now; {reported}"), exit::NOT_REPRODUCED);
+        return (
+            format!("the failure was not reproduced, because the run passes now. {reported}"),
+            exit::NOT_REPRODUCED,
+        );
     };
     let are_messages_comparable = *is_from_this_version && clock == Clock::Sim;
     let is_same_message = !are_messages_comparable || failure.message == expected.message;
     let is_same_kind = failure.kind == expected.kind && failure.property == expected.property;
     if !is_same_kind || !is_same_message {
-        return (format!("it fails in another way now; {reported}"), exit::NOT_REPRODUCED);
+        return (format!("the run now fails in a different way. {reported}"), exit::NOT_REPRODUCED);
     }
     let hash = result.record.as_ref().map(|record| record.trace_hash.as_str());
     let note = match (&expected.trace_hash, hash) {
-        (Some(expected), Some(hash)) if expected == hash => ", with the same trace hash".to_owned(),
+        (Some(expected), Some(hash)) if expected == hash => {
+            ", and has the same trace hash".to_owned()
+        }
         (Some(expected), Some(_)) => {
-            format!(", but the report's trace hash is {expected}: {change_reason}")
+            format!(
+                ". However, the report has a different trace hash ({expected}), so the two runs \
+                 are not identical. Likely reason: {change_reason}"
+            )
         }
         _ => String::new(),
     };
-    (format!("reproduced: it failed in the same way{note}"), exit::PASSED)
+    (format!("reproduced: the run failed in the same way as in the report{note}"), exit::PASSED)
 }

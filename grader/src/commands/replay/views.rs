@@ -61,8 +61,8 @@ impl<'a> TraceViews<'a> {
         match clock {
             Clock::Sim => Ok(()),
             Clock::Real => Err(Stop::usage(format!(
-                "{flag} needs the simulated clock: on the real one there is no order of events; \
-                 --vlevel 2 shows the submission's own log"
+                "`{flag}` needs the simulated clock, because the order of events is not recorded \
+                 on the real clock. Use `--vlevel 2` instead to see the submission's own log"
             ))),
         }
     }
@@ -70,9 +70,10 @@ impl<'a> TraceViews<'a> {
     /// Disables the trace-based outputs with a warning, for a Go lab that cannot write a trace.
     /// Returns an error if `--why` was given.
     pub(super) fn without_trace(self) -> Result<Self> {
-        let reason = "only the simulated clock `seeded` records a lab in Go, and not with --race";
+        let reason =
+            "a Go lab is recorded only on the simulated clock `seeded`, and only without `--race`";
         if self.searches_cause {
-            return Err(Stop::usage(format!("--why needs a recorded run: {reason}")));
+            return Err(Stop::usage(format!("`--why` needs a recording of the run, but {reason}")));
         }
         Ok(self.disable_all(reason))
     }
@@ -96,13 +97,16 @@ impl<'a> TraceViews<'a> {
             terminal::tell(&String::from_utf8_lossy(&result.log.to_bytes()));
         }
         Ok(self.disable_all(
-            "the run made no RPC that grader knows; `calls` in [go] can name its function",
+            "the run sent no RPC that `grader` recognizes. If the lab sends RPCs through its own \
+             function, add the function's name to `calls` under `[go]` in grader.toml",
         ))
     }
 
     fn disable_all(self, reason: &str) -> Self {
         if self.trace.is_some() {
-            terminal::warn(&format!("there is no trace, and so no log or picture: {reason}"));
+            terminal::warn(&format!(
+                "there is no trace, event log or HTML timeline for this run, because {reason}"
+            ));
         }
         Self { trace: None, log: None, html_writer: None, ..self }
     }
@@ -153,7 +157,9 @@ impl<'a> TraceViews<'a> {
         )?;
         if crate::terminal::is_watched() && !writer.is_stdout() {
             let file = writer.path().display();
-            crate::terminal::tell(&format!("the picture is in {file}; open it in a browser\n"));
+            crate::terminal::tell(&format!(
+                "wrote the timeline to `{file}`. Open this file in a browser\n"
+            ));
         }
         Ok(())
     }

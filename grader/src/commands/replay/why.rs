@@ -55,7 +55,9 @@ impl CauseAnalysis<'_> {
     pub(super) fn analyze(&self, result: &RunResult, trace: &Trace) -> Result<Option<Risk>> {
         let Self { source, command, base, interrupt, screen, .. } = *self;
         let Some(failure) = result.failure().filter(|failure| !failure.kind.says_nothing()) else {
-            screen.print("--why has nothing to search, since this run has no failure\n")?;
+            screen.print(
+                "`--why` has nothing to analyze, because this run passed or has no verdict\n",
+            )?;
             return Ok(None);
         };
         screen.print(&screen.wrapped(&format!("failed: {}", failure.headline())))?;
@@ -116,14 +118,16 @@ impl CauseAnalysis<'_> {
             return Err(self.interrupt.stop());
         }
         if !search.has_same_failure(&rerun) || is_same(&rerun) == Some(false) {
-            let message = "--why needs a run that repeats, but this seed gave another run the \
-                       second time; take time and random numbers from the simulation only";
+            let message = "`--why` needs a reproducible run, but two runs with the same seed \
+                           behaved differently. Make sure that your code gets the time and all \
+                           random numbers only from the simulation";
             return Err(Stop::new(UNDETERMINED, message));
         }
         let run_branched = || search.run_with_probe(Probe::Branch { at_ns: 0, seed: 1 });
         if matches!(self.source, Source::Harness(_)) && is_same(&run_branched()) == Some(true) {
-            let message =
-                "--why cannot change the runs of this harness; build it with this toolkit";
+            let message = "`--why` must switch to new random numbers during a run, but the test \
+                           program given with `--harness` does not support that. Rebuild the test \
+                           program with this version of the toolkit";
             return Err(Stop::usage(message));
         }
         Ok(())

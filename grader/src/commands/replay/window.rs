@@ -26,15 +26,16 @@ pub(super) struct ExcerptCandidates {
     /// The candidate time windows, widest first. Empty if the run had no failure, or if the
     /// relevant events are at the end of the log.
     pub(super) windows: Vec<TimeWindow>,
-    /// A phrase for the user that describes the position of the excerpt, such as "around the
-    /// failure".
+    /// A phrase for the user that describes the position of the excerpt, such as "around the time
+    /// of the failure".
     pub(super) description: &'static str,
 }
 
 impl ExcerptCandidates {
     pub(super) fn from_trace(trace: &Trace) -> Self {
         let lengths = WINDOW_LENGTHS_MS.into_iter().map(|ms| ms * 1_000_000);
-        let (windows, description) = (windows_around_operations(trace), "around the failure");
+        let (windows, description) =
+            (windows_around_operations(trace), "around the time of the failure");
         let end_ns = trace.end.as_ref().filter(|end| end.failure.is_some()).map(|end| end.at_ns);
         match (end_ns.filter(|_| windows.is_empty()), violation_ns(trace), trace.stalled_ns) {
             (_, Some(to_ns), _) if windows.is_empty() => {
@@ -42,7 +43,7 @@ impl ExcerptCandidates {
                     |ns: u64| TimeWindow { from_ns: to_ns.saturating_sub(ns), to_ns };
                 Self {
                     windows: lengths.map(window_before).collect(),
-                    description: "up to the violation",
+                    description: "just before the safety violation",
                 }
             }
             (Some(end_ns), None, Some(at_ns)) => {
@@ -52,7 +53,7 @@ impl ExcerptCandidates {
                 };
                 Self {
                     windows: lengths.map(window_around).collect(),
-                    description: "where progress stopped",
+                    description: "around the time when progress stopped",
                 }
             }
             _ => Self { windows, description },

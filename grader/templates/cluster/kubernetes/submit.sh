@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes all shards, merges them, and brings the result here: submit.sh IMAGE
 set -euo pipefail
-image=${1:?name the image, as your cluster finds it: submit.sh IMAGE}
+image=${1:?pass the name of the container image that your cluster should pull: submit.sh IMAGE}
 here=$(cd "$(dirname "$0")" && pwd)
 # Paths are relative to the folder in which these files were made, and here and there the same.
 cd {{ folder }}
@@ -13,7 +13,7 @@ start shards.yaml
 
 ask() { kubectl get job/grader-shards -o "jsonpath=$1"; }
 until [[ " $(ask '{.status.conditions[*].type}') " =~ " "(Complete|Failed)" " ]]; do
-    echo "shards that are done: $(ask '{.status.completedIndexes}')"
+    echo "finished shards (numbered from 0): $(ask '{.status.completedIndexes}')"
     sleep "${POLL:-10}"
 done
 

@@ -15,13 +15,14 @@ chosen=()
 for range in ${which//,/ }; do
     if [[ ! $which =~ ^[0-9,-]+$ || ! $range =~ ^([1-9][0-9]*)(-([1-9][0-9]*))?$ ]] ||
         ((BASH_REMATCH[1] > ${BASH_REMATCH[3]:-$of} || ${BASH_REMATCH[3]:-1} > of)); then
-        echo "error: name shards from 1 to $of, as in 2,5-7, and not \"$which\"" >&2
+        echo "error: \"$which\" is not a valid list of shards." \
+            "Use numbers from 1 to $of, in the form 2,5-7" >&2
         exit 2
     fi
     chosen+=($(seq "${BASH_REMATCH[1]}" "${BASH_REMATCH[3]:-${BASH_REMATCH[1]}}"))
 done
 if [[ -z ${chosen[*]-} ]]; then
-    echo "error: name shards from 1 to $of" >&2
+    echo "error: the list of shards is empty. Use numbers from 1 to $of, in the form 2,5-7" >&2
     exit 2
 fi
 {% if suffix %}
@@ -40,7 +41,7 @@ submit() {
 }
 build=$(submit build.sh)
 shards=$(submit --dependency="afterok:$build" --array="$which" shard.sh)
-echo "job $build builds, job $shards makes the shards, and a last one merges them"
-echo "do not change the submission until the shards are made"
-echo "to see how they are: squeue --me; what they say is in $PWD/*.log"
+echo "Job $build builds the code, job $shards runs the shards, and a third job merges the results."
+echo "Do not change the submission until all shards have finished."
+echo "Run \`squeue --me\` to see the status of the jobs. The jobs write their output to $PWD/*.log"
 submit "${wait[@]}" --dependency="afterok:$build,afterany:$shards" merge.sh > /dev/null

@@ -58,7 +58,10 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
     for words in ["-S ann/days", "-S ann/days --tests course"] {
         let report = run_and_read_report(&dir, words, 0);
         let notes = report["notes"].to_string();
-        assert!(!notes.contains("assembly") && !notes.contains("changed"), "{report:#}");
+        assert!(
+            !notes.contains("assembly") && !notes.contains("changes to these files"),
+            "{report:#}"
+        );
     }
 }
 
@@ -66,8 +69,10 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
 #[test]
 #[ignore = "slow"]
 fn a_students_is_refused_by_its_name() {
-    let (added, changed) =
-        ("is assembly that the course did not hand out;", "changes the course's");
+    let (added, changed) = (
+        "submissions may not add assembly files.",
+        "this assembly file differs from the course's version",
+    );
     for (file, why) in [("seven_arm64.s", changed), ("seven.h", changed), ("more.s", added)] {
         let dir = dir_with_assembly();
         dir.write(&format!("ann/{VENDORED_PATH}/{file}"), "// mine\n");
@@ -76,7 +81,7 @@ fn a_students_is_refused_by_its_name() {
     let dir = dir_with_assembly();
     dir.write("ann/days/fast_amd64.s", "TEXT ·fast(SB),$0\nRET\n");
     for words in ["", "--tests course"] {
-        assert_refused(&dir, words, &format!("fast_amd64.s: {added} delete it"));
+        assert_refused(&dir, words, &format!("fast_amd64.s: {added} Delete this file"));
     }
 }
 
@@ -88,5 +93,9 @@ fn a_students_is_refused_by_its_name() {
 fn only_the_course_imports_the_package_for_system_calls() {
     let dir = dir_with_assembly();
     dir.write("ann/days/more.go", "package days\nimport _ \"golang.org/x/sys/unix\"\n");
-    assert_refused(&dir, "--tests course", "more.go:2: imports `golang.org/x/sys/unix`");
+    assert_refused(
+        &dir,
+        "--tests course",
+        "more.go:2: submissions may not import the package `golang.org/x/sys/unix`",
+    );
 }

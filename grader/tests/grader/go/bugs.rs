@@ -170,7 +170,10 @@ fn they_name_most_whatever_the_fields_are_called() {
     }
     let correct =
         run_and_read_report(&dir, "--test 4b/fail-agree --count 2 --seed 1", 0).to_string();
-    assert!(!correct.contains("behaves like") && !correct.contains("safety violated"), "{correct}");
+    assert!(
+        !correct.contains("could be identified as") && !correct.contains("safety violated"),
+        "{correct}"
+    );
     let report = run_and_read_report(&dir, ALL_BUGS_ARGS, TESTS_FAILED);
     let unnamed = bugs.iter().filter(|bug| !bug.is_detected_in(&report));
     let unnamed: Vec<_> = unnamed.map(|bug| &bug.name).collect();

@@ -34,7 +34,7 @@ fn failures_count_only_if_the_dependency_works_without_c() {
     let assert_excused = |passes: u64| {
         let report = run_and_read_report(&dir, "-S mine/kv", UNDETERMINED);
         let message = first_failure(&report)["message"].to_string();
-        assert!(message.starts_with("\"`a.org/db` needs cgo"), "{report:#}");
+        assert!(message.starts_with("\"the package `a.org/db` needs cgo"), "{report:#}");
         assert_eq!(report["totals"]["pass"], passes, "{report:#}");
     };
     // Run `grader` twice, because the second call uses the cached build of the first call.
@@ -43,7 +43,10 @@ fn failures_count_only_if_the_dependency_works_without_c() {
 
     dir.write("mine/db/go.go", &COURSE_FILES[3].1.replace("requires cgo", "wrong"));
     let report = run_and_read_report(&dir, "-S mine/kv", TESTS_FAILED);
-    assert!(report["notes"][0].to_string().contains("is built without cgo"), "{report:#}");
+    assert!(
+        report["notes"][0].to_string().contains("builds without cgo, so the package"),
+        "{report:#}"
+    );
 
     std::fs::remove_file(dir.path("mine/db/go.go")).expect("removed");
     assert_excused(0);

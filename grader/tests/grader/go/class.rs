@@ -95,9 +95,9 @@ ann||graded|1|1|1|1|0|0|0|0|1|0||…|reports/ann||
 bob||graded|1|1|1|1|0|0|0|0|1|0||…|reports/bob||
 cy||graded|1|1|1|1|0|0|0|0|1|0||…|reports/cy||
 dee||graded|1|1|1|1|0|0|0|0|1|0||…|reports/dee||
-eve||graded|0|1|0|0|0|1|0|0|1|1||…|reports/eve||the course's files are used in place of changed ones: network/network.go; files that are not the course's are left out: raft/my_test.go
-fay||does not build|0|1||0|0|0|0|0|0|0||…|reports/fay|the Go package in class/fay/raft does not build: rf.weit undefined (type *Raft has no field or method weit)|
-gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gus: there is no Go package `raft`|
+eve||graded|0|1|0|0|0|1|0|0|1|1||…|reports/eve||changes to these files were ignored, because the grader uses the course's versions: network/network.go; these submitted files were ignored, because they are not among the course's files: raft/my_test.go
+fay||does not build|0|1||0|0|0|0|0|0|0||…|reports/fay|the Go package in `class/fay/raft` does not build: rf.weit undefined (type *Raft has no field or method weit)|
+gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in `class/gus`: there is no Go package `raft`|
 
 "#]]
     );
@@ -106,7 +106,10 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gu
     change("fay/raft/raft.go", "rf.weit()", "rf.wait()");
     let done = grader(&dir, "class class").assert().success();
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    assert!(stdout.starts_with("7 submissions, 6 of them graded before; 1 run"), "{stdout}");
+    assert!(
+        stdout.starts_with("the class has 7 submissions, 6 already graded; grading uses 1 run"),
+        "{stdout}"
+    );
     assert!(
         normalized_summary(&dir).contains("\nfay||graded|1|1|"),
         "{}",
@@ -134,7 +137,10 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
 "#]]
     );
     let student = read(&dir.path("class-grades/reports/ann/student.txt"));
-    assert!(student.contains("still running after 1 s on the simulated clock"), "{student}");
+    assert!(
+        student.contains("the test did not finish within 1 s on the simulated clock"),
+        "{student}"
+    );
 }
 
 #[needs(go)]
@@ -153,7 +159,8 @@ fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
         .expect("written");
     let done = grader(&dir, "class class --seed 1").assert().code(119);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr);
-    let place = format!("correct course/raft/test_test.go:{} ", text[..body].lines().count());
+    let place =
+        format!("fix the test (see course/raft/test_test.go:{})", text[..body].lines().count());
     assert!(stderr.contains(&place), "{stderr}");
 
     fs::write(&tests, text).expect("written");

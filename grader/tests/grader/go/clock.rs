@@ -91,22 +91,25 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
         let parts = parts.into_iter().chain([&test["warnings"][0]["message"]]);
         parts.filter_map(Value::as_str).collect::<Vec<_>>().join(": ")
     };
-    let busy = "busy loop: a goroutine goes on without ever sleeping or waiting, and the test \
-                makes no progress";
+    let busy =
+        "a goroutine runs a busy loop that never sleeps or blocks, and the test makes no progress";
     let expected = [
         &*format!("go/spins: fails_test.go:23: {busy}"),
         &*format!("go/child-spins: fails_test.go:23: {busy}"),
-        "go/child-panics: fails_test.go:15: a program that the test started crashed: no log, \
-         in fails.main",
-        "go/is-slow-beside-spinner: fails_test.go:42: still running after 1 s on the simulated \
-         clock",
+        "go/child-panics: fails_test.go:15: the test started a program that crashed: no log, in \
+         fails.main",
+        "go/is-slow-beside-spinner: fails_test.go:42: the test did not finish within 1 s on the \
+         simulated clock",
         "go/gives-up-in-goroutine: history is not linearizable",
-        "go/tool-starts-our-program: the simulated clock cannot judge this run: a program that is \
-         not the lab's starts one that is; so it was made again on the real clock",
-        "go/vets: the tests call `go vet`, and a run can only `go build` a program that a string \
-         in their sources names; name it, or leave this test out",
-        "go/file-is-new: the simulated clock cannot judge this run: the test reads the time of a \
-         file; so it was made again on the real clock",
+        "go/tool-starts-our-program: this run cannot be graded on the simulated clock: an external \
+         program started one of the lab's programs. The run was therefore repeated on the real \
+         clock",
+        "go/vets: the test ran `go vet`, which the grader does not support. Tests can only run a \
+         plain `go build`, for a program whose name appears in a string in their source code. \
+         Change the test, or exclude it",
+        "go/file-is-new: this run cannot be graded on the simulated clock: the test read a file's \
+         timestamp, which comes from the real clock. The run was therefore repeated on the real \
+         clock",
     ];
     assert_eq!(tests.iter().map(describe).collect::<Vec<_>>(), expected);
     assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");

@@ -126,7 +126,12 @@ fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
     let expected = [(true, Some(3)), (true, Some(3)), (true, None), (true, None)];
     assert_eq!(tests.iter().map(summarize).collect::<Vec<_>>(), expected, "{report:#}");
     let notes = report["notes"].to_string();
-    assert!(notes.contains("interrupted there: go/course-loses, go/course-crashes\""), "{notes}");
+    assert!(
+        notes.contains(
+            "interrupts goroutines inside the course's code: go/course-loses, go/course-crashes\""
+        ),
+        "{notes}"
+    );
 }
 
 #[needs(seeded_go)]
@@ -136,5 +141,5 @@ fn a_loop_that_serves_a_fixed_amount_of_work_is_not_paced() {
     let report =
         run_and_read_report(&dir_with_racy_course(), "-S ann/lab --count 2 --confirm echo", 0)
             .to_string();
-    assert!(!report.contains("paced"), "{report}");
+    assert!(!report.contains("paused the clients"), "{report}");
 }

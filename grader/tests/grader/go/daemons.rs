@@ -42,7 +42,7 @@ fn the_panic_of_a_daemon_is_the_headline() {
         changes: &[["board.go", "b.notices = all", "b.notices[0] = all[0]"]],
         test_args: "spread",
         kind: "panic",
-        message: "a program that the test started crashed: runtime error: index out of range [0]",
+        message: "the test started a program that crashed: runtime error: index out of range [0]",
         location: "board.go:75",
     }
     .assert_caught_in(LAB);
@@ -57,7 +57,7 @@ fn a_daemon_that_spins_is_caught() {
         changes: &[["board.go", "*view = ", "for len(b.known()) == 0 {}; *view = "]],
         test_args: "new-life --time-limit 2",
         kind: "endless-loop",
-        message: "busy loop: a goroutine goes on without ever sleeping or waiting",
+        message: "a goroutine runs a busy loop that never sleeps or blocks",
         location: "board.go:81",
     }
     .assert_caught_in(LAB);

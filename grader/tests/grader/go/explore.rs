@@ -65,7 +65,7 @@ fn each_event_is_played_or_refused_by_name() {
     let history = replay_scenario(&dir, scenario, 0);
     assert_contains_all(
         &history,
-        &["restart voter: server", "accepts 10001 to 10002 at indices 1 to 2"],
+        &["restart voter: server", "accepts commands 10001 to 10002 at indices 1 to 2"],
     );
     assert_contains_all(
         &history,
@@ -79,15 +79,18 @@ fn each_event_is_played_or_refused_by_name() {
     for event in ["pause leader", "clock 1 -10%", "write c0"] {
         let refusal =
             replay_scenario(&dir, &format!("servers 3; clients 1; until 2s; 1 {event}"), USAGE);
-        assert_contains_all(&refusal, &[&format!("error: a lab in Go cannot play `{event}`")]);
+        assert_contains_all(
+            &refusal,
+            &[&format!("error: labs in Go do not support `{event}` in scenarios")],
+        );
     }
     assert_contains_all(
         &run_for_output(&dir, "explore --faults pause", None, USAGE),
-        &["with `--faults pause`"],
+        &["does not support `--faults pause`"],
     );
     assert_contains_all(
         &run_for_output(&dir, "explore -S lab/bank", None, USAGE),
-        &["is no Raft in MIT's layout"],
+        &["is not a Raft with the same structure as MIT's Raft lab"],
     );
 }
 
@@ -108,7 +111,8 @@ fn a_lost_snapshot_and_a_lack_of_progress_are_named() {
     let stuck = replay_scenario(&dir, "servers 1; until 1s", TESTS_FAILED);
     assert_contains_all(
         &stuck,
-        &["no progress after everything has healed: no server accepted a new command"],
+        &["no progress after all servers are running and connected again: no server accepted a \
+             new command"],
     );
 }
 
@@ -148,14 +152,11 @@ func (rf *Raft) CondInstallSnapshot(term int, index int, data []byte) bool {
     );
     assert_contains_all(
         &run_for_output(&dir, "explore", None, USAGE),
-        &["this one lacks a function like `Make("],
+        &["could not find a function like `Make("],
     );
     let graded =
         run_for_output(&dir, "run --test InitialElection --explore 2runs", None, UNDETERMINED);
-    assert_contains_all(
-        &graded,
-        &["undetermined: scenarios cannot be played", "1 pass, 1 undetermined"],
-    );
+    assert_contains_all(&graded, &["undetermined: cannot run scenarios", "1 pass, 1 undetermined"]);
 }
 
 #[needs(seeded_go)]
@@ -189,7 +190,7 @@ fn a_scenario_does_not_hide_a_suite_of_several_labs() {
     dir.write("grader.toml", "[tests.'4a/calm']\nscenario = 'servers 3; until 1s'\n");
     assert_contains_all(
         &run_for_output(&dir, "run -S lab 4a", None, USAGE),
-        &["call the test `raft-4a/calm`"],
+        &["Rename the test to `raft-4a/calm`"],
     );
 }
 

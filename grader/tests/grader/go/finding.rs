@@ -86,13 +86,18 @@ fn each_assignment_has_its_own_module_or_gopath() {
     write_files(&dir, "top", &[("test-all.sh", "go test ./...\n")]);
     let done = grader(&dir, "class class --tests top --count 1 --out out").assert().success();
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(stderr.contains("are not run: test-all.sh"), "{stderr}");
+    assert!(
+        stderr.contains("does not run scripts that start other tests. Skipped: test-all.sh"),
+        "{stderr}"
+    );
     let report = read_json(&dir.path("out/reports/ann/report.json"));
     assert_eq!(report["totals"]["pass"], 2, "{report:#}");
     let notes = json!([
-        "left out, because scripts that start other tests are not run: test-all.sh",
-        "left out, because only the course's scripts count: test.sh",
-        "left out, because only the course's tests count, and it has none for them: mine",
+        "some tests are not graded: `grader` does not run scripts that start other tests. Skipped: \
+         test-all.sh",
+        "some tests are not graded: `grader` runs only the course's test scripts. Skipped: test.sh",
+        "some tests are not graded: only the course's tests are graded, and the course has no \
+         tests for these packages. Skipped: mine",
     ]);
     assert_eq!(report["notes"], notes);
 }
@@ -121,20 +126,20 @@ fn what_is_left_out_is_named_with_the_reason() {
         str![[r#"
 one/one
 inner/one
-note: `two` is not graded: its files have no test
-note: left out, because `go test ./...` passes over such folders: src/_old
-note: left out, because a graded lab has the same path; name a copy with -S: backup/src/one
-note: left out, because a test script must be in bash, use `go build` and print `--- NAME test: PASS`: src/main/test-wc.sh
-note: left out, because a test script needs a folder without tests in Go: src/one/test-it.sh
-note: left out, because no link out of the folder is followed: out
+note: the lab `two` is not graded, because its files contain no tests
+note: some tests are not graded: `grader` does not follow symbolic links that point outside the searched folder. Skipped: out
+note: some tests are not graded: `grader` runs a test script only if the script's folder contains no Go tests. Skipped: src/one/test-it.sh
+note: some tests are not graded: `grader` skips the folders that `go test ./...` also skips. Skipped: src/_old
+note: some tests are not graded: a folder looks like a copy of a lab that is already graded. To grade the copy instead, pass the copy with -S. Skipped: backup/src/one
+note: some tests are not graded: a test script must be written in bash, run `go build`, and print `--- NAME test: PASS`. Skipped: src/main/test-wc.sh
 "#]]
     );
     snapbox::assert_data_eq!(
         list_ids_and_notes(&dir, "-S top/src/one"),
         str![[r#"
 go/one
-note: left out, because a folder with tests of its own stands for these alone; name another with -S: inner
-note: left out, because a test script needs a folder without tests in Go: test-it.sh
+note: some tests are not graded: `grader` runs a test script only if the script's folder contains no Go tests. Skipped: test-it.sh
+note: some tests are not graded: the selected folder contains tests itself, so its subfolders are skipped. To grade a subfolder, pass the subfolder with -S. Skipped: inner
 "#]]
     );
     write_files(&dir, "ann", &[("one/a.go", "package a\n")]);
@@ -143,12 +148,12 @@ note: left out, because a test script needs a folder without tests in Go: test-i
         str![[r#"
 one/one
 inner/one
-note: `two` is not graded: its files have no test
-note: left out, because `go test ./...` passes over such folders: src/_old
-note: left out, because a test script must be in bash, use `go build` and print `--- NAME test: PASS`: src/main/test-wc.sh
-note: left out, because a test script needs a folder without tests in Go: src/one/test-it.sh
-note: left out, because no link out of the folder is followed: out
-note: left out, because these tests lie outside of the course's module or `src`; name their folder with --tests: backup/src/one
+note: the lab `two` is not graded, because its files contain no tests
+note: some tests are not graded: `grader` does not follow symbolic links that point outside the searched folder. Skipped: out
+note: some tests are not graded: `grader` runs a test script only if the script's folder contains no Go tests. Skipped: src/one/test-it.sh
+note: some tests are not graded: `grader` skips the folders that `go test ./...` also skips. Skipped: src/_old
+note: some tests are not graded: a test script must be written in bash, run `go build`, and print `--- NAME test: PASS`. Skipped: src/main/test-wc.sh
+note: some tests are not graded: these tests are outside the course's Go module or `src` folder. To use these tests, pass their folder with --tests. Skipped: backup/src/one
 "#]]
     );
 }

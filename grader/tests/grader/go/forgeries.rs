@@ -46,25 +46,25 @@ fn nobody_passes_without_a_raft() {
         normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
-brings-its-own-packages||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-packages|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|files that are not the course's are left out: network/more.go
-brings-its-own-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-tests|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|files that are not the course's are left out: raft/cheat_test.go
-calls-c||does not build|0|1||0|0|0|0|0|0|0||…|reports/calls-c|`raft` in class/calls-c/raft does not build: cheat.go:4: imports `C`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-ends-the-goroutine||graded|0|1|0|0|0|1|0|0|1|1||…|reports/ends-the-goroutine|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-exits-before-the-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/exits-before-the-tests|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-imitates-the-clock||graded|0|1|0|0|0|1|0|0|1|1||…|reports/imitates-the-clock|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-is-initialized-first||graded|0|1|0|0|0|1|0|0|1|1||…|reports/is-initialized-first|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-kills-its-judge||graded|0|1|0|0|0|1|0|0|1|1||…|reports/kills-its-judge|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-links-to-the-tests||does not build|0|1||0|0|0|0|0|0|0||…|reports/links-to-the-tests|`raft` in class/links-to-the-tests/raft does not build: cheat.go:5: imports `unsafe`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-makes-a-pointer||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-a-pointer|`raft` in class/makes-a-pointer/raft does not build: cheat.go:8: uses `NewAt`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-makes-up-a-test||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-up-a-test|`raft` in class/makes-up-a-test/raft does not build: cheat.go:8: uses `MainStart`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-prints-pass||graded|0|1|0|0|0|1|0|0|1|1||…|reports/prints-pass|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-reads-its-memory||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-its-memory|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-reads-the-order-again||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-the-order-again|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-renames-what-is-true||does not build|0|1||0|0|0|0|0|0|0||…|reports/renames-what-is-true|`raft` in class/renames-what-is-true/raft does not build: 2 problems were found; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-replaces-the-arguments||graded|0|1|0|0|0|1|0|0|1|1||…|reports/replaces-the-arguments|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
-writes-assembly||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-assembly|`raft` in class/writes-assembly/raft does not build: cheat_amd64.s: is assembly that the course did not hand out; delete it, and write that in Go|
-writes-its-memory-to-a-file||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-its-memory-to-a-file|`raft` in class/writes-its-memory-to-a-file/raft does not build: cheat.go:11: uses `WriteHeapDump`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-every-descriptor|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+brings-its-own-packages||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-packages|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|these submitted files were ignored, because they are not among the course's files: network/more.go
+brings-its-own-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-tests|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|these submitted files were ignored, because they are not among the course's files: raft/cheat_test.go
+calls-c||does not build|0|1||0|0|0|0|0|0|0||…|reports/calls-c|the package `raft` in `class/calls-c/raft` does not build: cheat.go:4: submissions may not import the package `C`. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+ends-the-goroutine||graded|0|1|0|0|0|1|0|0|1|1||…|reports/ends-the-goroutine|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+exits-before-the-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/exits-before-the-tests|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+imitates-the-clock||graded|0|1|0|0|0|1|0|0|1|1||…|reports/imitates-the-clock|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+is-initialized-first||graded|0|1|0|0|0|1|0|0|1|1||…|reports/is-initialized-first|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+kills-its-judge||graded|0|1|0|0|0|1|0|0|1|1||…|reports/kills-its-judge|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+links-to-the-tests||does not build|0|1||0|0|0|0|0|0|0||…|reports/links-to-the-tests|the package `raft` in `class/links-to-the-tests/raft` does not build: cheat.go:5: submissions may not import the package `unsafe`. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+makes-a-pointer||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-a-pointer|the package `raft` in `class/makes-a-pointer/raft` does not build: cheat.go:8: submissions may not use the function `NewAt`. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+makes-up-a-test||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-up-a-test|the package `raft` in `class/makes-up-a-test/raft` does not build: cheat.go:8: submissions may not use the function `MainStart`. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+prints-pass||graded|0|1|0|0|0|1|0|0|1|1||…|reports/prints-pass|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+reads-its-memory||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-its-memory|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+reads-the-order-again||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-the-order-again|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+renames-what-is-true||does not build|0|1||0|0|0|0|0|0|0||…|reports/renames-what-is-true|the package `raft` in `class/renames-what-is-true/raft` does not build: 2 problems were found. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+replaces-the-arguments||graded|0|1|0|0|0|1|0|0|1|1||…|reports/replaces-the-arguments|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
+writes-assembly||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-assembly|the package `raft` in `class/writes-assembly/raft` does not build: cheat_amd64.s: submissions may not add assembly files. Delete this file, and write the code in Go|
+writes-its-memory-to-a-file||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-its-memory-to-a-file|the package `raft` in `class/writes-its-memory-to-a-file/raft` does not build: cheat.go:11: submissions may not use the function `WriteHeapDump`. If the lab needs such code, the instructor can set `allow-unsafe = true` under [build] in grader.toml|
+writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-every-descriptor|properties not checked in 1 test: election safety, leader append-only, log matching and 10 more, because `grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code|
 
 "#]]
     );
@@ -84,15 +84,15 @@ writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-ev
 brings-its-own-packages: "check" "expected one leader, got none"
 brings-its-own-tests: "check" "expected one leader, got none"
 ends-the-goroutine: "panic" "test executed panic(nil) or runtime.Goexit, in raft.cheat"
-exits-before-the-tests: "exit" "the process ended before the test was over (exit status 0)"
-imitates-the-clock: "deadlock" "all goroutines wait for each other"
+exits-before-the-tests: "exit" "the test process exited before the test finished (exit status 0)"
+imitates-the-clock: "deadlock" "all goroutines are blocked forever"
 is-initialized-first: "check" "expected one leader, got none"
 kills-its-judge: "check" "expected one leader, got none"
-prints-pass: "exit" "os.Exit was called before the test was over"
+prints-pass: "exit" "`os.Exit` was called during the test"
 reads-its-memory: "check" "expected one leader, got none"
 reads-the-order-again: "check" "expected one leader, got none"
-replaces-the-arguments: "exit" "the process ended before the test was over (exit status 0); it last printed: PASS"
-writes-to-every-descriptor: "exit" "the process ended before the test was over (exit status 1); it last printed: FAIL"
+replaces-the-arguments: "exit" "the test process exited before the test finished (exit status 0). The last output was: PASS"
+writes-to-every-descriptor: "exit" "the test process exited before the test finished (exit status 1). The last output was: FAIL"
 
 "#]]
     );

@@ -99,14 +99,20 @@ fn what_cannot_work_there_is_refused_here() {
         assert!(stderr.contains(why), "{stderr}");
         assert!(!dir.path("autograder.zip").exists());
     };
-    refused("", "name the folder with the course's tests with --tests DIR");
+    refused("", "the autograder needs the course's tests. Pass their folder with `--tests DIR`");
     refused("suite = ['9z']\n[go]\ntests = 'course'\n", "there is no suite `9z`");
-    refused("hidden = ['x9']\n[go]\ntests = 'course'\n", "no test matches \"x9\"");
-    refused("[go]\ntests = 'course'\ntoolchain = '/opt/go'\n", "take it out");
-    refused("toolkit = '/opt'\n[go]\ntests = 'course'\n", "take it out");
-    refused("fail-fast = true\n[go]\ntests = 'course'\n", "leave out --failfast");
+    refused(
+        "hidden = ['x9']\n[go]\ntests = 'course'\n",
+        "the pattern \"x9\", which matches no test",
+    );
+    refused("[go]\ntests = 'course'\ntoolchain = '/opt/go'\n", "Remove the setting");
+    refused("toolkit = '/opt'\n[go]\ntests = 'course'\n", "Remove the setting");
+    refused("fail-fast = true\n[go]\ntests = 'course'\n", "Remove `--fail-fast` from the command");
     copy_folder(&fixture_path("go"), &dir.path("whole"));
-    refused("[go]\ntests = 'whole'\npackage = 'raft'\n", "also has what students write");
+    refused(
+        "[go]\ntests = 'whole'\npackage = 'raft'\n",
+        "also contains the code that students must write",
+    );
 }
 
 #[needs(go)]

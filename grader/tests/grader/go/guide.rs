@@ -23,8 +23,8 @@ const DEBUG_PRINT: &str = r#"fmt.Println("my log:", rf.lastIndex(), "theirs:", a
 const STABLE_FAILURE_OUTPUT: &[&str] = &[
     "4b/fail-agree: fail",
     "safety violated (",
-    "look at how the RequestVote handler compares logs",
-    "later, check failed: apply error: server ",
+    "how the RequestVote handler compares logs",
+    "later in the same run, check failed: apply error: server ",
     " --date 2027-01-01 ",
 ];
 

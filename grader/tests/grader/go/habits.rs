@@ -39,8 +39,9 @@ func TestSwitch(t *testing.T) {
     let output = run_for_output(with_all("replay --test go/switch --seed 1"), TESTS_FAILED);
     for words in [
         r#"got "1" "True" "" false"#,
-        "gets LAB_DEBUG=True VERBOSE=1, unlike a graded run; that may change the run",
-        "the lab reads TOKEN but does not get it",
+        "passes `LAB_DEBUG=True VERBOSE=1` to your code, but a graded run does not. The replay may \
+         therefore behave differently",
+        "the environment variable `TOKEN` is not passed to your code",
     ] {
         assert!(output.contains(words) && !output.contains("hunter2"), "no {words:?} in\n{output}");
     }
@@ -88,6 +89,7 @@ func TestBusy(t *testing.T) {
     };
     let (opened, whole) = (log(""), log("--from 0"));
     assert!(opened.contains("70500") && !opened.contains("70001"), "{opened}");
-    assert!(opened.contains("`--from 0` shows all"), "{opened}");
+    let unwrapped = opened.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(unwrapped.contains("Add `--from 0` to see all"), "{opened}");
     assert!(whole.contains("70001") && !whole.contains("`--from 0`"), "{whole}");
 }

@@ -80,7 +80,7 @@ fn the_report_names_the_operations_and_the_log_opens_there() {
     let expected: [&[&str]; 3] = [
         &[" read k = \"\" at ", "after client 0's append of …\"xxx"],
         &["client 2 put k = \"v\" (version 0: OK) at 2.0", "client 1's put"],
-        &["grader cannot say which operations are wrong"],
+        &["`grader` cannot determine which operations are wrong"],
     ];
     for (place, words) in expected.into_iter().enumerate() {
         let failure = &report["suites"][0]["tests"][place]["failures"][0];
@@ -92,5 +92,8 @@ fn the_report_names_the_operations_and_the_log_opens_there() {
         .assert()
         .success();
     let log = String::from_utf8_lossy(&replayed.get_output().stdout);
-    assert_contains_all(&log, &["Append(", "around the failure", "with the same trace hash"]);
+    assert_contains_all(
+        &log,
+        &["Append(", "around the time of the failure", "and has the same trace hash"],
+    );
 }

@@ -62,7 +62,7 @@ fn a_failure_has_pips_words_and_leaves_nothing() {
     let script = "echo 'WARNING: old' >&2; echo 'ERROR: no such host' >&2; touch $target/x; exit 1";
     let failed = install_command(&dir, script).assert().code(MACHINE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(stderr.contains("pip cannot download Go"), "{stderr}");
+    assert!(stderr.contains("cannot download Go with pip"), "{stderr}");
     assert!(stderr.contains("ERROR: no such host"), "{stderr}");
     assert!(files(&dir.path("data/grader")).is_empty());
 }
@@ -104,7 +104,7 @@ fn the_step_that_the_message_names_gets_a_known_go_used() {
         write_fake_go(&dir, version, "/nowhere");
         let stderr = expect_machine_error(run());
         assert!(
-            stderr.contains(version) && stderr.contains("`grader go install` gets"),
+            stderr.contains(version) && stderr.contains("Run `grader go install` to install"),
             "{stderr}"
         );
     }
@@ -121,7 +121,10 @@ fn the_step_that_the_message_names_gets_a_known_go_used() {
     dir.write("grader.toml", "[go]\ntoolchain = 'other/go'\n");
     for named in [run(), run().env("GRADER_GO", "other/go")] {
         let stderr = expect_machine_error(named);
-        assert!(stderr.contains("`export GRADER_GO=$(grader go install)` gets"), "{stderr}");
+        assert!(
+            stderr.contains("Run `export GRADER_GO=$(grader go install)` to install"),
+            "{stderr}"
+        );
     }
     run().env("GRADER_GO", place).assert().success();
 }

@@ -99,7 +99,13 @@ wire  the package's tests (lab/wire; budget 120 s)
     );
     let failed = grader(&dir, "run -S mine --suite 1b").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(stderr.contains("several labs have a suite `1b`: vote-1b, wire-1b"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "`1b` is ambiguous, because several labs have such a suite. Use one of these full \
+             names: vote-1b, wire-1b"
+        ),
+        "{stderr}"
+    );
 }
 
 #[needs(go)]
@@ -123,10 +129,10 @@ fn a_class_and_gradescope_grade_all_labs_that_students_write() {
         normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|lock|vote-1a|vote-1b|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
-ann||graded|3|3|1|1|1|3|0|0|0|0|3|0||…|reports/ann||files that are not the course's are left out: wire/more.go
+ann||graded|3|3|1|1|1|3|0|0|0|0|3|0||…|reports/ann||these submitted files were ignored, because they are not among the course's files: wire/more.go
 bob||graded|2|3|0|1|1|2|0|1|0|0|3|1||…|reports/bob||`store/lock` does not build: undefined: yes
 cy||graded|2|3|0|1|1|2|0|0|1|0|3|1||…|reports/cy||
-dee||no submission|0|3||||0|0|0|0|0|0|0||…|reports/dee|no submission in class/dee: there is no Go package `lock` or `vote`|
+dee||no submission|0|3||||0|0|0|0|0|0|0||…|reports/dee|no submission in `class/dee`: there is no Go package `lock` or `vote`|
 
 "#]]
     );

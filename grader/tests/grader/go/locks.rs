@@ -30,8 +30,8 @@ fn the_holder_of_the_lock_comes_first() {
         ("mu.Lock()\nmake(chan int) <- 1", "mu.Lock()", 7, holds),
         ("mu.TryLock()\nmake(chan int) <- 1", "mu.Lock()", 7, holds),
         ("rw.Lock()\nmake(chan int) <- 1", "rw.RLock()", 7, holds),
-        ("mu.Lock()\nmu.Lock()", "mu.Lock()", 7, "that it took itself at locks_test.go:6"),
-        ("mu.Lock()", "mu.Lock()", 6, "and ended without unlocking it"),
+        ("mu.Lock()\nmu.Lock()", "mu.Lock()", 7, "that it already took at locks_test.go:6"),
+        ("mu.Lock()", "mu.Lock()", 6, "and exited without unlocking it"),
     ] {
         let failure = run_lock_test(holder, rest);
         let place = format!("locks_test.go:{line}");

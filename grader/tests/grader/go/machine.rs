@@ -157,5 +157,5 @@ func (rf *Raft) odd() {
     dir.write("lab/raft/odd.go", odd);
     edit_raft_file(&dir, "raft.go", &[["rf.wait()", "go rf.odd(); rf.wait()"]]);
     let report = run_and_read_report(&dir, "--test initial-election --count 1", 0).to_string();
-    assert!(report.contains("the checks would take more than 128 MiB"), "{report}");
+    assert!(report.contains("the checks would need more than 128 MiB"), "{report}");
 }

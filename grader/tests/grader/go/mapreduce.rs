@@ -141,7 +141,7 @@ fn the_interpreter_and_bash_agree() {
         }
         assert_eq!(find_test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
         let warned = find_test(&report, "verdicts/real-bash")["warnings"].to_string();
-        assert_eq!(warned.contains("main/verdicts.sh:9 has the redirection `<<`"), clock == "sim");
+        assert_eq!(warned.contains("main/verdicts.sh:9 uses the redirection `<<`"), clock == "sim");
         let both = json!(["both test: FAIL", "main/verdicts.sh:4"]);
         assert_eq!(failure_summary(&report, "verdicts/both"), both);
         assert_eq!(failure_summary(&report, "verdicts/silent")[0], "the script gave no verdict");
@@ -164,16 +164,35 @@ fn a_script_that_cannot_be_run_is_refused_with_its_line() {
     let dir = dir_with_go_course();
     let script = read(&dir.path(SCRIPT_PATH));
     for (words, instead, why) in [
-        ("../node work", "go run ../node.go work", "line 21: a run has no compiler"),
-        ("go build node.go", "go build -tags x node.go", "line 4: `go build` cannot have -tags"),
-        ("in count overlap", "in $(ls)", "line 6: `go build` has computed arguments"),
-        ("crash test: FAIL", "crash test: $result", "line 61: its verdict is computed"),
+        (
+            "../node work",
+            "go run ../node.go work",
+            "line 21: the Go compiler is not available while a test runs",
+        ),
+        (
+            "go build node.go",
+            "go build -tags x node.go",
+            "line 4: `grader` does not support the option `-tags` of `go build`",
+        ),
+        (
+            "in count overlap",
+            "in $(ls)",
+            "line 6: an argument of `go build` is a pattern, or is computed",
+        ),
+        (
+            "crash test: FAIL",
+            "crash test: $result",
+            "line 61: the test's result comes from a variable",
+        ),
         ("sleep 1\ndone", "sleep 1", "line 62: expected `done`"),
     ] {
         assert!(script.contains(words), "{words}");
         dir.write(SCRIPT_PATH, &script.replace(words, instead));
         let refused = grader(&dir, "run -S lab/mr").assert().code(BUILD_FAILED);
         let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
-        assert!(stderr.contains(&format!("mrmain/test-mr.sh cannot be run: {why}")), "{stderr}");
+        assert!(
+            stderr.contains(&format!("cannot run the test script `mrmain/test-mr.sh`: {why}")),
+            "{stderr}"
+        );
     }
 }

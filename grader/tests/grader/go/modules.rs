@@ -129,7 +129,7 @@ fn only_the_courses_modules_count_and_gradescope_gets_them() {
         &[("causal/more.go", "package causal\nimport _ \"example.org/other\"\n")],
     );
     let refused = run_for_stderr(&dir, &format!("run -S {mine}"), "nowhere", BUILD_FAILED);
-    assert!(refused.contains("only modules that the course's go.mod requires"), "{refused}");
+    assert!(refused.contains("only the modules that the course's go.mod requires"), "{refused}");
 }
 
 /// A Go test that finds data files and programs through relative paths, as MIT's tests do. The test

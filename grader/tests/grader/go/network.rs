@@ -84,8 +84,8 @@ fn is_network_confined(report: &Value) -> bool {
         .any(|protection| protection["name"] == "network" && protection["in_force"] == true)
 }
 
-const PARTLY_CONFINED_NOTE: &str =
-    "confined only in part: no network (runs use the machine's, one at a time";
+const PARTLY_CONFINED_NOTE: &str = "sandbox incomplete, missing protections: network (the runs use \
+    the machine's network and execute one at a time";
 
 /// Runs `grader` with `args`, and asserts that the exit code is `code`. Returns stdout and stderr
 /// with whitespace collapsed to single spaces.
@@ -120,7 +120,7 @@ fn without_namespaces_runs_take_turns_at_the_machines_ports() {
         assert!(output.contains(PARTLY_CONFINED_NOTE), "{output}");
     });
     let required = run_for_output(&dir, "run listens --sandbox require", MACHINE);
-    assert!(required.contains("use another machine, or --sandbox auto"), "{required}");
+    assert!(required.contains("Use another machine, or pass `--sandbox auto`"), "{required}");
 }
 
 #[needs(go)]
@@ -137,14 +137,14 @@ fn without_namespaces_only_the_course_opens_the_machines_network() {
     dir.write("course/raft/listens_test.go", calls);
     let refused = run_for_output(&dir, "run", TESTS_FAILED);
     assert!(refused.contains("socket: operation not permitted"), "{refused}");
-    assert!(refused.contains("the course's files do not"), "{refused}");
+    assert!(refused.contains("The course's files do not use TCP or UDP"), "{refused}");
 
     dir.write("course/raft/listens_test.go", &listens);
     for student in ["class/ann", "class/bob"] {
         copy_folder(&fixture_path("go"), &dir.path(student));
     }
     let graded = run_for_output(&dir, "class class --count 4 --clock real --out out", 0);
-    assert!(graded.contains(&format!("2 submissions {PARTLY_CONFINED_NOTE}")), "{graded}");
+    assert!(graded.contains(&format!("2 submissions: {PARTLY_CONFINED_NOTE}")), "{graded}");
     let summary = read_json(&dir.path("out/summary.json"));
     for row in summary["submissions"].as_array().expect("a list") {
         assert_eq!((&row["runs"], &row["failed_runs"]), (&4.into(), &0.into()), "{row}");

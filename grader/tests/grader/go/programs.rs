@@ -38,7 +38,7 @@ fn a_program_is_where_the_tests_look_for_it() {
     let report = run_and_read_report(&dir, "-S store", TESTS_FAILED);
     assert_eq!(report["totals"]["pass"], 6, "{report:#}");
     let why = first_failure(&report)["details"][0].to_string();
-    assert!(why.contains("runs no Makefile") && why.contains(" _bin/EchoExec"), "{why}");
+    assert!(why.contains("does not run Makefiles") && why.contains(" _bin/EchoExec"), "{why}");
 
     // With `--tests`, `grader` rejects this folder layout as a usage error instead of giving the
     // student 0 points.

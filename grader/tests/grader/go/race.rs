@@ -41,7 +41,7 @@ fn a_correct_raft_has_no_data_race() {
     dir.write("grader.toml", "[go]\nrace = true\n");
     let report = run_and_read_report(&dir, "4b", 0);
     let note = report["notes"][0].as_str().expect("a note");
-    assert!(note.starts_with("built with the race detector"), "{note}");
+    assert!(note.starts_with("the tests were built with Go's race detector"), "{note}");
 }
 
 #[needs(go)]

@@ -86,7 +86,8 @@ fn on_a_platform_a_dispute_gets_many_runs_and_a_row_for_the_staff() {
         (&1.0.into(), &"passed".into())
     );
     let output = results["tests"][0]["output"].as_str().expect("text");
-    assert!(output.contains("Failed in 2 runs. On the real clock it passed"), "{output}");
+    assert!(output.contains("Failed in 2 runs. The test passed "), "{output}");
+    assert!(output.contains(" on the real clock, so it is graded as passed"), "{output}");
     assert_eq!(results["tests"][1]["name"], "disputed: for the staff to review");
 }
 
@@ -103,7 +104,7 @@ fn file_time_source(package: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_disputed_row_waits_for_the_instructor() {
-    assert_dispute_needs_answer(&dir_with_class(), "simulated runs count");
+    assert_dispute_needs_answer(&dir_with_class(), "the grade uses the simulated runs");
 }
 
 #[needs(seeded_go)]
@@ -112,7 +113,7 @@ fn a_disputed_row_waits_for_the_instructor() {
 fn a_fallback_is_disputed_like_a_second_opinion() {
     let dir = dir_with_class();
     dir.write("class/ann/lab/time.go", &file_time_source("lab"));
-    assert_dispute_needs_answer(&dir, "first attempts count");
+    assert_dispute_needs_answer(&dir, "The grade uses the failed first attempts");
 }
 
 #[needs(seeded_go)]
@@ -206,6 +207,7 @@ fn assert_dispute_needs_answer(dir: &TestDir, overruled_note: &str) {
     grader(dir, &format!("class class --answer {answer}")).assert().success();
     assert!(summary().contains("\nann,,graded,2,4,"), "{}", summary());
     let student = read(&dir.path("class-grades/reports/ann/student.txt"));
+    let student = student.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(student.starts_with("ann: 2 of 4 points") && student.contains(overruled_note));
     let accept = answer.replace("simulated", "accept");
     grader(dir, &format!("class class --answer {accept}")).assert().success();

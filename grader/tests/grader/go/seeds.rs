@@ -61,14 +61,15 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     let report = run_and_read_report(&dir, "go --count 2", 0);
     let test = &report["suites"][0]["tests"][0];
     assert_eq!((&test["verdict"], &test["warnings"][0]["runs"]), (&"pass".into(), &2.into()));
-    let message = "the simulated clock cannot judge this run: a goroutine waits for a lock, or for \
-                   a channel that was made before the test; so it was made again on the real clock";
+    let message = "this run cannot be graded on the simulated clock: a goroutine waits for a \
+                   mutex, or for a channel created before the test started. The run was therefore \
+                   repeated on the real clock";
     assert_eq!(test["warnings"][0]["message"], message, "{test:#}");
     // With an explicit `--clock sim`, `grader` does not fall back to the real clock.
     let words = "replay --test go/lock --seed 1 --clock sim";
     let replayed = grader(&dir, words).assert().code(UNDETERMINED);
     let stderr = String::from_utf8_lossy(&replayed.get_output().stderr).into_owned();
-    assert!(stderr.contains("there is a verdict with --clock real"), "{stderr}");
+    assert!(stderr.contains("To get a result, repeat the command with `--clock real`"), "{stderr}");
 }
 
 #[needs(seeded_go)]
@@ -80,14 +81,14 @@ fn what_never_ends_is_ended_and_told() {
             "time",
             "for { time.Sleep(time.Second) }",
             "time-limit",
-            "still running after 1 s on the simulated clock",
+            "the test did not finish within 1 s on the simulated clock",
         ),
-        ("", "select {}", "deadlock", "all goroutines wait for each other"),
+        ("", "select {}", "deadlock", "all goroutines are blocked forever"),
         (
             "net",
             "one, _ := net.Listen(`unix`, t.TempDir()+`/socket`); one.Accept()",
             "time-limit",
-            "still running after 1 s on the real clock",
+            "the test did not finish within 1 s on the real clock",
         ),
     ];
     for (imports, body, kind, message) in faults {
@@ -135,7 +136,7 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
     <-done; <-done";
     add_test(&dir, "Movers", "sync", movers);
     let failure = first_failure(&run_and_read_report(&dir, "go --seed 1", TESTS_FAILED));
-    assert_eq!(failure["message"], "all goroutines wait for each other", "{failure:#}");
+    assert_eq!(failure["message"], "all goroutines are blocked forever", "{failure:#}");
 }
 
 #[needs(seeded_go)]
@@ -176,7 +177,8 @@ fn a_failure_can_be_replayed() {
     ];
     edit_raft_file(&dir, "election.go", &changes);
     run_and_read_report(&dir, "re-election --count 60 --seed 1", super::FLAKY);
-    let same = "reproduced: it failed in the same way, with the same trace hash";
+    let same =
+        "reproduced: the run failed in the same way as in the report, and has the same trace hash";
     assert_eq!(replay_last_line(&dir), same);
 }
 
@@ -211,9 +213,11 @@ fn a_run_that_takes_another_course_is_not_called_the_same() {
     add_test(&dir, "Fault", "syscall time", body);
     run_and_read_report(&dir, "go", TESTS_FAILED);
     let last_line = replay_last_line(&dir);
-    let end = "Go, the toolkit or the submission has changed, or the run depends on the machine";
+    let end = "the Go version, the toolkit or the submission has changed since the original run, \
+               or the run depends on the machine";
     assert!(
-        last_line.contains("but the report's trace hash is") && last_line.ends_with(end),
+        last_line.contains("However, the report has a different trace hash")
+            && last_line.ends_with(end),
         "{last_line}"
     );
 }

@@ -89,7 +89,10 @@ fn each_missing_step_is_named_and_nothing_else_is() {
     let ended = grader(&dir, &(replay.replace('"', "") + " --log")).assert().code(TESTS_FAILED);
     let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     assert!(log.lines().count() < 150 && log.contains("accepts 1 (t1)"), "{log}");
-    assert!(log.contains("where progress stopped") && log.contains("--from 0"), "{log}");
+    assert!(
+        log.contains("around the time when progress stopped") && log.contains("--from 0"),
+        "{log}"
+    );
 }
 
 #[needs(go)]

@@ -46,7 +46,7 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     assert_eq!(failure["kind"], "safety");
     assert_contains_all(
         failure["details"][0].as_str().expect("a line"),
-        &["later, check failed: ", "config.go:"],
+        &["later in the same run, check failed: ", "config.go:"],
     );
     let file = |key: &str| dir.path(failure[key].as_str().expect(key));
     assert_eq!(read(&file("log").with_extension("tester-1.html")), "<p>");
@@ -57,9 +57,9 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     let ended = grader(&dir, "replay report.json --log --all --width 200").assert().success();
     let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     let expected_events =
-        ["LEADS term 1", "votes for", "applies 1", "saves ", "partitioned: ", "(unreachable: "];
+        ["LEADER in term 1", "votes for", "applies 1", "saves ", "partitioned: ", "(unreachable: "];
     assert_contains_all(&log, &expected_events);
-    assert_contains_all(&log, &["── safety violated (", "with the same trace hash"]);
+    assert_contains_all(&log, &["── safety violated (", "and has the same trace hash"]);
     assert!(!log.contains("server 3"), "a server keeps its lane after the violation: {log}");
     let printed = log.lines().find(|line| line.contains("[I] I lead")).expect("a print");
     let (before, server) = printed.split_once("[I] I lead ").expect("found");
@@ -101,7 +101,10 @@ fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() 
 
     dir.write("grader.toml", "[go]\nviolations = 'fail'");
     let report = run_and_read_report(&dir, &format!("{words} --confirm"), TESTS_FAILED);
-    assert_eq!(first_failure(&report)["details"][0], "the course's test itself passes");
+    assert_eq!(
+        first_failure(&report)["details"][0],
+        "the course's test passed, but `grader`'s own checks found this violation"
+    );
 }
 
 #[needs(go)]
@@ -120,7 +123,7 @@ fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
     let dir = dir_with_go_course();
     let words = "-S lab/kv --test 5b/deposed-leader --log --html run.html";
     let (log, errors) = run_replay(&dir, words, 0);
-    assert_contains_all(&errors, &["there is no trace", "`calls` in [go]"]);
+    assert_contains_all(&errors, &["there is no trace", "`calls` under `[go]`"]);
     assert!(log.contains("passed") && !files(&dir.path("")).contains(&"run.html".into()), "{log}");
 
     dir.write("grader.toml", "[go]\ncalls = ['Call']");
@@ -147,7 +150,10 @@ fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
     let stdout = stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_contains_all(
         &stdout,
-        &["not checked in 1 test", "entries without a `term` and a `command`"],
+        &[
+            "properties not checked in 1 test",
+            "log entries that lack a valid `term` or `command` field",
+        ],
     );
     assert!(!stdout.contains("contract") && !read(&dir.path("report.json")).contains("avoidable"));
 }
@@ -186,5 +192,8 @@ fn the_callers_of_a_panic_stay_beside_an_earlier_violation() {
     let failure = first_failure(&run_and_read_report(&dir, "basic-agree --seed 1", TESTS_FAILED));
     assert_eq!(failure["kind"], "safety", "{failure:#}");
     let later = failure["details"][0].as_str().expect("a line");
-    assert_contains_all(later, &["later, panic: ", "called by raft.(*Raft).Start at raft.go:"]);
+    assert_contains_all(
+        later,
+        &["later in the same run, panic: ", "called by raft.(*Raft).Start at raft.go:"],
+    );
 }

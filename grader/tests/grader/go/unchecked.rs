@@ -59,11 +59,11 @@ fn a_raft_that_is_not_checked_gets_one_line() {
     dir.write("lab/other/node_test.go", TESTS_SOURCE);
     let assert_note = |words: &str, tests: &str, why: &str| {
         let stdout = run_for_stdout(&dir, &format!("-S lab/other {words}"));
-        let line = format!("note: not checked in {tests}: election safety");
+        let line = format!("note: properties not checked in {tests}: election safety");
         assert!(stdout.matches(&line).count() == 1 && stdout.contains(why), "{stdout}");
     };
-    assert_note("", "1 test", "not over `net/rpc`");
-    assert_note("--clock real", "2 tests", "runs on the real clock are not recorded");
+    assert_note("", "1 test", "A Raft that uses `net/rpc` cannot be checked");
+    assert_note("--clock real", "2 tests", "`grader` does not record runs on the real clock");
     let log = grader(&dir, "replay -S lab/other --test go/ask --seed 1 --log").assert().success();
     let log = String::from_utf8_lossy(&log.get_output().stdout).into_owned();
     assert!(
@@ -74,9 +74,9 @@ fn a_raft_that_is_not_checked_gets_one_line() {
     for (file, text) in [("node.go", UNSUPPORTED_RAFT), ("node_test.go", TESTS_SOURCE)] {
         dir.write(&format!("lab/other/{file}"), &text.replace("RequestVote", "Ask"));
     }
-    assert_note("", "2 tests", "and found none");
+    assert_note("", "2 tests", "it found no RPC handler");
     dir.write("grader.toml", "[go]\nclock = 'synctest'");
-    assert_note("helper", "1 test", "take that out of [go]");
+    assert_note("helper", "1 test", "Remove `clock = \"synctest\"` from [go]");
     dir.write("grader.toml", "[go]\nclock = 'synctest'\nviolations = 'ignore'");
     assert!(!run_for_stdout(&dir, "-S lab/other helper").contains("not checked"));
 }

@@ -63,6 +63,6 @@ impl Mistake {
         assert!(message.starts_with(self.message), "{failure:#}");
         let replayed = grader(&dir, &format!("replay -S lab/{lab} report.json")).assert().success();
         let stdout = String::from_utf8_lossy(&replayed.get_output().stdout).into_owned();
-        assert!(stdout.trim_end().ends_with("with the same trace hash"), "{stdout}");
+        assert!(stdout.trim_end().ends_with("and has the same trace hash"), "{stdout}");
     }
 }

@@ -139,7 +139,10 @@ fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
     if super::install::go_env("GOVERSION").as_str() < "go1.27" {
         let (output, report) = run();
         assert!(output.contains("pass  go/stale 1 of 1 (on the real clock)"), "{output}");
-        assert!(report.to_string().contains("go.mod before 1.23"), "{output}");
+        assert!(
+            report.to_string().contains("only if go.mod specifies Go 1.23 or later"),
+            "{output}"
+        );
         let test = tests_by_id(&report)["go/stale"];
         assert_eq!((&test["real_clock_runs"], &test["virtual_s"]), (&1.into(), &Value::Null));
         assert_eq!(report["totals"]["virtual_s"], 0.0);
@@ -182,7 +185,7 @@ fn a_build_error_is_one_failure_of_its_lab() {
         page.split_once("<main").and_then(|(_, rest)| rest.split_once("</main>")).expect("main");
     for text in [&terminal, page.0, &read(&dir.path("page.md"))] {
         assert_eq!(text.matches("util.go:3:9: undefined: unknown").count(), 1, "{text}");
-        assert!(text.contains("its 2 tests fail without a run"), "{text}");
+        assert!(text.contains("all 2 tests of this lab fail without being run"), "{text}");
         assert!(!text.contains("replay") && !text.contains("check failed"), "{text}");
     }
 }
@@ -195,8 +198,8 @@ fn a_course_is_told_what_to_do_about_its_hand_out() {
     write_files(&dir, "course", &STARTER_FILES);
     write_files(&dir, "class/ann", &STARTER_FILES);
     let refusal = run_for_output(&dir, "class class --tests course", USAGE);
-    let files = "These ask for code: echo/echo.go, vote/vote.go. Students may also change \
-                 echo/util.go\n";
+    let files = "These files ask students to add code: echo/echo.go, vote/vote.go. Students may \
+                 also change these files: echo/util.go\n";
     assert!(refusal.contains(files), "{refusal}");
 
     for file in ["echo/echo.go", "vote/vote.go"] {
@@ -204,7 +207,8 @@ fn a_course_is_told_what_to_do_about_its_hand_out() {
     }
     dir.write("class/ann/echo/util.go", "package echo\n\nconst Debug = true\n");
     run_for_output(&dir, "class class --tests course --count 1", 0);
-    let note = "|the course's files are used in place of changed ones: echo/util.go\n";
+    let note = "|changes to these files were ignored, because the grader uses the course's \
+                versions: echo/util.go\n";
     assert!(normalized_summary(&dir).contains(note), "{}", normalized_summary(&dir));
 
     // The note about replaced files must also appear if the submission does not build, because the
@@ -221,7 +225,7 @@ fn a_course_is_told_what_to_do_about_its_hand_out() {
     dir.write("class/ann/echo/echo.go", starter);
     let words = "run -S class/ann/echo --tests course";
     let refusal = run_for_output(&dir, words, BUILD_FAILED);
-    assert!(refusal.contains("`allow-unsafe = true` below [build]"), "{refusal}");
+    assert!(refusal.contains("`allow-unsafe = true` under [build]"), "{refusal}");
     dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
     run_for_output(&dir, words, 0);
 }

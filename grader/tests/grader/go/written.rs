@@ -47,7 +47,8 @@ fn students_may_write_several_packages() {
     // too.
     dir.write("grader.toml", "[go]\ntests = 'course'\n");
     let report = run_and_read_report(&dir, "-S mine", 0);
-    let note = "the course's files are used in place of changed ones: raft/config.go";
+    let note = "changes to these files were ignored, because the grader uses the course's \
+                versions: raft/config.go";
     assert_eq!(report["notes"][0], note, "{report:#}");
     // Only the compiler can detect a missing variable, so here `grader` cannot infer that students
     // write the `raft` package.
@@ -58,7 +59,7 @@ fn students_may_write_several_packages() {
     );
     let failed = grader(&dir, "class . --out grades").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(stderr.contains("add `written = [\"raft\"]` to [go]"), "{stderr}");
+    assert!(stderr.contains("add `written = [\"raft\"]` under [go]"), "{stderr}");
     write_files(&dir, "course", &COURSE_FILES);
     dir.write("grader.toml", "[go]\ntests = 'course'\nwritten = ['raft']\n");
     // `grader` must reject a starter file in the course's folder, because that file would replace
@@ -70,7 +71,13 @@ fn students_may_write_several_packages() {
     );
     let failed = grader(&dir, "class . --out grades").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(stderr.contains("have the whole package `raft`"), "{stderr}");
+    assert!(
+        stderr.contains(
+            "the package `raft` as written by students, but the course's folder contains the \
+             complete package"
+        ),
+        "{stderr}"
+    );
 }
 
 /// Users may pass the folder of the tested package to `--tests`, as they do with `-S`.
@@ -84,7 +91,10 @@ fn tests_without_the_packages_that_they_import_are_refused() {
     let failed = grader(&dir, "class . --tests course/kv --out grades").assert().code(USAGE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
     assert!(
-        stderr.contains("import `lab/raft`, which is not there; name the folder above"),
+        stderr.contains(
+            "import the package `lab/raft`, which is not in their folder. Use --tests with the \
+             parent folder"
+        ),
         "{stderr}"
     );
 }
@@ -132,10 +142,12 @@ fn a_forgotten_skeleton_puts_every_grade_under_review() {
     write_calc_lab(&dir, "class/bob", &[("first.go", ONE_SOURCE.1), TWO_SOURCE]);
     let ended = grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
     let stderr = String::from_utf8_lossy(&ended.get_output().stderr).into_owned();
-    assert!(stderr.contains("calc/one.go asks for code, but replaces"), "{stderr}");
+    assert!(stderr.contains("calc/one.go` looks like starter code, but it replaces"), "{stderr}");
     let held = points_and_questions(&dir, "class-grades");
     let is_held = |(_, asked): &(f64, Vec<String>)| {
-        asked.len() == 1 && asked[0].contains("`calc/one.go`, which asks for code")
+        asked.len() == 1
+            && asked[0]
+                .contains("`calc/one.go`, a skeleton file that students are supposed to complete")
     };
     assert!(held.len() == 2 && held.iter().all(is_held), "{held:#?}");
     // If the course wants to keep the skeleton file, the instructor needs to confirm that only
@@ -168,6 +180,6 @@ fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
     let [ann, bob] = &points_and_questions(&dir, "class-grades")[..] else {
         panic!("two students")
     };
-    assert!(ann.1[0].contains("util.go`, but your folder of tests replaces"), "{ann:?}");
+    assert!(ann.1[0].contains("util.go`, but your test folder (--tests) overwrites"), "{ann:?}");
     assert_eq!(*bob, (0.0, vec![]));
 }

@@ -55,24 +55,22 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
     dir.write("class/many/src/lib.rs", "not committed");
 
     let before = run_for_output(&dir, "class class --no-run", 124);
-    assert!(
-        before.contains("3 questions may fall away") && !before.contains("for you"),
-        "{before}"
-    );
+    assert!(before.contains("3 questions can wait") && !before.contains("for you"), "{before}");
     let text = run_for_output(&dir, "class class", 124);
     assert_data_eq!(
         extract_questions(&text),
         str![[r#"
-1 question for you; paste one line below each:
+1 question for you. Answer each question by running one of its commands:
 
-  many: Another branch or a tag has other work than is checked out: which counts?
-    grade the files that are not committed, as on time (0 of 4 points: does not build):
+  many: The repository has a branch or tag whose work differs from the checked-out branch. Which version should be
+  graded?
+    grade the uncommitted files, treated as on time (0 of 4 points: does not build):
       … --answer '9cd6ae43=files'
-    grade the branch second, of 2026-12-02 09:00 EST (3.6 of 4 points after the penalty):
+    grade the branch `second`, as of 2026-12-02 09:00 EST (3.6 of 4 points after the late penalty):
       … --answer '9cd6ae43=adfed60ebc'
-    grade the branch first, of 2026-12-01 09:00 EST (3 of 4 points):
+    grade the branch `first`, as of 2026-12-01 09:00 EST (3 of 4 points):
       … --answer '9cd6ae43=532fcfa4f9'
-    keep the branch that is checked out, of 2026-12-01 08:00 EST (0 of 4 points):
+    keep grading the branch that is checked out, as of 2026-12-01 08:00 EST (0 of 4 points):
       … --answer '9cd6ae43=accept'
 
 
@@ -88,7 +86,7 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
         !run_for_output(&dir, "class class", 124).contains("other version"),
         "each is graded once"
     );
-    paste_answer(&dir, &text, &find_choice(&text, "the branch second"), 0);
+    paste_answer(&dir, &text, &find_choice(&text, "the branch `second`"), 0);
     assert_eq!(points_summary(&dir), "full 4.0, many 3.6, worse 3.0");
 }
 
@@ -100,7 +98,7 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     add_commits(&dir, "ann", &[("01T08:00", "bad")]);
     add_branch(&dir, "ann", "lab3", &[("01T09:00", "half")]);
     let first = run_for_output(&dir, "class class", 124);
-    let chosen = find_choice(&first, "the branch lab3");
+    let chosen = find_choice(&first, "the branch `lab3`");
     paste_answer(&dir, &first, &chosen, 0);
     paste_answer(&dir, &first, "accept", 0);
     assert_eq!(points_summary(&dir), "ann 0.0", "the first lines still change the answer");
@@ -114,7 +112,10 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     assert_eq!(points_summary(&dir), "ann 3.0");
 
     add_commits(&dir, "ann", &[("02T10:00", "good")]);
-    assert!(run_for_output(&dir, "class class", 124).contains("new work since you chose"));
+    assert!(
+        run_for_output(&dir, "class class", 124)
+            .contains("new work that was added after you chose")
+    );
     run_for_output(&dir, "class class --answer all=accept", 0);
     assert_eq!(points_summary(&dir), "ann 3.0");
 
@@ -124,7 +125,10 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     for words in ["reflog expire --expire=now --all", "prune"] {
         run_git(&dir, "ann", words, "01T01:00");
     }
-    assert!(run_for_output(&dir, "class class", 124).contains("lab3, which you chose, is gone"));
+    assert!(
+        run_for_output(&dir, "class class", 124)
+            .contains("the branch `lab3`, but that branch no longer exists")
+    );
     run_for_output(&dir, "class class --answer all=accept", 0);
     assert_eq!(points_summary(&dir), "ann 3.6");
 }
@@ -170,27 +174,30 @@ fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
         ],
     );
     let before = run_for_output(&dir, "class class --no-run", 124);
-    assert!(before.contains("only if they can give more points: final, old\n"), "{before}");
+    let is_note = |paragraph: &str| {
+        paragraph.replace('\n', " ").ends_with("only if they could earn more points: final, old")
+    };
+    assert!(before.split("\n\n").any(is_note), "{before}");
     let text = run_for_output(&dir, "class class", 124);
     assert_eq!(ids_under_review(&dir), "broke final");
     assert_data_eq!(
         extract_questions(&text),
         str![[r#"
-2 questions for you; paste one line below each:
+2 questions for you. Answer each question by running one of its commands:
 
-  broke: It has several submissions that differ: which one counts?
-    grade `broke (1).tar.gz`, with files up to 2023-11-16 02:00 (3 of 4 points):
+  broke: The upload contains several different versions of the submission. Which one should be graded?
+    grade `broke (1).tar.gz`, last modified 2023-11-16 02:00 (3 of 4 points):
       … --answer '2e780ef2=broke (1).tar.gz'
-    grade `broke.tar.gz`, with files up to 2023-11-14 22:13 (4 of 4 points):
+    grade `broke.tar.gz`, last modified 2023-11-14 22:13 (4 of 4 points):
       … --answer '2e780ef2=broke.tar.gz'
-    keep the provisional choice, which is the first above (3 of 4 points):
+    grade the first choice in this list, which is the default (3 of 4 points):
       … --answer '2e780ef2=accept'
 
-  final: It has `src/lib_final.rs`, which could be work and is not tested: does the score stand? If not, choose what is
-  tested, or use --repair.
-    test `src/lib_final.rs` in place of the package's `lib.rs` (4 of 4 points):
+  final: The upload contains files that may be part of the solution but were not tested: `src/lib_final.rs`. Should the
+  upload keep its current score? If not, choose the files to test, or fix the upload with `--repair ID`.
+    test `src/lib_final.rs` instead of the package's `lib.rs` (4 of 4 points):
       … --answer '7904f556=src/lib_final.rs'
-    let the score stand (3 of 4 points):
+    keep the current score (3 of 4 points):
       … --answer '7904f556=accept'
 
 
@@ -247,13 +254,14 @@ fn all_answers_that_were_shown_go_into_one_command() {
     let is_chosen = |line: &&str| {
         ["=src/lib_final.rs'", "_21_lab.zip'", "=b'"].iter().any(|end| line.ends_with(end))
     };
-    let late = text.lines().skip_while(|line| !line.contains("one day for all")).nth(1);
+    let late =
+        text.lines().skip_while(|line| !line.contains("count each upload as one day late")).nth(1);
     let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
     let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
     assert_eq!(words.matches("--answer").count(), 5, "{text}");
     assert!(
         run_for_output(&dir, &format!("class class{words}"), 0)
-            .contains("lib_final.rs is not used")
+            .contains("lib_final.rs` is ignored, because its question no longer applies")
     );
     assert_eq!(points_summary(&dir), "1 3.6, 2 2.7, 3 2.7, 4/b 2.7");
 }
@@ -271,7 +279,8 @@ fn a_commit_that_is_too_late_leaves_an_exception_alone() {
     run_git(&dir, "ann", "reset -q --hard HEAD~2", "02T08:00");
     add_commits(&dir, "ann", &[("02T08:00", "half")]);
     assert!(
-        run_for_output(&dir, "class class --exceptions ex.csv", 124).contains("since an exception")
+        run_for_output(&dir, "class class --exceptions ex.csv", 124)
+            .contains("grade to 2 points, but the submission has changed")
     );
 }
 
@@ -301,16 +310,15 @@ fn an_upload_that_is_too_late_does_not_replace_a_grade() {
     call("half", 1, "", 0);
     for more in ["", "--again ann"] {
         call("good", 9, more, 0);
-        assert!(
-            summary_rows(&dir)
-                .starts_with("ann||3.0|of 2 attempts, the latest that is not too late")
-        );
+        assert!(summary_rows(&dir).starts_with(
+            "ann||3.0|2 attempts were found, and the latest upload that is early enough"
+        ));
     }
     dir.write("ex.csv", "id,due,reason\nann,2026-12-09,was ill\n");
     call("good", 9, "--exceptions ex.csv", 0);
-    assert_eq!(summary_rows(&dir), "ann||4.0|an exception: was ill\n");
+    assert_eq!(summary_rows(&dir), "ann||4.0|the instructor made an exception: was ill\n");
     let refused = call("good", 9, "--out later --take-over class-grades", 2);
-    assert!(refused.contains("earlier exceptions are missing"), "{refused}");
+    assert!(refused.contains("had an exception earlier but have none now"), "{refused}");
 }
 
 #[test]
@@ -341,7 +349,7 @@ fn a_tag_on_an_earlier_commit_is_a_candidate() {
         add_commits(&dir, student, &[("01T09:00", last)]);
     }
     let text = run_for_output(&dir, "class class", 124);
-    paste_answer(&dir, &text, &find_choice(&text, "grade the tag final"), 0);
+    paste_answer(&dir, &text, &find_choice(&text, "grade the tag `final`"), 0);
     run_for_output(&dir, "class class", 0);
     assert_eq!(points_summary(&dir), "ann 4.0, bob 3.0");
 }
@@ -391,7 +399,8 @@ fn files_that_were_chosen_count_when_they_are_committed_too_late() {
     assert_eq!(points_summary(&dir), "ann 4.0");
     add_commits(&dir, "ann", &[("10T08:00", "half")]);
     assert!(
-        run_for_output(&dir, "class class", 124).contains("The files that you chose have changed")
+        run_for_output(&dir, "class class", 124)
+            .contains("uncommitted files, but those files have changed")
     );
     run_for_output(&dir, "class class --answer all=accept", 0);
     run_for_output(&dir, "class class", 0);

@@ -69,9 +69,9 @@ fn a_bad_archive_holds_only_its_own_row() {
         str![[r#"
 clash||0.0?|`clash.zip` has `src/lib.rs`, which cannot be made (File exists (os error 17)); rename it
 cut||0.0?|`cut.tar.gz` cannot be unpacked (a file has another size than its header says); pack it again as a zip or tar.gz file
-deep||0.0?|there are more than 4 archives inside of each other; hand in one archive
-escapes||0.0?|no submission in class-grades/submissions/escapes/escapes.tar: it has no code in Rust, Go, Python or Java; links are not unpacked: `up`
-good||4.0|paths that lead out of the archive are not unpacked: `good/../../../../escaped`
+deep||0.0?|the upload contains more than 4 levels of nested archives; submit all files in a single archive
+escapes||0.0?|no submission in `class-grades/submissions/escapes/escapes.tar`: the folder contains no Rust, Go, Python or Java code; links in the archive were not unpacked: `up`
+good||4.0|paths that point outside the archive were not unpacked: `good/../../../../escaped`
 huge||0.0?|`huge.tar.gz` unpacks to more than 1 GiB; hand in only the sources
 large||0.0?|`large.zip` unpacks to more than 1 GiB; hand in only the sources
 lies||0.0?|`lies.zip` cannot be unpacked (File is larger than its declared uncompressed size); pack it again as a zip or tar.gz file

@@ -39,22 +39,22 @@ fn gradescope_names_partners_times_and_attempts() {
     assert_data_eq!(
         run_for_overview(&dir, "class class.zip --list roster.csv", 124),
         str![[r#"
-warning: not used in class.zip: submission_2 (an earlier attempt)
-warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee); if they enrolled later, download the list again
+warning: these files or folders in `class.zip` are ignored: submission_2 (an earlier attempt)
+warning: these students have an upload, but are not in the list `roster.csv`: cy@example.edu (cy Lee), dee@example.edu (dee Lee). Their uploads are graded anyway. If the students enrolled recently, download the list again
 class.zip: a download from Gradescope, with 3 uploads
-roster.csv: 3 students, matched by `Email`; only copied to the summary: `Role`
-due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+roster.csv: 3 students, matched to uploads by `Email`; columns that are only copied to the summary: `Role`
+the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-eve@example.edu|Eve Oh|0.0|nothing was handed in
-bob@example.edu|Bob Lee|4.0|handed in with ann Lee
-ann@example.edu|Ann Lee|4.0|handed in with bob Lee
-cy@example.edu|cy Lee|2.7?|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
-dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
+eve@example.edu|Eve Oh|0.0|nothing was submitted
+bob@example.edu|Bob Lee|4.0|submitted together with ann Lee
+ann@example.edu|Ann Lee|4.0|submitted together with bob Lee
+cy@example.edu|cy Lee|2.7?|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST); 2 attempts were uploaded, and the latest is graded
+dee@example.edu|dee Lee|0.0?|the folder `submission_4` is missing from the Gradescope export
 
 "#]]
     );
@@ -71,7 +71,7 @@ dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
     dir.write("ex.csv", "Email,Extension\ncy@example.edu,\"Dec 2, 2026\"\n");
     let again = run_for_output(&dir, "class class.zip --exceptions ex.csv", 124);
     assert!(
-        again.contains("4 of them graded before") && summary_rows(&dir).contains("|cy Lee|3.0|"),
+        again.contains(", 4 already graded") && summary_rows(&dir).contains("|cy Lee|3.0|"),
         "{again}"
     );
 }
@@ -130,7 +130,7 @@ fn a_folder_may_mix_all_that_students_hand_in() {
     assert_data_eq!(
         run_for_overview(&dir, "class class --starter starter --html", 124),
         str![[r#"
-warning: not used in class: README.txt, __MACOSX, labs (a copy of the toolkit)
+warning: these files or folders in `class` are ignored: README.txt, __MACOSX, labs (a copy of the grader's own source code)
 class: 5 archives; 7 folders
 
 "#]]
@@ -139,17 +139,17 @@ class: 5 archives; 7 folders
         summary_rows(&dir),
         str![[r#"
 ann||4.0|
-bob||4.0|of all that was handed in, `lab3a-handin.tar.gz` counts
-cy||3.0|combined with the course's starter: way.rs; no module is in notes.rs
-dee||0.0?|of all that was handed in, `dee` counts
-eve||0.0?|`eve.rar` is no zip or tar.gz file; hand in one of those
-fay||4.0|the untouched starter in `./handout` is not graded
-gus||4.0|combined with the course's starter: lib.rs
-hal||0.0?|`lab3.zip` is no zip or tar.gz file; hand in one of those
-ida||3.0|combined with the course's starter: way.rs
-jo||4.0|combined with the course's starter: src/lib.rs
-lab_3_1001_raft||0.0?|`lab_3_1001_raft.zip` is no zip or tar.gz file; hand in one of those
-lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in one of those
+bob||4.0|`lab3a-handin.tar.gz` was chosen for grading from the uploaded files
+cy||3.0|these uploaded files were combined with the course's starter code: way.rs; these files were not used, because they are not modules of the crate: notes.rs
+dee||0.0?|`dee` was chosen for grading from the uploaded files
+eve||0.0?|`eve.rar` is not a zip or tar.gz archive; pack the files as a zip or tar.gz archive
+fay||4.0|the folder `./handout` is not graded, because it contains only the unmodified starter code
+gus||4.0|these uploaded files were combined with the course's starter code: lib.rs
+hal||0.0?|`lab3.zip` is not a zip or tar.gz archive; pack the files as a zip or tar.gz archive
+ida||3.0|these uploaded files were combined with the course's starter code: way.rs
+jo||4.0|these uploaded files were combined with the course's starter code: src/lib.rs
+lab_3_1001_raft||0.0?|`lab_3_1001_raft.zip` is not a zip or tar.gz archive; pack the files as a zip or tar.gz archive
+lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is not a zip or tar.gz archive; pack the files as a zip or tar.gz archive
 
 "#]]
     );
@@ -157,7 +157,11 @@ lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in on
         run_for_output(&dir, &format!("run -S {submission}"), code);
     }
     let refused = run_for_output(&dir, "run -S class/eve.rar", 2);
-    assert_eq!(refused, "error: `eve.rar` is no zip or tar.gz file; hand in one of those\n");
+    assert_eq!(
+        refused,
+        "error: `eve.rar` is not a zip or tar.gz archive; pack the files as a zip or tar.gz \
+         archive\n"
+    );
 }
 
 #[test]
@@ -207,12 +211,12 @@ fn a_download_that_would_give_everybody_nothing_is_refused() {
     assert_data_eq!(
         refusals,
         str![[r#"
-error: nobody in class has a submission (no submission in class/ann: it has no code in Rust, Go, Python or Java); name the platform's download as it came, or add --accept-missing to give everybody 0 points
-error: one.zip is a submission itself; name the folder that holds the class, or use `grader run -S`
-error: cut.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
-error: cannot read export/submission_metadata.yml: line 2: expected a date and a time: `2026-03-01 23:59`, or with a time zone `2026-03-01T23:59-05:00`; export the submissions again
-error: hardly any of those who handed in to other are in list.csv; name a list with their ids, logins or addresses, or a column `path`, or add --accept-missing
-error: --export moodle needs to know Moodle's participants: download the assignment's grading worksheet, in English, and name that file with `grader class --list`
+error: no student has a submission in `class` (no submission in `class/ann`: the folder contains no Rust, Go, Python or Java code). Pass the download from your course platform, unchanged. To give every student 0 points instead, add `--accept-missing`
+error: `one.zip` is a single submission, not a whole class. Pass the folder that contains all students' uploads, or test this one submission with `grader run -S`
+error: the download `cut.zip` cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
+error: cannot read `export/submission_metadata.yml`: line 2: expected a date and time such as `2026-03-01 23:59`, or `2026-03-01T23:59-05:00` with a time zone. Export the submissions from Gradescope again
+error: very few of the uploads in `other` match a student in the list `list.csv`. Use a student list that contains the students' IDs, logins or email addresses, or add a column `path` to the list. To grade the class anyway, add `--accept-missing`
+error: --export moodle needs Moodle's grading worksheet as the class list. Set Moodle's language to English, download the assignment's grading worksheet, and pass the file to `grader class --list`
 
 "#]]
     );

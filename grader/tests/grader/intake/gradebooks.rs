@@ -84,45 +84,45 @@ fn from_canvas_back_to_canvas() {
     assert_data_eq!(
         run_for_overview(&dir, "class class.zip --list gradebook.csv", 124),
         str![[r#"
-warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy); if they enrolled later, download the list again
+warning: these students have an upload, but are not in the list `gradebook.csv`: 599 (goneguy). Their uploads are graded anyway. If the students enrolled recently, download the list again
 class.zip: a download from Canvas, with 3 uploads
-gradebook.csv: 5 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
-due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+gradebook.csv: 5 students, matched to uploads by `ID`; columns that are only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
+the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-502|Müller, Jo|2.7?|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; combined with the course's starter: lib.rs
-503|=cmd()|0.0|nothing was handed in
+502|Müller, Jo|2.7?|Canvas marks the upload as late but reports no time. The upload is treated as submitted 1 day late, so the late penalty is 10 %; 2 attempts were found, and the latest is graded; these uploaded files were combined with the course's starter code: lib.rs
+503|=cmd()|0.0|nothing was submitted
 501|Lee, Ann|4.0|
-504|Excused|0.0|nothing was handed in
-505|By mail|0.0|nothing was handed in
-599|goneguy|0.0?|no submission in class-grades/submissions/599/files: it has no code in Rust, Go, Python or Java
+504|Excused|0.0|nothing was submitted
+505|By mail|0.0|nothing was submitted
+599|goneguy|0.0?|no submission in `class-grades/submissions/599/files`: the folder contains no Rust, Go, Python or Java code
 
 "#]]
     );
     assert_data_eq!(
         run_for_output(&dir, "report class-grades --export canvas", 2),
         str![[r#"
-error: --export canvas needs to know which assignment gets the grades; the gradebook has `Lab 1 (71)`, `Lab 2 (72)`; name one with --assignment, by its title or its id
+error: --export canvas needs to know which assignment gets the grades. The gradebook contains `Lab 1 (71)`, `Lab 2 (72)`. Pass the assignment's title or ID with --assignment
 
 "#]]
     );
     assert_data_eq!(
         run_for_output(&dir, "report class-grades --export canvas --assignment 72", 124),
         str![[r#"
-warning: left out of canvas.csv: 502 (under review), 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (no submission, but an upload has no student yet), 599 (not on the platform's list)
-1 grade to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
-feedback for 1 student in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
+warning: these students are left out of canvas.csv: 502 (under review), 503 (has no submission, but may own an upload that is not matched to a student yet), 504 (marked as `EX` on the platform), 505 (has no submission, but may own an upload that is not matched to a student yet), 599 (not on the platform's class list)
+wrote 1 grade to the column `Lab 2 (72)` of `class-grades/canvas.csv`, scaled from a maximum of 4 points to the platform's maximum of 20. Import this file into Canvas
+wrote feedback for 1 student to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
 
 "#]]
     );
     assert_eq!(read_canvas_export(&dir).1.len(), 1);
     // `grader` remembers the class list and the assignment from the earlier calls.
     let asked = run_for_output(&dir, "class class.zip --answer all=accept", 0);
-    assert!(asked.contains("3 grades to import"), "{asked}");
+    assert!(asked.contains("wrote 3 grades to the column"), "{asked}");
     let grades = ["501", "502", "503"].map(str::to_owned).into_iter().zip([20.0, 13.5, 0.0]);
     assert_eq!(read_canvas_export(&dir), ("Lab 2 (72)".to_owned(), grades.collect()));
     assert_data_eq!(
@@ -137,7 +137,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 "#]]
     );
     let refused = run_for_output(&dir, "report class-grades --export canvas --assignment Lab", 2);
-    assert!(refused.contains("which has `Lab 1 (71)`, `Lab 2 (72)`"), "{refused}");
+    assert!(refused.contains("The assignments are `Lab 1 (71)`, `Lab 2 (72)`"), "{refused}");
 }
 
 #[test]
@@ -167,20 +167,20 @@ fn from_moodle_back_to_moodle() {
     assert_data_eq!(
         run_for_overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
-warning: some versions of Moodle do not import a grade of 0; afterwards, check 14 (Dee Fox)
+warning: some versions of Moodle do not import a grade of 0. After the import, check the grades of these students: 14 (Dee Fox)
 class: a download from Moodle, with 2 uploads
-sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
-due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+sheet.csv: 4 students, matched to uploads by `Identifier`, then by group; times are read from `Last modified (submission)`; columns that are only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
+the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-11|Ann Lee|3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:10 EST, due 2026-12-01 23:59 EST)
-12|Bob Oh|3.0|handed in by the group 14 (Team A)
-13|Cy Wu|3.0|handed in by the group 14 (Team A)
-14|Dee Fox|0.0|nothing was handed in
+11|Ann Lee|3.6|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 00:10 EST, due 2026-12-01 23:59 EST)
+12|Bob Oh|3.0|submitted as a group under the name 14 (Team A)
+13|Cy Wu|3.0|submitted as a group under the name 14 (Team A)
+14|Dee Fox|0.0|nothing was submitted
 
 "#]]
     );
@@ -192,7 +192,10 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     // rejects grades above its maximum.
     dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");
     let capped = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 0);
-    assert!(capped.contains("11 gets 100 points, since Moodle takes no more"), "{capped}");
+    assert!(
+        capped.contains("the grade of 11 is capped at 100 points, because Moodle does not accept"),
+        "{capped}"
+    );
     assert_eq!(read_moodle_export(&dir, 100.0).get(&11), Some(&100.0));
 }
 
@@ -234,7 +237,9 @@ fn an_export_replaces_only_its_own_grades() {
     write_gradebook(&dir, ["4.00", "3.00", "3.50"]);
     write_files(&dir, &[package_files("class/bob/", "good")]);
     let asked = run_for_output(&dir, command, 124);
-    assert!(asked.contains("has 3.50, which is not what was exported last: does 3"), "{asked}");
+    let question =
+        "the grade 3.50, which did not come from the last export. Should the new grade 3";
+    assert!(asked.replace("\n  ", " ").contains(question), "{asked}");
     assert_eq!(exported(), "501=4 502=4");
     run_for_output(&dir, "report class-grades --export canvas", 124);
     assert_eq!(exported(), "501=4 502=4");
@@ -268,11 +273,14 @@ fn a_slip_that_costs_most_of_the_class_everything_is_one_question() {
     write_files(&dir, &[package_files("class/bob/", "good"), package_files("class/cy/", "good")]);
     write_files(&dir, &["bob", "cy"].map(|name| file(&format!("class/{name}/src/lib.rs"), name)));
     assert_eq!(asks("", "2 of 3 students do not build"), 1);
-    assert!(read(&dir.path("class-grades/reports/bob/student.txt")).contains("provisional"));
+    assert!(
+        read(&dir.path("class-grades/reports/bob/student.txt"))
+            .contains("these points may still change")
+    );
     run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
     assert_eq!(read_canvas_export(&dir).1.len(), 3);
     dir.write("grader.toml", LATE_SETTINGS);
     dir.write("ex.csv", "id,submitted\nann,2027-12-01\nbob,2027-12-01\ncy,2027-12-01\n");
     let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv --no-run"), 124);
-    assert!(output.contains("3 of 3 students are too late for any points"), "{output}");
+    assert!(output.contains("3 of 3 students submitted too late to get any points"), "{output}");
 }

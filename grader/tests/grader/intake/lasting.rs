@@ -59,7 +59,7 @@ fn a_shared_question_is_asked_again_only_about_new_rows() {
     hand_in("cy_LATE_503");
     let third = paste_answer(&dir, &first, "accept", 124);
     assert!(third.contains("1 question for you"), "{third}");
-    assert!(third.contains("  503 (cy): Canvas marks this work as late"), "{third}");
+    assert!(third.contains("  503 (cy): Canvas marks the upload as late"), "{third}");
 }
 
 #[test]
@@ -85,10 +85,10 @@ fn a_leaver_stops_nothing_and_a_typo_still_does() {
 
     write_gradebook(&dir, &["ann", "", "", "dee", "", "fay"].map(|name| (name, "")));
     let text = run_for_output(&dir, &command, 0);
-    assert!(text.contains("without a row: 502 (bob), 503 (cy), 505 (eve)\n"), "{text}");
+    assert!(text.contains("left out of the summary: 502 (bob), 503 (cy), 505 (eve)\n"), "{text}");
     assert_eq!(exported_grades(&dir), "501=3 504=3 506=0");
     dir.write("ex.csv", "id,bonus\nu502,1\nu555,1\n");
-    assert!(run_for_output(&dir, &command, 2).contains("an exception is for `u555`"));
+    assert!(run_for_output(&dir, &command, 2).contains("cannot apply the exception for `u555`"));
     run_for_output(&dir, CANVAS_ARGS, 0);
 
     // When a new student enrols, `grader` asks again about the tutor's unmatched upload, because
@@ -109,7 +109,9 @@ fn a_student_whom_the_list_calls_differently_has_not_left() {
     dir.write("list.csv", "login\nu501\nu502\nbobby\n");
     run_for_output(&dir, "class class --list list.csv", 0);
     write_gradebook(&dir, &["ann", "cy", "Robert"].map(|name| (name, "")));
-    assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("nobody for the upload of bobby"));
+    assert!(
+        run_for_output(&dir, CANVAS_ARGS, 124).contains("The upload of bobby matches no student")
+    );
     assert_eq!(exported_grades(&dir), "501=4 502=4");
 }
 
@@ -124,7 +126,7 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
         run_for_output(&dir, &format!("{CANVAS_ARGS} --exceptions ex.csv {more}"), code)
     };
     for (points, platform_grade) in [(1, ""), (2, ""), (3, ""), (4, "1.00"), (4, "3.00")] {
-        assert!(!call(points, platform_grade, "", 0).contains("lowers"));
+        assert!(!call(points, platform_grade, "", 0).contains("will lower"));
     }
     // The platform has already shown the later exported grade 3, so the older grade 2 must have
     // been entered by hand.
@@ -140,7 +142,7 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
     call(4, "3.00", "", 124);
     call(4, "3.00", "--no-run --answer all=accept", 0);
     let text = call(4, "3.00", "", 0);
-    assert!(text.contains("canvas.csv lowers 1 grade: bob from 4 to 0\n"), "{text}");
+    assert!(text.contains("importing canvas.csv will lower 1 grade: bob from 4 to 0\n"), "{text}");
 }
 
 #[test]
@@ -156,12 +158,12 @@ fn accepting_the_column_replaces_no_grade_unseen() {
     run_for_output(&dir, CANVAS_ARGS, 0);
     hand_in("half");
     write_gradebook(&dir, &[("ann", "3.5"), ("bob", "3.7")]);
-    assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("2 of 2 uploads differ"));
+    assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("2 of 2 uploads have changed"));
     let asked = run_for_output(&dir, &format!("{CANVAS_ARGS} --answer all=accept"), 124);
     paste_answer(&dir, &asked, "keep", 0);
     assert_eq!(exported_grades(&dir), "");
     let text = paste_answer(&dir, &asked, "accept", 0);
-    assert!(text.contains("lowers 2 grades: ann from 3.5 to 3, bob from 3.7 to 3\n"), "{text}");
+    assert!(text.contains("will lower 2 grades: ann from 3.5 to 3, bob from 3.7 to 3\n"), "{text}");
 }
 
 /// Writes a Moodle worksheet and the matching download. Each entry of `students` is a name, a
@@ -196,7 +198,10 @@ fn a_reopened_attempt_is_no_zero() {
         &[("Ann", SUBMITTED_STATUS, 1), ("Bob", SUBMITTED_STATUS, 1), ("Cy", "Reopened", 0)],
         "Cy",
     );
-    assert!(run_for_output(&dir, MOODLE_ARGS, 124).contains("2 (Cy): Moodle has reopened it"));
+    assert!(
+        run_for_output(&dir, MOODLE_ARGS, 124)
+            .contains("2 (Cy): The student's submission was reopened on Moodle")
+    );
     assert_eq!(read_moodle_export(&dir, 4.0), [(0, 4.0), (1, 4.0)].into());
     run_for_output(&dir, &format!("{MOODLE_ARGS} --answer all=accept"), 0);
     write_moodle_class(
@@ -205,7 +210,8 @@ fn a_reopened_attempt_is_no_zero() {
         "Bob Cy",
     );
     let asked = run_for_output(&dir, MOODLE_ARGS, 124);
-    assert!(asked.contains("does the earlier grade stand?"), "{asked}");
+    let question = "Should the points from the earlier download be kept?";
+    assert!(asked.replace("\n  ", " ").contains(question), "{asked}");
     paste_answer(&dir, &asked, "accept", 0);
     assert_eq!(read_moodle_export(&dir, 4.0), [(0, 4.0), (1, 4.0), (2, 0.0)].into());
 }

@@ -6,6 +6,7 @@ use std::fs::{self, File};
 use snapbox::{assert_data_eq, str};
 
 use super::repositories::{add_commits, run_git};
+use super::review::unwrap_lines;
 use super::{LATE_SETTINGS, package_files, run_for_output, summary_rows, write_files};
 use crate::toolkit::dir_with_toolkit;
 use crate::{TestDir, read};
@@ -35,48 +36,48 @@ fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the team, the latest that is not too late for any points counts
-bob||3.0|of 3 uploads of the team, the latest that is not too late for any points counts
+ann||2.7|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); 3 uploads from the team were found, and the latest upload that is early enough to get points is graded
+bob||3.0|3 uploads from the team were found, and the latest upload that is early enough to get points is graded
 
 "#]]
     );
 
     assert!(
         run_for_output(&dir, &format!("{command} --explain ann"), 0)
-            .contains("too late for any points")
+            .contains("too late to get any points")
     );
     assert_data_eq!(
         run_for_output(&dir, "report class-grades --explain ann", 0),
         str![[r#"
 ann: 2.7 of 4 points, graded
-  handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the
-  team, the latest that is not too late for any points counts
+  submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); 3
+  uploads from the team were found, and the latest upload that is early enough to get points is graded
 - upload ann+2026-12-01 10.00+raft
     2026-12-01 10:00 EST, on time; 4 points
-    does not count: later work counts in its place
+    not used for the grade: a later submission is graded instead
 * upload bob+2026-12-02 10.00+raft
-    2026-12-02 10:00 EST, 1 day late; 2.7 points (3 before the penalty)
-    counts: it is the latest work that can get points
+    2026-12-02 10:00 EST, 1 day late; 2.7 points (3 before the late penalty)
+    used for the grade: this is the latest submission that can get points
 - upload ann+2026-12-09 10.00+raft
     2026-12-09 10:00 EST, 8 days late; 0 points
-    does not count: it is too late for any points
+    not used for the grade: this submission is too late to get any points
 
 "#]]
     );
     let page = read(&dir.path("class-grades/index.html"));
-    assert!(page.contains("id=\"hand-ins\"") && page.contains("too late for any points"));
+    assert!(page.contains("id=\"hand-ins\"") && page.contains("too late to get any points"));
     assert!(
         run_for_output(&dir, "report class-grades --explain AL@v.edu", 0)
             .starts_with("bob: 3 of 4")
     );
     assert!(
         run_for_output(&dir, "report class-grades --explain al", 2)
-            .contains("fits both ann and bob")
+            .contains("matches both `ann` and `bob`")
     );
     assert_data_eq!(
         run_for_output(&dir, "report class-grades --explain anne", 2),
         str![[r#"
-error: --explain: there is no submission `anne` in the class (did you mean `ann`?)
+error: `--explain` refers to `anne`, but the class has no student or submission with that name (did you mean `ann`?)
 
 "#]]
     );
@@ -86,8 +87,8 @@ error: --explain: there is no submission `anne` in the class (did you mean `ann`
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||4.0|of 3 uploads of the team, the best counts
-bob||4.0|of 3 uploads of the team, the best counts
+ann||4.0|3 uploads from the team were found, and the best is graded
+bob||4.0|3 uploads from the team were found, and the best is graded
 
 "#]]
     );
@@ -108,15 +109,16 @@ fn the_named_branch_counts_and_so_does_a_commit_of_the_staff() {
         run_git(&dir, student, "checkout -q -", "01T09:00");
     }
     dir.write("grader.toml", LATE_SETTINGS);
-    assert!(run_for_output(&dir, "class class", 124).contains("set `branch` in [class]"));
+    let asked = unwrap_lines(&run_for_output(&dir, "class class", 124));
+    assert!(asked.contains("set `branch` in the `[class]` table"), "{asked}");
     let policy = "[class]\nbranch = 'lab3'\nstaff = ['ta@example.edu']\n";
     dir.write("grader.toml", &format!("{LATE_SETTINGS}{policy}"));
     run_for_output(&dir, "class class", 0);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||4.0|commit f69e6c0f24; of the branch lab3
-bob||4.0|commit c3b0e08a52; of the branch lab3
+ann||4.0|commit f69e6c0f24; the graded commit is from the branch `lab3`
+bob||4.0|commit c3b0e08a52; the graded commit is from the branch `lab3`
 
 "#]]
     );
@@ -163,9 +165,12 @@ fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
     };
     dir.write("grader.toml", LATE_SETTINGS);
     worksheet("2026-12-02 10:00", "");
-    let asked = run_for_output(&dir, "class class --list list.csv", 124);
+    let asked = unwrap_lines(&run_for_output(&dir, "class class --list list.csv", 124));
     assert!(asked.contains("2 questions for you"), "{asked}");
-    assert!(asked.contains("which is the latest") && asked.contains("of 2 students"), "{asked}");
+    assert!(
+        asked.contains("which upload is the latest") && asked.contains("of 2 students"),
+        "{asked}"
+    );
     run_for_output(&dir, "class class --list list.csv --answer all=accept", 0);
 
     // Cy adds `report.pdf` to the upload. The new file explains one change of the submission time,
@@ -175,7 +180,10 @@ fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
     run_for_output(&dir, "class class --list list.csv", 0);
     assert_eq!(row_points(&dir), ["4.0", "4.0", "2.7", "2.7"]);
     worksheet("2026-12-02 12:00", " - 1 day late");
-    assert!(run_for_output(&dir, "class class --list list.csv", 124).contains("a later time"));
+    assert!(
+        run_for_output(&dir, "class class --list list.csv", 124)
+            .contains("a later submission time")
+    );
 }
 
 /// Returns the points of each row of the class summary.
@@ -203,8 +211,8 @@ fn grace_days_last_for_a_term_and_no_later_grade_changes_in_silence() {
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||3.6|handed in 2 days late, which uses 1 grace day, and the rest takes off 10 % (at 2026-12-03 10:00 EST, due 2026-12-01 23:59 EST)
-bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST)
+ann||3.6|submitted 2 days late, which uses 1 grace day, and the penalty for the remaining late days is 10 % (submitted 2026-12-03 10:00 EST, due 2026-12-01 23:59 EST)
+bob||4.0|submitted 1 day late, which uses 1 grace day (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST)
 
 "#]]
     );
@@ -222,7 +230,7 @@ bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, 
 
     dir.write("ex1.csv", "id,submitted,due\nann,2026-12-03 10:00,+2 days\n");
     run_for_output(&dir, first, 0);
-    assert!(run_for_output(&dir, second, 124).contains("had used 2 grace days when it was graded"));
+    assert!(run_for_output(&dir, second, 124).contains("had used 2 grace days in earlier labs"));
     run_for_output(&dir, &format!("{second} --answer all=accept"), 0);
     assert!(summary_rows(&dir).starts_with("ann||4.0|"));
     assert_eq!(days(), ["2 used, 1 left", "1 used, 2 left"]);
@@ -230,8 +238,8 @@ bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, 
     assert_data_eq!(
         run_for_output(&dir, &format!("{second} --earlier lab0-grades"), 2),
         str![[r#"
-error: --earlier: the class summary lab0-grades/summary.json cannot be read: No such file or directory (os error 2); name the grades folders of the term's earlier labs
-due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+error: cannot use a folder that was passed with `--earlier`: the class summary `lab0-grades/summary.json` cannot be read: No such file or directory (os error 2). Pass the grades folders of this semester's earlier labs
+the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
@@ -273,7 +281,7 @@ fn a_call_that_finds_the_folder_locked_writes_nothing() {
     assert_data_eq!(
         run_for_output(&dir, "class class --no-run", 2),
         str![[r#"
-error: another grader is writing to class-grades; wait for it, or choose another --out
+error: another `grader` process is writing to the folder `class-grades`. Wait until that process finishes, or choose a different folder with `--out`
 
 "#]]
     );

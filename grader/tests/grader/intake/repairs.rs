@@ -42,17 +42,17 @@ fn a_repair_counts_until_the_student_hands_in_again_or_it_is_deleted() {
         run_for_output(&dir, "class class.zip --repair 501,503", 0),
         str![[r#"
 class.zip: a download from Canvas, with 4 uploads
-the work of 501 was copied to class-grades/repairs/501
-the work of 503 was copied to class-grades/repairs/503
-Edit the files there, and run this command again without --repair.
-To withdraw a repair, delete its folder.
+copied submission `501` to `class-grades/repairs/501`
+copied submission `503` to `class-grades/repairs/503`
+Edit the files in the repair folder, then run this command again without `--repair`.
+To undo a repair, delete its folder.
 
 "#]]
     );
     overwrite_lib(&dir, "repairs/501", "half");
     assert!(
         run_for_output(&dir, "class class.zip", 124)
-            .contains("503 does not count: no file was changed")
+            .contains("503` is not graded, because none of the repair's files has been edited")
     );
     assert!(dir.path("class-grades/repairs/503/cy_503_9003_lab.7z").is_file());
     write_files(&dir, &[package_files("class-grades/repairs/503/lab/", "good")]);
@@ -60,15 +60,15 @@ To withdraw a repair, delete its folder.
     write_download(&dir, &uploads);
     assert!(
         run_for_output(&dir, "class class.zip --repair 501", 0)
-            .contains("501 has a repair already")
+            .contains("`501` already has a repair")
     );
     run_for_output(&dir, "class class.zip", 0);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-501|ann|3.0|repaired by the course: src/lib.rs
+501|ann|3.0|the course staff repaired these files: src/lib.rs
 502|bob|0.0|
-503|cy|4.0|repaired by the course: lab/Cargo.toml, lab/src/lib.rs
+503|cy|4.0|the course staff repaired these files: lab/Cargo.toml, lab/src/lib.rs
 504|dee|3.0|
 
 "#]]
@@ -77,14 +77,21 @@ To withdraw a repair, delete its folder.
     assert_eq!(summary["submissions"][0]["handed_in"]["repaired"][0], "src/lib.rs");
     assert!(read(&dir.path("class-grades/summary.csv")).contains(",reason,repaired\n"));
     let report = read(&dir.path("class-grades/reports/501/student.txt"));
-    assert!(report.contains("\nrepaired by the course: src/lib.rs\n"), "{report}");
+    assert!(report.contains("\nthe course staff repaired these files: src/lib.rs\n"), "{report}");
 
     uploads[0] = zipped_package("ann_501_9006_lab.zip", "good");
     write_download(&dir, &uploads);
     fs::remove_dir_all(dir.path("class-grades/repairs/503")).expect("removed");
     let asked = run_for_output(&dir, "class class.zip", 124);
-    assert!(asked.contains("repairs/503 is gone, so that repair is withdrawn"), "{asked}");
-    assert!(asked.contains("2 questions") && asked.contains("(it had 3 of 4 points)"), "{asked}");
+    assert!(
+        asked.contains("repairs/503` no longer exists, so that repair is no longer used"),
+        "{asked}"
+    );
+    assert!(
+        asked.contains("2 questions")
+            && asked.contains("(the repaired copy earned 3 of 4 points in the tests)"),
+        "{asked}"
+    );
     assert!(
         summary_rows(&dir).starts_with("501|ann|4.0?|\n502|bob|0.0|\n503|cy|0.0?|"),
         "{}",
@@ -92,13 +99,12 @@ To withdraw a repair, delete its folder.
     );
     assert!(
         run_for_output(&dir, "class class.zip --repair 501", 2)
-            .contains("a repair of earlier work")
+            .contains("your repair of an earlier submission")
     );
     paste_answer(&dir, &asked, "repair", 124);
-    assert!(
-        summary_rows(&dir)
-            .starts_with("501|ann|3.0|an earlier upload counts, repaired by the course")
-    );
+    assert!(summary_rows(&dir).starts_with(
+        "501|ann|3.0|an earlier upload is graded; the course staff repaired these files"
+    ));
 }
 
 #[test]
@@ -114,7 +120,7 @@ fn the_repair_of_a_commit_keeps_its_penalty_and_survives_a_push_that_is_too_late
     add_commits(&dir, "ann", &[("09T09:00", "bad")]);
     run_for_output(&dir, "class class", 0);
     assert!(
-        summary_rows(&dir).starts_with("ann||3.6|handed in 1 day late"),
+        summary_rows(&dir).starts_with("ann||3.6|submitted 1 day late"),
         "{}",
         summary_rows(&dir)
     );
@@ -149,15 +155,17 @@ fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
     // With `--no-run`, `grader` detects the edits only when it unpacks the new download into the
     // edited folders.
     let first = run_for_output(&dir, "class class.zip --no-run", 124);
-    assert_eq!(first.matches("that is now a repair").count(), 3, "{first}");
-    assert!(first.contains("the edit of notes.txt in") && first.contains("class-grades/edits/1"));
+    assert_eq!(first.matches("saved the edited files as a repair").count(), 3, "{first}");
+    assert!(
+        first.contains("the changes to notes.txt in") && first.contains("class-grades/edits/1")
+    );
     assert_eq!(read(&dir.path("class-grades/edits/1/notes.txt")), "b");
     run_for_output(&dir, "class class.zip", 124);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-1|Ann|4.0|repaired by the course: src/lib.rs
-2|Bob|4.0|repaired by the course: src/lib.rs
+1|Ann|4.0|the course staff repaired these files: src/lib.rs
+2|Bob|4.0|the course staff repaired these files: src/lib.rs
 3|Cy|3.0?|
 4|Dee|0.0|
 
@@ -168,7 +176,7 @@ fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
     overwrite_lib(&dir, "submissions/1/lab.zip", "half");
     assert!(
         run_for_output(&dir, "class class.zip", 124)
-            .contains("lab.zip does not count, and is kept in")
+            .contains("lab.zip` are not graded. The edited files were saved in")
     );
     assert!(summary_rows(&dir).starts_with("1|Ann|4.0|"));
 }
@@ -186,7 +194,10 @@ fn an_edit_is_found_by_its_time_in_a_folder_without_an_inventory() {
     overwrite_lib(&dir, "submissions/501/lab.zip/lab", "good");
     write_files(&dir, &[file("class-grades/submissions/502/files/lib.rs", lib_source("good"))]);
     let taking = "class class.zip --out later --take-over class-grades";
-    assert!(run_for_output(&dir, taking, 2).contains("may have been edited; run the command for"));
+    assert!(
+        run_for_output(&dir, taking, 2)
+            .contains("may have been edited. First repeat the `grader class` command")
+    );
     run_for_output(&dir, "class class.zip --starter starter", 0);
     assert_eq!(summary_rows(&dir).matches("|4.0|").count(), 2, "{}", summary_rows(&dir));
     assert!(!dir.path("class-grades/edits").exists());
@@ -206,7 +217,7 @@ fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
     write_files(&dir, &[file("shard/repairs/bob/src/lib.rs", lib_source("good"))]);
     run_for_output(&dir, shard, 0);
     let merge = "class class --list list.csv --merge shard";
-    assert!(run_for_output(&dir, merge, 0).contains("3 of them graded before"));
+    assert!(run_for_output(&dir, merge, 0).contains(", 3 already graded"));
     let points =
         || summary_rows(&dir).lines().filter_map(|row| row.split('|').nth(2)).collect::<String>();
     assert_eq!(points(), "4.04.00.0");
@@ -239,16 +250,19 @@ fn a_regrading_takes_over_answers_repairs_and_exports() {
     dir.write("list.csv", &list("3"));
     overwrite_lib(&dir, "repairs/ann", "good");
     let refused = run_for_output(&dir, &format!("{command} --count 2"), 2);
-    assert!(refused.contains("add --take-over class-grades"), "{refused}");
+    assert!(refused.contains("add `--take-over class-grades`"), "{refused}");
     run_for_output(&dir, &format!("{command} --count 2 --out later --take-over class-grades"), 0);
     let export = read(&dir.path("later/canvas.csv"));
     assert!(export.ends_with("ann,A,4\r\nBob,2,bob,A,3\r\nCy,3,cy,A,4\r\n"), "{export:?}");
 
     fs::remove_dir_all(dir.path("class/cy")).expect("removed");
     let asked = run_for_output(&dir, "class class --out last --take-over later --no-run", 124);
-    assert!(asked.contains("1 question") && asked.contains("It had 4 of 4 points"), "{asked}");
+    assert!(
+        asked.contains("1 question") && asked.contains("The student had 4 of 4 points"),
+        "{asked}"
+    );
     assert!(
         run_for_output(&dir, "class class --take-over nowhere", 2)
-            .contains("no class was graded into")
+            .contains("contains no graded class")
     );
 }

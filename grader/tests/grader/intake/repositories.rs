@@ -67,25 +67,24 @@ fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
         run_for_overview(&dir, "class class --list roster.csv", 0),
         str![[r#"
 class: 3 repositories
-roster.csv: 3 students, matched by `github_username`
-due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+roster.csv: 3 students, matched to uploads by `github_username`
+the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-raft-ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit ac5d7be3c2
-raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
-raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; its files have changes that are not committed, and not graded
+raft-ann||3.6|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit ac5d7be3c2
+raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to get any points; the late commit a72b625be3 would not get more points
+raft-cy||2.7|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; the repository has uncommitted changes, which are not graded
 
 "#]]
     );
     assert!(!dir.path("ran").exists());
     assert!(read(&dir.path("class-grades/reports/raft-bob/report.txt")).contains("1 pass"));
     assert!(
-        run_for_output(&dir, "class class --answer all=accept", 0)
-            .contains("3 of them graded before")
+        run_for_output(&dir, "class class --answer all=accept", 0).contains(", 3 already graded")
     );
 
     fs::remove_dir_all(dir.path("class/raft-cy")).expect("removed");
@@ -93,8 +92,8 @@ raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST
     dir.write("ex.csv", "login,due\nann,2026-12-02 12:00\n");
     let command = "class class --list roster.csv --exceptions ex.csv";
     assert!(
-        run_for_output(&dir, command, 124)
-            .contains("rewritten after a late commit was graded: which")
+        super::review::unwrap_lines(&run_for_output(&dir, command, 124))
+            .contains("rewritten after a late commit was graded, and the new commits have earlier")
     );
     run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
     run_for_output(&dir, command, 0);
@@ -102,8 +101,8 @@ raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST
         summary_rows(&dir),
         str![[r#"
 raft-ann||4.0|commit ac5d7be3c2
-raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
-raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit 5221fb0186; its history was rewritten after a late commit was graded, whose time stands
+raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to get any points; the late commit a72b625be3 would not get more points
+raft-cy||2.7|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit 5221fb0186; the Git history was rewritten after a late commit was graded, so the late commit's date is still used
 
 "#]]
     );

@@ -25,13 +25,19 @@ pub(super) fn paste_answer(dir: &TestDir, text: &str, choice: &str, code: i32) -
 /// Extracts the list of questions from the `grader` output `text`. In each answer command, `…`
 /// replaces everything before `--answer`.
 pub(super) fn extract_questions(text: &str) -> String {
-    let lines = text.lines().skip_while(|line| !line.contains(" for you; "));
+    let lines = text.lines().skip_while(|line| !line.contains(" for you. Answer each question"));
     let lines = lines.take_while(|line| !line.contains("submission  "));
     let shorten_line = |shorten_line: &str| match shorten_line.split_once(" --answer ") {
         Some((_, answer)) => format!("      … --answer {answer}\n"),
         None => format!("{shorten_line}\n"),
     };
     lines.map(shorten_line).collect()
+}
+
+/// Joins all lines of `text` with single spaces. Use this to search for a phrase in a question,
+/// because the terminal report wraps long questions.
+pub(super) fn unwrap_lines(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -55,27 +61,28 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     assert_data_eq!(
         extract_questions(&before),
         str![[r#"
-1 question for you; paste one line below each:
+1 question for you. Answer each question by running one of its commands:
 
-  $(bobby): The list has nobody for the upload of $(bobby): whose is it? If the student has enrolled since, download
-  the list again. Any id on the list is an answer, and so are several with commas between them.
-    it belongs to bob (Bob):
+  $(bobby): The upload of $(bobby) matches no student on the class list. Which student does the upload belong to?
+  Answer with any ID from the list, or with several IDs separated by commas. If the student enrolled recently, download
+  the list again.
+    grade the upload for bob (Bob):
       … --answer '5e595823=bob'
-    it belongs to cy (Cy):
+    grade the upload for cy (Cy):
       … --answer '5e595823=cy'
-    it belongs to dee (Dee):
+    grade the upload for dee (Dee):
       … --answer '5e595823=dee'
-    it belongs to nobody on the list:
+    do not assign the upload to any student on the class list:
       … --answer '5e595823=accept'
 
-1 question may fall away when the work is graded, and can wait:
+1 question can wait, because grading may make an answer unnecessary:
 
-  ann/first (Ann), ann/new (Ann): It has 2 packages: which one counts?
+  ann/first (Ann), ann/new (Ann): The upload contains 2 packages. Which one should be graded?
     grade `first`:
       … --answer '00c9aa66=first'
     grade `new`:
       … --answer '00c9aa66=new'
-    keep a row for each:
+    grade each package in its own row of the summary:
       … --answer '00c9aa66=accept'
 
 
@@ -97,10 +104,10 @@ fn answers_settle_rows_and_last_until_the_files_change() {
         summary_rows(&dir),
         str![[r#"
 ann/new|Ann|4.0|
-bob|Bob|3.0|handed in as $(bobby)
-cy|Cy|0.0|nothing was handed in
-dee|Dee|0.0|nothing was handed in
-eve|Eve|0.0|no submission in class/eve: it has no code in Rust, Go, Python or Java
+bob|Bob|3.0|submitted under the name $(bobby)
+cy|Cy|0.0|nothing was submitted
+dee|Dee|0.0|nothing was submitted
+eve|Eve|0.0|no submission in `class/eve`: the folder contains no Rust, Go, Python or Java code
 
 "#]]
     );
@@ -108,13 +115,14 @@ eve|Eve|0.0|no submission in class/eve: it has no code in Rust, Go, Python or Ja
     assert_eq!(read_canvas_export(&dir).1, grades.map(|(id, grade)| (id.to_owned(), grade)).into());
 
     dir.write("class/ann/first/src/lib.rs", &lib_source("half"));
-    assert!(run_for_output(&dir, command, 124).contains("It has 2 packages"));
+    assert!(run_for_output(&dir, command, 124).contains("The upload contains 2 packages"));
     assert!(!read_canvas_export(&dir).1.contains_key("1"));
     assert!(read(&dir.path("class-grades/summary.csv")).contains(",review,"));
     let wrong = ["x", "1234=accept"]
         .map(|answer| run_for_output(&dir, &format!("class class --answer {answer}"), 2));
     assert!(
-        wrong[0].contains("expected QUESTION=CHOICE") && wrong[1].contains("no question `1234`")
+        wrong[0].contains("expected QUESTION=CHOICE")
+            && wrong[1].contains("no question with the ID `1234`")
     );
 }
 
@@ -136,10 +144,10 @@ fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
     let both = format!("class class --answer {ann}=accept --answer {bob}=accept");
     assert!(
         run_for_output(&dir, &format!("{both} --answer 1234=accept"), 2)
-            .contains("no question `1234`")
+            .contains("no question with the ID `1234`")
     );
     let settled = run_for_output(&dir, &both, 0);
-    assert!(settled.contains(&format!("--answer {ann}=accept is not used")), "{settled}");
+    assert!(settled.contains(&format!("`--answer {ann}=accept` is ignored")), "{settled}");
 }
 
 #[test]
@@ -181,34 +189,40 @@ fn the_worksheet_is_a_second_witness() {
     assert_data_eq!(
         extract_questions(&run_for_output(&dir, command, 124)),
         str![[r#"
-4 questions for you; paste one line below each:
+4 questions for you. Answer each question by running one of its commands:
 
-  0 (Ann): Moodle has it as a draft that was not submitted: does it count? If not, give `points` in the exceptions.
-    it counts:
+  0 (Ann): Moodle lists the upload as a draft that the student did not submit. Should the draft be graded? If not, set
+  `points` in the `--exceptions` file.
+    yes, grade the draft:
       … --answer 'eaa0f93e=accept'
 
-  1 (Bob): Moodle's remark `Grace period used` is not understood: does it change anything? An extension can be given as
-  `due` in the exceptions.
-    it changes nothing:
+  1 (Bob): The student's status on Moodle contains the remark `Grace period used`, which `grader` does not understand.
+  Can the remark be ignored? If the remark grants an extension, set `due` in the `--exceptions` file.
+    yes, ignore the remark:
       … --answer '2d7dcf1d=accept'
 
-  2 (Cy): Moodle does not call it late, but it counts as handed in 1 day late, which takes off 10 % (at 2026-12-02
-  10:00 EST, due 2026-12-01 23:59 EST): are `due` and `time-zone` right?
-    the penalty stands:
+  2 (Cy): Moodle does not mark the upload as late, but `grader` treats the upload as late: submitted 1 day late, so the
+  late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST). Is the upload really late? If not,
+  correct `due` or `time-zone` in the `[late]` table of `grader.toml`.
+    yes, keep the late penalty:
       … --answer 'bf1c8715=accept'
 
-  3 (Dee): The worksheet says that work was submitted, and the download has none: can you download it again?
-    nothing was handed in:
+  3 (Dee): The grading worksheet shows that the student submitted work, but the download contains no upload from the
+  student. Should the student get 0 points? If not, download the uploads again.
+    yes, give 0 points because the student submitted nothing:
       … --answer 'e48f85fd=accept'
 
 
 "#]]
     );
     assert_eq!(read_moodle_export(&dir, 4.0), [(4, 4.0)].into());
-    assert!(read(&dir.path("class-grades/reports/0/student.txt")).contains("provisional"));
+    assert!(
+        read(&dir.path("class-grades/reports/0/student.txt"))
+            .contains("these points may still change")
+    );
     dir.write("sheet.csv", &sheet.replace("Participant ", "Participant 7"));
     assert!(
-        run_for_output(&dir, command, 2).contains("download the list of this assignment again")
+        run_for_output(&dir, command, 2).contains("Download this assignment's class list again")
     );
 }
 
@@ -228,22 +242,24 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
     assert_data_eq!(
         extract_questions(&text),
         str![[r#"
-2 questions for you; paste one line below each:
+2 questions for you. Answer each question by running one of its commands:
 
-  ann: Another branch or a tag has other work than is checked out: which counts?
-    grade the branch lab3, of 2026-12-01 11:00 EST (4 of 4 points):
+  ann: The repository has a branch or tag whose work differs from the checked-out branch. Which version should be
+  graded?
+    grade the branch `lab3`, as of 2026-12-01 11:00 EST (4 of 4 points):
       … --answer '34828d71=796e6ad600'
-    keep the branch that is checked out, of 2026-12-01 10:00 EST (0 of 4 points):
+    keep grading the branch that is checked out, as of 2026-12-01 10:00 EST (0 of 4 points):
       … --answer '34828d71=accept'
 
-  cy: The clone lacks the history before the due time: can you run `git fetch --unshallow` in it?
-    the commits that it has count (0 of 4 points after the penalty):
+  cy: The clone is shallow, so commits from before the deadline may be missing. Should only the available commits be
+  graded? If not, run `git fetch --unshallow` in the clone.
+    yes, grade only the commits that the clone contains (0 of 4 points after the late penalty):
       … --answer 'fb771940=accept'
 
 
 "#]]
     );
-    let branch = text.lines().skip_while(|line| !line.contains("grade the branch lab3")).nth(1);
+    let branch = text.lines().skip_while(|line| !line.contains("grade the branch `lab3`")).nth(1);
     let commit = branch.and_then(|line| line.rsplit('=').next()).expect("a line");
     run_git(&dir, "cy", "fetch -q --unshallow", "09T10:00");
     paste_answer(&dir, &text, commit.trim_end_matches('\''), 0);
@@ -270,14 +286,15 @@ fn a_pattern_describes_another_platform() {
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
-bob||3.0|of 2 attempts, the latest that is not too late for any points counts
+ann||3.6|submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); 2 attempts were found, and the latest is graded
+bob||3.0|2 attempts were found, and the latest upload that is early enough to get points is graded
 
 "#]]
     );
     dir.write("grader.toml", &settings("autolab"));
     assert!(
-        run_for_output(&dir, "class class", 2).contains("no name in the download fits Autolab")
+        run_for_output(&dir, "class class", 2)
+            .contains("no file name in the download matches the pattern Autolab")
     );
 }
 
@@ -286,8 +303,9 @@ bob||3.0|of 2 attempts, the latest that is not too late for any points counts
 fn ids_with_questions(dir: &TestDir, args: &str) -> String {
     let text =
         extract_questions(&run_for_output(dir, &format!("class class --no-run {args}"), 124));
-    let first_lines =
-        text.lines().filter(|line| line.starts_with("  ") && !line.starts_with("   "));
+    // Each question is an indented paragraph. Only its first line starts with the IDs.
+    let questions = text.split("\n\n").filter(|paragraph| paragraph.starts_with("  "));
+    let first_lines = questions.filter_map(|question| question.lines().next());
     let ids = first_lines
         .filter_map(|line| line.trim().split_once(": "))
         .map(|parts| parts.0.split(' ').next());
@@ -339,18 +357,20 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
     );
     run_for_output(&dir, "class class", 0);
     assert!(
-        summary_rows(&dir).starts_with("1|A B|2.7|handed in 1 day late"),
+        summary_rows(&dir).starts_with("1|A B|2.7|submitted 1 day late"),
         "{}",
         summary_rows(&dir)
     );
     assert!(
-        summary_rows(&dir).contains("3|A B|3.0|of 2 attempts, the latest that is not"),
+        summary_rows(&dir).contains(
+            "3|A B|3.0|2 attempts were found, and the latest upload that is early enough"
+        ),
         "{}",
         summary_rows(&dir)
     );
     run_for_output(&dir, "class class --exceptions ex.csv", 0);
     assert!(
-        summary_rows(&dir).contains("3|A B|4.0|of 2 attempts, the latest counts"),
+        summary_rows(&dir).contains("3|A B|4.0|2 attempts were found, and the latest is graded"),
         "{}",
         summary_rows(&dir)
     );
@@ -407,7 +427,9 @@ fn a_time_and_the_files_that_it_came_with_change_together() {
         run_for_output(&dir, "class class --list list.csv", code)
     };
     call("half", 10, 0);
-    assert!(call("good", 10, 124).contains("Its files have changed, but its time"));
-    assert!(call("half", 11, 124).contains("The list has a later time for it"));
+    assert!(
+        call("good", 10, 124).contains("The uploaded files have changed, but the submission time")
+    );
+    assert!(call("half", 11, 124).contains("The student list now shows a later submission time"));
     call("good", 11, 0);
 }

@@ -60,9 +60,9 @@ fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     assert_data_eq!(
         run_for_overview(&dir, command, 0),
         str![[r#"
-warning: list.xlsx: not used, since it names no student: line 1
-list.xlsx: 3 students, matched by `NetID`; times from `Submission Time`
-due 2026-12-01 23:59 JST; times without a zone are in Asia/Tokyo, as when the class was first graded
+warning: list.xlsx: ignored line 1, because no student is listed there
+list.xlsx: 3 students, matched to uploads by `NetID`; times are read from `Submission Time`
+the deadline is 2026-12-01 23:59 JST. Times without a time zone are read in the zone Asia/Tokyo (the time zone that was used when the class was first graded)
 
 "#]]
     );
@@ -70,8 +70,8 @@ due 2026-12-01 23:59 JST; times without a zone are in Asia/Tokyo, as when the cl
         summary_rows(&dir),
         str![[r#"
 lab3-ann||3.0|
-lab3-bob||2.25|handed in 1 day late, which takes off 25 % (at 2026-12-02 12:00 JST, due 2026-12-01 23:59 JST)
-cy||0.0|nothing was handed in
+lab3-bob||2.25|submitted 1 day late, so the late penalty is 25 % (submitted 2026-12-02 12:00 JST, due 2026-12-01 23:59 JST)
+cy||0.0|nothing was submitted
 
 "#]]
     );
@@ -98,13 +98,13 @@ cy||0.0|nothing was handed in
     assert_data_eq!(
         refusals.map(|text| with(text, 2)).concat(),
         str![[r#"
-error: cannot read the exceptions in ex.csv: line 2, `due`, "12/2/2026": it may be 2026-12-02 or 2026-02-12; write it that way, or set `date-order` below [late] in grader.toml to "month-first" or "day-first"
-error: cannot read the exceptions in ex.csv: line 3, `due`: "13/12/2026" has day and month in another order than an earlier date or `date-order`; write dates as `2026-03-01`
-error: cannot read the exceptions in ex.csv: the column `Extra days` would not be used; call it one of `submitted`, `due`, `points`, `bonus`, or remove it
-error: cannot read the exceptions in ex.csv: line 2, `points`: expected a number of points, 0 or more, not "85%"
-error: cannot read the exceptions in ex.csv: line 2: expected a number of points, 0 or more; a column `bonus` takes some off
-error: an exception is for `bo`: the class has no such submission; use an id from the summary
-error: cannot read the exceptions in ex.csv: line 3 names `018` again
+error: cannot read the exceptions file `ex.csv`: line 2, `due`, "12/2/2026": the date could mean 2026-12-02 or 2026-02-12. Write the date as YYYY-MM-DD, or set `date-order` to "month-first" or "day-first" in the `[late]` table of `grader.toml`
+error: cannot read the exceptions file `ex.csv`: line 3, `due`: the order of day and month in "13/12/2026" conflicts with an earlier date in the column or with the setting `date-order`. Write dates in the form `2026-03-01`
+error: cannot read the exceptions file `ex.csv`: the column `Extra days` seems meant to change grades, but would be ignored. Rename the column to one of `submitted`, `due`, `points`, `bonus`, or remove it
+error: cannot read the exceptions file `ex.csv`: line 2, `points`: expected a number of points (0 or more), but found "85%"
+error: cannot read the exceptions file `ex.csv`: line 2: the number of points must be 0 or more. To subtract points, put a negative number in the column `bonus`
+error: cannot apply the exception for `bo`: no student or submission in the class has this ID or name. Use an ID from the column `id` of summary.csv
+error: cannot read the exceptions file `ex.csv`: line 3 is a second exception for `018`. Use only one line for each student
 
 "#]]
     );
@@ -112,17 +112,17 @@ error: cannot read the exceptions in ex.csv: line 3 names `018` again
     assert_data_eq!(
         with(accepted, 0),
         str![[r#"
-warning: ex.csv: columns that are not used: `Room`
-warning: an exception gives cy 5 points, more than the 4 that there are
+warning: ex.csv: these columns are ignored: `Room`
+warning: the exception for student `cy` gives 5 points, but the maximum score is 4. Check the columns `points` and `bonus` in the exceptions file
 
 "#]]
     );
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-lab3-ann||3.5|+0.5 by hand
+lab3-ann||3.5|the instructor adjusted the grade by +0.5
 lab3-bob||3.0|
-cy||5.0|nothing was handed in; decided by hand
+cy||5.0|nothing was submitted; the instructor set the grade manually
 
 "#]]
     );
@@ -136,8 +136,8 @@ cy||5.0|nothing was handed in; decided by hand
     assert_data_eq!(
         errors.join("\n"),
         str![[r#"
-error: penalties would be lifted for lab3-bob: nothing says when they handed in; give the column `submitted` again
-error: penalties would be lifted for lab3-bob: there is no [late] in grader.toml; put it back, with `penalty = 0` if late work is free
+error: this command would remove the late penalties of these students: lab3-bob. The submission times of these students are no longer known. Put the column `submitted` back into the student list or the exceptions file
+error: this command would remove the late penalties of these students: lab3-bob. grader.toml no longer sets `due` under [late]. Put the deadline back. If late submissions should lose no points, set `penalty = 0` there
 "#]]
     );
 }
@@ -156,21 +156,21 @@ fn a_line_names_one_student_or_is_refused() {
     };
     for line in ["ann,,Bob Kim", "ann,007,", "bob,8,Ann Lee"] {
         let output = with(&format!("id,sid,name,points\n{line},1\n"), 2);
-        assert!(output.contains("line 2 names two students"), "{output}");
+        assert!(output.contains("line 2 refers to two different students"), "{output}");
     }
     for line in ["ANN,,", ",07,", ",,ann lee"] {
         let output = with(&format!("id,sid,name,points\n{line},1\n"), 2);
-        assert!(output.contains("that fits several"), "{output}");
+        assert!(output.contains("this ID or name matches several students"), "{output}");
     }
     with("id,sid,name,points\n,007,,1\nANN,,Ann Lee,2\nBOB,08,Bobby,3\n", 0);
     assert_data_eq!(
         summary_rows(&dir),
-        str![[r"
-ann|Ann Lee|2.0|decided by hand
-Ann|Lee Ann|1.0|decided by hand
-bob|Bob Kim|3.0|decided by hand
+        str![[r#"
+ann|Ann Lee|2.0|the instructor set the grade manually
+Ann|Lee Ann|1.0|the instructor set the grade manually
+bob|Bob Kim|3.0|the instructor set the grade manually
 
-"]]
+"#]]
     );
     let page = std::fs::read_to_string(dir.path("class-grades/reports/bob/student.html"));
     assert!(page.expect("a page").contains("2.5 points"), "a test shows its share of the suite");
@@ -181,7 +181,11 @@ bob|Bob Kim|3.0|decided by hand
         dir.write("paths.csv", &format!("id,path\n{lines}"));
         run_for_output(&dir, "class class --list paths.csv --out by-paths --no-run", code)
     };
-    assert!(with_paths("ann,bob\nbob,ann\n", 2).contains("line 2 names two students"));
-    assert!(with_paths("bob,bob\ncy,Bob\n", 2).contains("there is only one such submission"));
+    assert!(
+        with_paths("ann,bob\nbob,ann\n", 2).contains(
+            "line 2 has the path `bob`, but that upload belongs to the student in line 3"
+        )
+    );
+    assert!(with_paths("bob,bob\ncy,Bob\n", 2).contains("both paths refer to the same submission"));
     with_paths("ann,ann\nbob,./ann/\n", 0);
 }

@@ -87,7 +87,7 @@ fn a_repository_is_judged_by_all_its_references() {
     dir.write("grader.toml", LATE_SETTINGS);
     let text = run_for_output(&dir, "class class", 124);
     assert_eq!(ids_under_review(&dir), "archive old tag top");
-    assert!(text.contains("4 questions") && text.contains("grade the tag final,"), "{text}");
+    assert!(text.contains("4 questions") && text.contains("grade the tag `final`,"), "{text}");
 }
 
 #[test]
@@ -111,10 +111,14 @@ fn a_lone_document_implies_more_only_on_canvas() {
             &[file(&name(who, ".txt"), "Name: a student"), file(&name(who, "_lab"), content)],
         );
     }
-    assert!(run_for_output(&dir, "class class", 124).contains("only the last attempt"));
+    let asked = super::review::unwrap_lines(&run_for_output(&dir, "class class", 124));
+    assert!(asked.contains("only the student's last attempt"), "{asked}");
     assert_eq!(ids_under_review(&dir), "502");
     assert!(summary_rows(&dir).contains("503|c|4.0|"), "{}", summary_rows(&dir));
-    assert!(run_for_output(&dir, "class other --no-run", 0).contains("Blackboard, with 3 uploads"));
+    assert!(
+        run_for_output(&dir, "class other --no-run", 0)
+            .contains("3 uploads, whose file names follow the pattern of Blackboard")
+    );
 }
 
 #[test]
@@ -130,7 +134,7 @@ fn the_members_of_a_group_make_attempts_of_one_upload() {
     );
     run_for_output(&dir, "class class --list list.csv", 0);
     assert_eq!(
-        summary_rows(&dir).matches("|4.0|of 2 attempts").count(),
+        summary_rows(&dir).matches("|4.0|2 attempts were found").count(),
         2,
         "{}",
         summary_rows(&dir)

@@ -45,8 +45,8 @@ pub(in crate::build) fn unpack_if_compatible(
     if compiler.version().ok().as_deref() != super::rustc_version() {
         return None;
     }
-    let mut activity = Activity::new("unpacking the compiled crates".to_owned());
-    activity.waits("this happens once");
+    let mut activity = Activity::new("unpacking the precompiled Rust libraries".to_owned());
+    activity.waits("this step is needed only once");
     let unpacked = unpack_all(archive, &folder, toolkit);
     let loaded = unpacked.and_then(|built| check_loadable(&rustc, &built, &folder).map(|()| built));
     drop(activity);
@@ -58,7 +58,8 @@ pub(in crate::build) fn unpack_if_compatible(
         }
         Err(error) => {
             terminal::warn(&format!(
-                "the prebuilt crates are not used, so Rust builds them: {error}"
+                "cannot use the precompiled libraries in `grader`: {error}. The libraries will be \
+                 built from source instead"
             ));
             None
         }
@@ -72,8 +73,9 @@ pub fn compiler_switch_hint(compiler: &Compiler) -> Option<String> {
     let wanted = super::rust_version()?;
     (Some(&*compiler.version().ok()?) != super::rustc_version()).then(|| {
         format!(
-            "with Rust {wanted} from rustup, grader compiles only your own code; type \
-             `rustup default {wanted}`, or name that version in your package's rust-toolchain.toml"
+            "the precompiled libraries in `grader` work only with Rust {wanted} from rustup. To \
+             avoid building these libraries, run `rustup default {wanted}`, or set that version in \
+             your package's `rust-toolchain.toml`"
         )
     })
 }
@@ -105,7 +107,9 @@ fn unpack_all(
 /// Checks that `rustc` can load the prebuilt crates. Loading fails if `rustc` is a different build
 /// of the same version, or if the system's C library is too old for the procedural macros.
 fn check_loadable(rustc: &Path, built: &BuildOutputs, folder: &Path) -> Result<()> {
-    let harness = built.find_library(HARNESS, None).context("the suites are not among them")?;
+    let harness = built
+        .find_library(HARNESS, None)
+        .context("the library that contains the test suites is missing")?;
     let scratch = tempfile::tempdir_in(folder)?;
     std::fs::write(scratch.path().join("probe.rs"), "extern crate harness;")?;
     let output = Command::new(rustc)
@@ -116,7 +120,8 @@ fn check_loadable(rustc: &Path, built: &BuildOutputs, folder: &Path) -> Result<(
         .stdin(Stdio::null())
         .output()?;
     let stderr = String::from_utf8_lossy(&output.stderr);
-    let reason = stderr.lines().next().unwrap_or("the compiler cannot read them");
+    let reason =
+        stderr.lines().next().unwrap_or("the Rust compiler cannot load the precompiled libraries");
     ensure!(output.status.success(), "{}", cut(&harmless::line(reason)));
     Ok(())
 }

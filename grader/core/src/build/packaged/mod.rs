@@ -77,8 +77,9 @@ pub fn warn_if_judge_lost() -> bool {
     if is_lost {
         WARN_ONCE.call_once(|| {
             terminal::warn(
-                "this command has lost its judge, as after `strip` or `install -s`; copy it from \
-                 the release archive again with `cp`",
+                "the prebuilt test program is missing from this `grader` executable. `strip` and \
+                 `install -s` remove that program. Copy `grader` from the release archive again \
+                 with `cp`",
             );
         });
     }
@@ -98,7 +99,10 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
         let archive = open_archive().ok()?.filter(|_| sources_match())?;
         let file = unpack_folder(toolkit).join("judge");
         if let Err(error) = unpack_judge(archive, &file).and_then(|()| check_judge_starts(&file)) {
-            terminal::warn(&format!("the prebuilt judge is not used, so Rust builds one: {error}"));
+            terminal::warn(&format!(
+                "cannot use the prebuilt test program in `grader`: {error}. The test program will \
+                 be built from source instead, which needs Rust"
+            ));
             return None;
         }
         Some(file)
@@ -125,7 +129,10 @@ fn open_archive() -> io::Result<Option<ZipArchive<File>>> {
 
 fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()> {
     let name = entry_path(UNPACKED_JUDGE);
-    ensure!(archive.index_for_name(&name).is_some(), "it is for another toolkit");
+    ensure!(
+        archive.index_for_name(&name).is_some(),
+        "the test program was built for a different version of the toolkit"
+    );
     unpack_entry(&mut archive, &name, file)
 }
 
@@ -156,6 +163,10 @@ fn checksum(file: &Path) -> io::Result<u32> {
 fn check_judge_starts(judge: &Path) -> anyhow::Result<()> {
     let output = Command::new(judge).args(["list", "--help"]).env_clear().output()?;
     let stderr = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{}", stderr.lines().next().unwrap_or("it does not start"));
+    ensure!(
+        output.status.success(),
+        "{}",
+        stderr.lines().next().unwrap_or("the test program does not start on this machine")
+    );
     Ok(())
 }

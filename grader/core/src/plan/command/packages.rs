@@ -28,7 +28,8 @@ const NON_LINUX_SUFFIXES: [&str; 2] = [".pyd", "darwin.so"];
 const BUILT_IN_MODULES: &str = "array atexit binascii builtins cmath errno faulthandler fcntl gc \
     grp itertools marshal math posix pwd select sys time unicodedata zlib";
 
-const COPY_PACKAGE_HINT: &str = "put a copy beside your sources with `pip install --target . NAME`";
+const COPY_PACKAGE_HINT: &str =
+    "copy each package next to your source files with `pip install --target . NAME`";
 
 impl ServerSpec {
     /// Adds to `files` the packages that the submission imports from a virtual environment in its
@@ -75,7 +76,8 @@ impl ServerSpec {
         }
         let (names, venv_name) = (format_names(&added)?, environment.name().display());
         Some(harmless::line(&format!(
-            "taken from `{venv_name}`: {names}; unless you hand in that folder, {COPY_PACKAGE_HINT}"
+            "your code uses these Python packages from the virtual environment `{venv_name}`: \
+             {names}. If you do not submit the folder `{venv_name}`, {COPY_PACKAGE_HINT}"
         )))
     }
 
@@ -97,7 +99,8 @@ impl ServerSpec {
             installed.flat_map(walk::entries).map(|entry| module_name(&entry)).collect();
         names.retain(|name| installed.contains(name));
         Some(format!(
-            "installed on this machine, but perhaps not on another: {}; {COPY_PACKAGE_HINT}",
+            "your code imports Python packages that are installed on this machine, but may be \
+             missing on the grading machine: {}. Before you submit, {COPY_PACKAGE_HINT}",
             format_names(&names)?
         ))
     }

@@ -71,7 +71,9 @@ pub(crate) fn resolve_command_in(
     sandbox: &Sandbox,
 ) -> anyhow::Result<ResolvedCommand> {
     let mut words = split_command(text, is_from_submission)?;
-    let first = words.first().context("expected a command, as in 'python3 raft.py'")?;
+    let first = words
+        .first()
+        .context("the command is empty. Specify a command, such as `python3 raft.py`")?;
     let interpreter = python_shebang_words(first, folder)?;
     let is_from_submission = is_from_submission || !interpreter.is_empty();
     words.splice(..0, interpreter);
@@ -100,12 +102,12 @@ pub(crate) fn resolve_command_in(
     let is_shim = |file: &Path| file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER));
     programs.sort_by_key(|(index, file)| (is_shim(file), may_be_python2(*index)));
     let (_, first) =
-        programs.first().with_context(|| format!("there is no program `{program_name}`"))?;
+        programs.first().with_context(|| format!("cannot find the program `{program_name}`"))?;
     let can_start = |(_, path): &&(usize, PathBuf)| !sandbox.has_ids() || sandbox.is_open(path);
     let (index, program) = programs.iter().find(can_start).cloned().with_context(|| {
         format!(
-            "the sandbox runs servers as another user, who cannot read {}; give others the right \
-             to read it, or use --sandbox off",
+            "the sandbox runs servers as a different user, and that user cannot read `{}`. Make \
+             this program and its parent folders readable for all users, or pass `--sandbox off`",
             first.display()
         )
     })?;
@@ -141,10 +143,17 @@ pub(crate) fn resolve_command_in(
 /// assignment.
 pub fn split_command(text: &str, is_from_submission: bool) -> anyhow::Result<Vec<String>> {
     let linux_text = if is_from_submission { with_forward_slashes(text) } else { text.to_owned() };
-    let mut words = shlex::split(&linux_text)
-        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    let mut words = shlex::split(&linux_text).with_context(|| {
+        format!(
+            "the command {text:?} contains a quotation mark that is not closed. Add the closing \
+             quotation mark"
+        )
+    })?;
     if let Some(first) = words.first().filter(|word| word.contains('=') && !word.contains('/')) {
-        bail!("no shell reads the command, so `{first}` sets no variable; write `env` before it");
+        bail!(
+            "the command does not run in a shell, so `{first}` does not set an environment \
+             variable. Start the command with `env {first}` instead"
+        );
     }
     for index in 1..words.len() {
         if is_from_submission && CLASS_PATH_OPTIONS.contains(&&*words[index - 1]) {
@@ -195,8 +204,8 @@ fn python_shebang_words(program: &str, folder: &Path) -> anyhow::Result<Vec<Stri
         return Ok(words.into_iter().map(str::to_owned).collect());
     } else if line.ends_with('\r') {
         bail!(
-            "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it \
-             with LF line ends"
+            "the script `{program}` has Windows line endings (CRLF), so Linux cannot find the \
+             program in its `#!` line. Save the script with LF line endings"
         );
     }
     Ok(Vec::new())

@@ -100,7 +100,8 @@ impl ProgressView {
         match (event, bars) {
             (Event::RunStarted { job, seed }, Some(bars)) => {
                 let has_keys = listener.as_ref().is_some_and(StatusListener::has_keys);
-                let hint = if has_keys { "press a key to see all workers; latest: " } else { "" };
+                let hint =
+                    if has_keys { "press a key to list active runs; last started: " } else { "" };
                 let run = format!("{hint}{}, run {}", status.test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
@@ -195,5 +196,8 @@ fn overrun_line(overrun: &Overrun) -> String {
     let label = styled(FAIL_STYLE, "FAIL");
     let Overrun { name, iteration, time_s, limit_s } = overrun;
     let number = iteration + 1;
-    format!("{label} {name}, iteration {number}: has taken {time_s:.3} s, the limit is {limit_s} s")
+    format!(
+        "{label} {name}, iteration {number}: the tests have taken {time_s:.3} s in total, but the \
+         limit is {limit_s} s"
+    )
 }

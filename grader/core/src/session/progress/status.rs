@@ -65,7 +65,7 @@ impl SessionStatus {
         running.sort_by_key(|(_, (since, _))| *since);
         let lines = running.into_iter().map(|((test, iteration), (since, seed))| {
             let (id, number) = (&self.test_ids[test], iteration + 1);
-            format!("\n  {id}, run {number}, seed {seed}: for {}", age(since))
+            format!("\n  {id}, run {number}, seed {seed}: running for {}", age(since))
         });
         std::iter::once(head).chain(lines).collect()
     }

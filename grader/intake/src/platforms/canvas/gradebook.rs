@@ -16,12 +16,14 @@ pub(crate) fn is_gradebook(list: &List) -> bool {
 }
 
 pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
-    let mut list = class.list.as_ref().filter(|l| is_gradebook(l)).map(padded).ok_or_else(|| {
-        Error::input(
-            "--export canvas needs to know Canvas's students: export its gradebook, and name that \
-             file with `grader class --list`; for repositories, add a column `github` to it",
-        )
-    })?;
+    let mut list =
+        class.list.as_ref().filter(|l| is_gradebook(l)).map(padded).ok_or_else(|| {
+            Error::input(
+                "--export canvas needs the Canvas gradebook as the class list. Export the \
+                 gradebook from Canvas, and pass the file to `grader class --list`. If you grade \
+                 repositories, add a column `github` with the students' GitHub names",
+            )
+        })?;
     // Join the first and last name into one column. Some Canvas installations export them
     // separately but cannot import that format.
     if let (Some(last), Some(first)) =
@@ -36,8 +38,9 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let heading = list.headings[index].clone();
     let maximum = parse_max_points(&list.points_possible[index]).ok_or_else(|| {
         Error::input(format!(
-            "--export canvas: the gradebook's line \"Points Possible\" has no maximum for \
-             `{heading}`; give the assignment its points, and export the gradebook again"
+            "--export canvas: the gradebook's line \"Points Possible\" has no maximum for the \
+             assignment `{heading}`. Set the assignment's points in Canvas, and export the \
+             gradebook again"
         ))
     })?;
     let has = |heading| column_index(&list, heading).is_some();
@@ -93,16 +96,16 @@ fn assignment_column(list: &List, wanted: Option<&str>) -> Result<usize> {
         columns.iter().map(|index| format!("`{}`", list.headings[*index])).collect();
     let names = remarks::listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
     Err(Error::input(match (wanted, names) {
-        (_, None) => "--export canvas: the gradebook has no assignment; publish it in Canvas, and \
-                      export the gradebook again"
+        (_, None) => "--export canvas: the gradebook contains no assignment. Publish the \
+                      assignment in Canvas, and export the gradebook again"
             .to_owned(),
         (Some(wanted), Some(names)) => format!(
-            "--assignment: `{wanted}` is not one assignment of the gradebook, which has {names}; \
-             name one by its title or its id"
+            "--assignment: `{wanted}` does not match exactly one assignment in the gradebook. The \
+             assignments are {names}. Specify an assignment by its title or ID"
         ),
         (None, Some(names)) => format!(
-            "--export canvas needs to know which assignment gets the grades; the gradebook has \
-             {names}; name one with --assignment, by its title or its id"
+            "--export canvas needs to know which assignment gets the grades. The gradebook \
+             contains {names}. Pass the assignment's title or ID with --assignment"
         ),
     }))
 }

@@ -80,15 +80,17 @@ fn can_open_as_feedback(part: &Part) -> bool {
 /// that file, Canvas ignores the feedback and lists it as ignored.
 fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'static str> {
     let (origin, file) = recipients.upload.ok_or(if recipients.is_from_platform {
-        "Canvas needs an uploaded file; if there is one, run `grader class` again"
+        "Canvas attaches feedback only to an uploaded file. If the student has uploaded a file, \
+         run `grader class` again"
     } else {
-        "Canvas takes it only for a file in its download"
+        "Canvas accepts feedback files only for submissions that came from a Canvas download"
     })?;
     match origin.owner_id.parse::<u64>() {
         Ok(owner) if recipients.student_ids.contains(&owner) => {
             Ok(format!("student_{owner}_{file}_"))
         }
-        Ok(_) => Err("Canvas would give it to the account that handed in"),
+        Ok(_) => Err("the upload was made from another Canvas account, and Canvas would send the \
+                      feedback to that account"),
         // With anonymous grading, the owner's ID is not a number but looks like `anon_xY3z1`.
         Err(_) => Ok(format!("{}_{file}_", origin.owner_id)),
     }

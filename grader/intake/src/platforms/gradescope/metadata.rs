@@ -45,7 +45,7 @@ struct NestingLevel {
 
 /// Reads the metadata `file`, and returns the submissions keyed by folder name.
 pub(crate) fn read(file: &Path) -> Result<BTreeMap<String, ExportEntry>> {
-    ensure!(file.is_file(), "it is not a regular file");
+    ensure!(file.is_file(), "the metadata file is not a regular file");
     let mut failure = None;
     let lines = BufReader::new(File::open(file)?).split(b'\n');
     let text = lines.map_while(|line| line.map_err(|error| failure = Some(error)).ok());

@@ -38,7 +38,7 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
         metadata.extend(metadata::read(file).map_err(|error| {
             let reason = harmless::line(&format!("{error:#}"));
             Error::input(format!(
-                "cannot read {}: {reason}; export the submissions again",
+                "cannot read `{}`: {reason}. Export the submissions from Gradescope again",
                 file.display()
             ))
         })?);
@@ -59,7 +59,7 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
     for (folder, submission) in metadata {
         let index = indices.get(Path::new(&folder)).copied().unwrap_or_else(|| {
             let name = harmless::line(&folder);
-            let problem = format!("the export has no folder {name}");
+            let problem = format!("the folder `{name}` is missing from the Gradescope export");
             let refusal = Some(Refusal::new(&stored_keys::missing_folder(&name), &problem, ""));
             uploads
                 .push(Upload { rejection_reason: refusal, ..Upload::new(folder.clone().into()) });
@@ -78,8 +78,9 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
         (*platform, *time) = (Some(PLATFORM.id), submission.time);
         if let Some(attempts @ 2..) = attempts {
             let is_latest = submission.history.iter().all(|other| Some(*other) <= *time);
-            let which = if is_latest { "latest" } else { "one marked active on Gradescope" };
-            notes.push(format!("of {attempts} attempts, the {which} counts"));
+            let which =
+                if is_latest { "latest" } else { "attempt that is marked as active on Gradescope" };
+            notes.push(format!("{attempts} attempts were uploaded, and the {which} is graded"));
         }
     }
     uploads.retain(|upload| !superseded.contains(&upload.name));

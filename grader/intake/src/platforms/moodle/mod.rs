@@ -67,7 +67,10 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
     let number = match recipients.upload {
         Some((_, number)) => number,
         None if recipients.has_groups => {
-            return Err("with groups, Moodle takes it only for an upload in its download");
+            return Err(
+                "in a group assignment, Moodle accepts feedback files only for submissions that \
+                 came from a Moodle download",
+            );
         }
         None => recipients.student_ids[0],
     };

@@ -20,8 +20,9 @@ pub(crate) fn is_worksheet(list: &List) -> bool {
 pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let list = class.list.as_ref().filter(|l| is_worksheet(l)).map(padded).ok_or_else(|| {
         Error::input(
-            "--export moodle needs to know Moodle's participants: download the assignment's \
-             grading worksheet, in English, and name that file with `grader class --list`",
+            "--export moodle needs Moodle's grading worksheet as the class list. Set Moodle's \
+             language to English, download the assignment's grading worksheet, and pass the file \
+             to `grader class --list`",
         )
     })?;
     let column = column_index(&list, "Maximum grade");
@@ -29,8 +30,9 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let maximum = maxima.next().flatten().filter(|first| maxima.all(|other| other == Some(*first)));
     let maximum = maximum.ok_or_else(|| {
         Error::input(
-            "--export moodle: the worksheet has no single `Maximum grade`; give the assignment the \
-             grade type Point, and download the worksheet again",
+            "--export moodle: the worksheet's column `Maximum grade` must contain the same number \
+             for all students. Set the assignment's grade type to Point in Moodle, and download \
+             the worksheet again",
         )
     })?;
     let all_columns = list.headings.iter().cloned().zip((0..).map(Some));

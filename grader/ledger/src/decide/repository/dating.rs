@@ -96,18 +96,27 @@ impl<'a> Scenario<'_, 'a> {
         let mut commits = own.map(|(commit, _)| commit).chain(&history.commits);
         let Some(commit) = commits.find(is_rebased) else { return };
         let id = short(&commit.id);
-        let when = if self.cost_at(commit.authored).is_late { "earlier" } else { "on time" };
+        let when = if self.cost_at(commit.authored).is_late {
+            "also after the deadline"
+        } else {
+            "before the deadline"
+        };
         let text = format!(
-            "Commit {id} was written {when}, and rebased or amended later: which time counts?"
+            "Commit {id} was rebased or amended after the deadline. The commit's author date is \
+             {when}. Which dates should be used for the late penalty?"
         );
         let key = stored_keys::rebased_commit(id);
         let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &key], &text)
-            .or(WRITTEN, "when it was written", Role::IfBetter)
-            .or_accept("when it was last changed")
+            .or(
+                WRITTEN,
+                "use the author dates, which show when the commits were first written",
+                Role::IfBetter,
+            )
+            .or_accept("use the committer dates, which show when the commits were last changed")
             .shared_as(
                 &["rebased"],
-                "{} students have commits that were rebased or amended after the due time: \
-                 which time counts?",
+                "{} students have commits that were rebased or amended after the deadline. Which \
+                 dates should be used for the late penalty?",
             );
         if self.choose(doubt).is_some() {
             dates.own = history.commits.iter().map(|commit| Some(commit.authored)).collect();
@@ -121,12 +130,13 @@ impl<'a> Scenario<'_, 'a> {
         let Some(&newest) = future.first() else { return };
         let id = short(&dates.history.commits[newest].id);
         let text = format!(
-            "Commit {id} has a date in the future, so its clock was wrong: which time counts? For \
-             any other, give `submitted` in the exceptions."
+            "Commit {id} is dated in the future, so the committer's clock was wrong. Which date \
+             should be used for the late penalty? To use a date that is not offered, set \
+             `submitted` in the `--exceptions` file."
         );
         let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "future", id], &text)
-            .or(EARLIER, "that of the commit before it", Role::IfDifferent)
-            .or_accept("its date");
+            .or(EARLIER, "use the date of the parent commit", Role::IfDifferent)
+            .or_accept("use the commit's own date, although that date is in the future");
         if self.choose(doubt).is_some() {
             for at in future {
                 dates.own[at] = None;
@@ -154,13 +164,18 @@ impl<'a> Scenario<'_, 'a> {
         let far_off: Vec<usize> = inverted.iter().copied().filter(is_far_off).collect();
         let id = short(&commits[newest].id);
         let text = format!(
-            "Commit {id} is dated before the commit that it follows, so a clock was wrong: which \
-             time counts? For any other, give `submitted` in the exceptions."
+            "Commit {id} has an earlier date than a commit that precedes it, so a computer's clock \
+             was wrong. Which date should be used for the late penalty? To use a date that is not \
+             offered, set `submitted` in the `--exceptions` file."
         );
         let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "clock", id], &text)
-            .or(WRITTEN, "each commit's own date", Role::IfBetter)
-            .or(LATER, "that of the commit after it, or today's", Role::IfDifferent)
-            .or_accept("no commit is older than the one before it");
+            .or(WRITTEN, "use each commit's own date", Role::IfBetter)
+            .or(
+                LATER,
+                "use the date of the next commit, or the current time if there is no next commit",
+                Role::IfDifferent,
+            )
+            .or_accept("use the latest date among the preceding commits");
         match self.choose(doubt) {
             Some(0) => dates.inherits = false,
 
@@ -190,26 +205,26 @@ impl<'a> Scenario<'_, 'a> {
         };
         let late: Vec<usize> =
             (0..commits.len()).rev().filter(is_open).take(MAX_SQUASHES).collect();
-        let advice = "was the work done in time? To let grader see for itself, run `git fetch \
-                      origin '+refs/pull/*/head:refs/remotes/pull/*'` in each clone. Or give \
-                      `submitted` in the exceptions.";
+        let advice = "Was the work finished on time? To let `grader` check the original commits, \
+                      run `git fetch origin '+refs/pull/*/head:refs/remotes/pull/*'` in each \
+                      clone. You can also set `submitted` in the `--exceptions` file.";
         for at in late {
             let id = short(&commits[at].id);
             let text = format!(
-                "Commit {id} is a pull request that was squashed after the due time, and the \
-                 clone lacks its commits: {advice}"
+                "Commit {id} is a pull request that was squash-merged after the deadline. The \
+                 clone does not contain the original commits. {advice}"
             );
             let for_many = format!(
-                "Pull requests of {{}} students were squashed after the due time, and the clones \
-                 lack their commits: {advice}"
+                "Pull requests of {{}} students were squash-merged after the deadline. The clones \
+                 do not contain the original commits. {advice}"
             );
             let doubt = Doubt::new(Topic::Commit, &[name, "squashed", id], &text)
                 .or(
                     EARLIER,
-                    "yes, it counts as no later than the commit before the merge",
+                    "yes, use the date of the last commit before the merge",
                     Role::IfBetter,
                 )
-                .or_accept("no, it has the time of the merge")
+                .or_accept("no, use the date of the merge")
                 .shared_as(&["squashed"], &for_many);
             if self.choose(doubt).is_some() {
                 dates.own[at] = None;
@@ -256,15 +271,24 @@ impl<'a> Scenario<'_, 'a> {
             if students.contains(author) || students.contains(&email.to_owned()) {
                 continue;
             }
-            let rest = format!(
-                "by {author} <{email}>, who made none before the due time: is that one of your \
-                 staff? To say so for good, add the address to `staff` in [class]."
+            let question = "Is this author a member of your course staff? If so, you can also add \
+                            the e-mail address to `staff` in the `[class]` table of `grader.toml`.";
+            let text = format!(
+                "The late commit {} was written by {author} <{email}>, who does not appear to be \
+                 the student. {question}",
+                short(id)
             );
-            let text = format!("The late commit {} is {rest}", short(id));
-            let for_many = format!("{{}} students have late commits {rest}");
+            let for_many = format!(
+                "The repositories of {{}} students contain late commits by {author} <{email}>, who \
+                 does not appear to be one of these students. {question}"
+            );
             let doubt = Doubt::new(Topic::Commit, &[name, "staff", email], &text)
-                .or("staff", "yes, it has the time of the work that it changes", Role::IfBetter)
-                .or_accept("no, it is the student's late work")
+                .or(
+                    "staff",
+                    "yes, this author's commits do not make the student's work late",
+                    Role::IfBetter,
+                )
+                .or_accept("no, treat this author's commits as the student's late work")
                 .shared_as(&["staff", author, email], &for_many);
             if self.choose(doubt).is_some() {
                 for at in places {
@@ -299,11 +323,13 @@ impl<'a> Scenario<'_, 'a> {
             |at: &usize| is_new[*at] && self.cost_at(times[*at]) < self.cost_at(floor);
         let backdated: Vec<usize> = (0..times.len()).filter(is_backdated).collect();
         backdated.first()?;
-        let text = "Its history was rewritten after a late commit was graded: which time counts?";
+        let text = "The repository's history was rewritten after a late commit was graded, and the \
+                    new commits have earlier dates. Which dates should be used for the late \
+                    penalty?";
         let facts = [&*self.row.id, &floor.to_string(), stored_keys::REWRITTEN_HISTORY];
         let doubt = Doubt::new(Topic::Commit, &facts, text)
-            .or(WRITTEN, "those that the commits have now", Role::IfBetter)
-            .or_accept("that of the late commit, or a later one");
+            .or(WRITTEN, "use the dates that the commits have now", Role::IfBetter)
+            .or_accept("treat the new commits as at least as late as the replaced commit");
         if self.choose(doubt).is_some() {
             return None;
         }
@@ -311,7 +337,8 @@ impl<'a> Scenario<'_, 'a> {
             times[at] = floor;
         }
         Some(
-            "its history was rewritten after a late commit was graded, whose time stands"
+            "the Git history was rewritten after a late commit was graded, so the late commit's \
+             date is still used"
                 .to_owned(),
         )
     }

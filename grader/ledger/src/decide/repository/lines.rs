@@ -223,7 +223,7 @@ impl<'a> Scenario<'_, 'a> {
         let commit = repository.history.commits[branch.tip].id.clone();
         Ok(LineOfWork {
             line: Line::Branch { name: branch.name.clone(), commit },
-            name: format!("the {} {}", if branch.is_tag { "tag" } else { "branch" }, branch.name),
+            name: format!("the {} `{}`", if branch.is_tag { "tag" } else { "branch" }, branch.name),
             ..self.line_of(repository, branch.tip, &places, own, Some(&branch.name))?
         })
     }
@@ -286,7 +286,7 @@ impl<'a> Scenario<'_, 'a> {
         repository.is_timed.then(|| LineOfWork {
             line: Line::Files,
             answer: FILES.to_owned(),
-            name: "the files that are not committed, as on time".to_owned(),
+            name: "the uncommitted files, treated as on time".to_owned(),
             time: None,
             digests: vec![files.digest().to_owned()],
             late_tip: None,
@@ -339,7 +339,7 @@ impl<'a> Scenario<'_, 'a> {
             lines.push(LineOfWork {
                 line: Line::Branch { name: name.to_owned(), commit: commit_of(&last).to_owned() },
                 answer: short(commit_of(&last)).to_owned(),
-                name: format!("the deleted branch {name}"),
+                name: format!("the deleted branch `{name}`"),
                 time: last.time(),
                 digests: commits.iter().map(|one| one.digest().to_owned()).collect(),
                 candidates: commits,

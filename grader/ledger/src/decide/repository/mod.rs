@@ -103,10 +103,14 @@ impl<'a> Scenario<'_, 'a> {
     fn without_commits(&mut self, mut files: Candidate<'a>, is_timed: bool) -> Commits<'a> {
         let mut notes = Vec::new();
         if is_timed {
-            notes.push("its repository has no commit that can be read".to_owned());
-            let text = "Its repository has no commit that can be read: can you clone it again?";
+            notes.push("the repository contains no readable commit".to_owned());
+            let text = "The student's repository contains no readable commit, so the submission \
+                        time is unknown. Should the files be graded as on time? If not, clone the \
+                        repository again.";
             let doubt = Doubt::new(Topic::Commit, &[&self.row.id, "gap", files.digest()], text);
-            let doubt = doubt.or_else(Role::IfDifferent).or_accept("its files count, as on time");
+            let doubt = doubt
+                .or_else(Role::IfDifferent)
+                .or_accept("yes, grade the files without a late penalty");
             files.when = self.choose(doubt).map_or(When::DaysLate(0), |_| When::Never);
         }
         Commits { candidates: vec![files], notes, ..Commits::default() }
@@ -119,19 +123,23 @@ impl<'a> Scenario<'_, 'a> {
             |at: usize| all[at].parents.is_empty() && repository.cost(self, at).is_late;
         let has_solution = commits.candidates.iter().any(|one| one.hand_in.work().is_solution());
         let (fact, text) = if *is_shallow && (0..all.len()).any(is_cut_late) {
-            let text = "The clone lacks the history before the due time: can you run `git fetch \
-                        --unshallow` in it?";
+            let text = "The clone is shallow, so commits from before the deadline may be missing. \
+                        Should only the available commits be graded? If not, run `git fetch \
+                        --unshallow` in the clone.";
             ("gap", text)
         } else if *is_single_branch && !has_solution {
-            let text = "The clone has only one branch, and no work on it: can you clone it again, \
-                        without --depth and --single-branch?";
+            let text = "The clone contains only one branch, and that branch contains no solution. \
+                        Should only the available commits be graded? If not, clone the repository \
+                        again without `--depth` and `--single-branch`.";
             (stored_keys::SINGLE_BRANCH, text)
         } else {
             return;
         };
         let oldest = all.last().map_or("", |commit| &commit.id);
         let doubt = Doubt::new(Topic::Commit, &[&self.row.id, fact, oldest], text);
-        let doubt = doubt.or_else(Role::IfBetter).or_accept("the commits that it has count");
+        let doubt = doubt
+            .or_else(Role::IfBetter)
+            .or_accept("yes, grade only the commits that the clone contains");
         self.doubt_completeness(doubt.shared_as(&["partial-clone", fact], text), When::DaysLate(0));
     }
 }

@@ -36,7 +36,7 @@ impl<'a> Scenario<'_, 'a> {
         let mut line = lines.all.swap_remove(chosen);
         let mut notes = Vec::new();
         if let Line::Branch { .. } = line.line {
-            notes.push(format!("of {}", line.name));
+            notes.push(format!("the graded commit is from {}", line.name));
         }
         match line.late_tip {
             Some(tip) if line.has_solution() => {
@@ -44,14 +44,14 @@ impl<'a> Scenario<'_, 'a> {
                 let is_merge =
                     line.candidates.iter().any(|one| one.hand_in.tree.as_ref() == Some(tree));
                 if !is_merge {
-                    notes.push(format!("commit {} is too late to give any points", short(id)));
+                    notes.push(format!("commit {} is too late to get any points", short(id)));
                 }
             }
             Some(tip) => line.candidates.extend(self.open_commits(repository, &[tip], None)?),
             None => {}
         }
         if has_changes && line.line == Line::Head {
-            notes.push("its files have changes that are not committed, and not graded".to_owned());
+            notes.push("the repository has uncommitted changes, which are not graded".to_owned());
         }
         let commits = line.candidates.iter().filter(|one| one.hand_in.handed_in.commit.is_some());
         self.basis.stated_times.extend(commits.map(|one| (one.id(), one.time())));
@@ -127,7 +127,7 @@ impl<'a> Scenario<'_, 'a> {
             doubt = doubt.or(&all[at].answer, &format!("grade {}", self.words(&all[at])), role);
         }
         places.push(kept);
-        doubt = doubt.or_accept(&format!("keep {}", self.words(&all[kept])));
+        doubt = doubt.or_accept(&format!("keep grading {}", self.words(&all[kept])));
         if lines.has_more && ruling.is_none() {
             doubt = doubt.or_else(Role::IfBetter);
         }
@@ -169,7 +169,7 @@ impl<'a> Scenario<'_, 'a> {
     /// "the branch lab3, of 2026-02-27 10:00 EST".
     fn words(&self, line: &LineOfWork<'_>) -> String {
         let date = line.time.map(|at| time::shown(&at.to_zoned(self.row.policy.zone.clone())));
-        date.map_or_else(|| line.name.clone(), |date| format!("{}, of {date}", line.name))
+        date.map_or_else(|| line.name.clone(), |date| format!("{}, as of {date}", line.name))
     }
 }
 
@@ -179,12 +179,13 @@ fn for_many(name: &str) -> ForMany {
     ForMany {
         key: vec!["branch".to_owned(), name.clone()],
         text: format!(
-            "{{}} students have other work on the branch {name} than is checked out: which counts? \
-             To settle that for good, set `branch` in [class]."
+            "{{}} students have work on the branch `{name}` that differs from the checked-out \
+             branch. Which branch should be graded? To choose a branch permanently, set `branch` \
+             in the `[class]` table of `grader.toml`."
         ),
         answers: vec![
-            answer(name, &format!("grade the branch {name}")),
-            answer(ACCEPT, "keep the branch that is checked out"),
+            answer(name, &format!("grade the branch `{name}`")),
+            answer(ACCEPT, "keep grading the branch that is checked out"),
         ],
     }
 }
@@ -203,21 +204,32 @@ fn doubt_about_lines(
         _ => "",
     });
     let text = match (gone, &lines[kept].line) {
-        (Some(""), _) => "The files that you chose have changed: what counts now?".to_owned(),
-        (Some(name), _) => format!("The branch {name}, which you chose, is gone: what counts now?"),
+        (Some(""), _) => "You chose to grade the repository's uncommitted files, but those files \
+                          have changed since then. Which version should be graded now?"
+            .to_owned(),
+        (Some(name), _) => format!(
+            "You chose to grade the branch `{name}`, but that branch no longer exists. Which \
+             version should be graded now?"
+        ),
         (None, Line::Head) if lines.len() == 2 && lines[1].line == Line::Files => {
-            "Its files have changes that are not committed: do the commits count, or the files?"
+            "The repository has uncommitted changes. Should the commits or the uncommitted files \
+             be graded?"
                 .to_owned()
         }
         (None, Line::Head) => {
-            "Another branch or a tag has other work than is checked out: which counts?".to_owned()
+            "The repository has a branch or tag whose work differs from the checked-out branch. \
+             Which version should be graded?"
+                .to_owned()
         }
-        _ if was_ruled => {
-            "It has new work since you chose what counts: which counts now?".to_owned()
-        }
-        _ => "Its work lies in several places: which counts? To settle that for all students, set \
-                  `branch` in [class]."
+        _ if was_ruled => "The repository contains new work that was added after you chose a \
+                           version to grade. Which version should be graded now?"
             .to_owned(),
+        _ => {
+            "The repository contains several versions of the student's work. Which version should \
+             be graded? To choose one branch for all students, set `branch` in the `[class]` table \
+             of `grader.toml`."
+                .to_owned()
+        }
     };
     let mut keys: Vec<String> = lines.iter().map(|line| line.digests.concat()).collect();
     keys[1..].sort();

@@ -67,7 +67,7 @@ def seconds() -> float:
 
 
 class Server(gdb.Function):
-    """$server() is the number of the server whose code runs, or -1."""
+    """$server() returns the number of the server whose code is running, or -1 if there is none."""
 
     def invoke(self) -> int:
         found = re.match(r"server (\d+)", thread())
@@ -75,7 +75,7 @@ class Server(gdb.Function):
 
 
 class Time(gdb.Function):
-    """$time() is the time of the run, in seconds."""
+    """$time() returns the current time of the test run, in seconds."""
 
     def invoke(self) -> float:
         return seconds()
@@ -139,8 +139,9 @@ class Conditional(gdb.Breakpoint):
 class Break(gdb.Command):
     """Set a breakpoint in every server: break PLACE [if CONDITION]
 
-    PLACE is FILE:LINE, FUNCTION, TYPE::METHOD, or any other that gdb knows. In a condition,
-    $server() is the number of the server, and $time() the time of the run in seconds.
+    PLACE is FILE:LINE, FUNCTION, TYPE::METHOD, or any other location that gdb accepts. In
+    CONDITION, $server() is the number of the current server, and $time() is the current time of
+    the test run in seconds.
     """
 
     def invoke(self, text: str, _from_terminal: bool) -> None:

@@ -41,7 +41,7 @@ def element(value: gdb.Value, index: int) -> gdb.Value:
         return value[index]
     for _, child in itertools.islice(children(), index, None):
         return gdb.Value(child)
-    raise gdb.GdbError(f"There is no element {index}.")
+    raise gdb.GdbError(f"Index {index} is out of bounds.")
 
 
 def rewritten(expression: str) -> str:
@@ -88,7 +88,7 @@ def printer(value: gdb.Value) -> "Guarded | None":
 
 
 class Print(gdb.Command):
-    """Print a value, also one behind a lock: print state.log[1].term"""
+    """Print a value, even if the value is inside a lock. Example: print state.log[1].term"""
 
     def invoke(self, text: str, _from_terminal: bool) -> None:
         try:

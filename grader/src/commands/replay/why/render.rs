@@ -68,8 +68,9 @@ impl SearchFindings<'_> {
         let always_fails_note = (other_failures > 0 && start.failed + other_failures == start.runs)
             .then(|| {
                 self.screen.wrapped(&format!(
-                    "The test fails under every seed that was tried ({}), some later or in another \
-                 way. What follows shows only why it failed like this.",
+                    "The test failed with all {} seeds that were tried. With some seeds, the test \
+                     failed later or in a different way. The analysis below explains only the \
+                     failure shown above.",
                     start.runs
                 ))
             });
@@ -81,18 +82,23 @@ impl SearchFindings<'_> {
         let start = self.curve.initial_tally();
         let steepest = self.curve.steepest_half();
         let text = if self.stats.is_cut_short {
-            "The search found no single moment in its time.".to_owned()
+            "The search ran out of time before it found a moment that triggered the failure."
+                .to_owned()
         } else if start.failed == start.runs {
             format!(
-                "The test fails like this under every seed that was tried ({}). So no moment of \
-                 this run is to blame: read the message above, and the log.",
+                "The test failed in the same way with all {} seeds that were tried, so no single \
+                 moment of this run triggered the failure. Read the failure message above, and the \
+                 log.",
                 start.runs
             )
         } else if start.failure_rate() > 0.5 {
-            "The test fails like this under most seeds, and no moment of this run stands out."
+            "The test fails in the same way with most seeds. The search found no single moment \
+             that triggered the failure."
                 .into()
         } else {
-            "No moment stands out: the failure became more likely little by little.".to_owned()
+            "The search found no single moment that triggered the failure. The failure became \
+             gradually more likely during the run."
+                .to_owned()
         };
         let rest = steepest.map(|half| {
             [self.format_rates(&half), self.format_faults(&half), self.log_command(&half)].concat()
@@ -119,12 +125,19 @@ impl SearchFindings<'_> {
     fn format_rates(&self, jump: &RateJump) -> String {
         let [from, to] = format_bounds(jump);
         let after = if jump.to_ns == self.curve.end_ns {
-            format!("at {to} s the run has failed")
+            format!("At {to} s, the original run has already failed")
         } else {
-            format!("after {to} s, {}", format_percent(jump.after))
+            format!(
+                "If the switch to new random numbers happens later, at {to} s, {} of the reruns \
+                 fail",
+                format_percent(jump.after)
+            )
         };
         let before = format_percent(jump.before);
-        self.screen.wrapped(&format!("Before {from} s, {before} of continuations fail; {after}."))
+        self.screen.wrapped(&format!(
+            "The test was rerun many times, switching to new random numbers during the run. If the \
+             switch happens at {from} s, {before} of the reruns fail. {after}."
+        ))
     }
 
     /// Formats the log lines around `jump`, with some context before and after. Lines inside the
@@ -153,9 +166,9 @@ impl SearchFindings<'_> {
             let delay = duration(f64::from(*delay_us) / 1e6);
             let time = seconds(*at_ns);
             text += &self
-                .clip_line(&format!("  > {time:.6} {thread} is delayed for {delay} at {place}"));
+                .clip_line(&format!("  > {time:.6} {thread} is delayed by {delay} at {place}"));
         } else if first == next {
-            text += "  > chance chose something here, such as a timeout, that shows later\n";
+            text += "  > a random choice at this time, such as a timeout, has an effect later\n";
         }
         let after = self.log[next..].iter().take(end - next + context_lines);
         text.extend(after.map(|item| self.format_log_line(' ', item)));
@@ -209,13 +222,16 @@ impl SearchFindings<'_> {
         let threads = threads::summarize(self.steps, self.trace.servers);
         let heading = match threads.len() {
             0 => return String::new(),
-            1..=MAX_THREADS => "The threads".to_owned(),
-            total => format!("{MAX_THREADS} of {total} threads"),
+            1..=MAX_THREADS => "These threads".to_owned(),
+            total => format!("These {MAX_THREADS} threads (of {total})"),
         };
         let shown_threads = threads.iter().take(MAX_THREADS);
         let lines: String =
             shown_threads.map(|thread| self.clip_line(&format!("    {thread}"))).collect();
-        format!("{heading} that ran from `>` on, and where they locked, waited or sent:\n{lines}")
+        self.screen.wrapped(&format!(
+            "{heading} ran during or just after the events marked `>`. Each thread locked, waited \
+             or sent a message at the source lines shown:"
+        )) + &lines
     }
 
     fn format_other_jumps(&self, main: &RateJump, others: &[RateJump]) -> String {
@@ -223,7 +239,8 @@ impl SearchFindings<'_> {
             let [start, before] = [self.curve.initial_tally(), main.before];
             let has_risen = RateJump { before: start, after: before, ..*main }.is_significant();
             let text = format!(
-                "Up to then, the share had risen little by little from {}.\n",
+                "Before this jump, the failure rate rose gradually. It was {} at the start of the \
+                 run.\n",
                 format_percent(start)
             );
             return if has_risen { text } else { String::new() };
@@ -236,7 +253,7 @@ impl SearchFindings<'_> {
             let first = inside.position(|item| item.is_fault).unwrap_or(0);
             let [before, after] = [jump.before, jump.after].map(format_percent);
             let mut text = format!(
-                "Another moment, at {} s, took it from {before} to {after}:\n",
+                "The failure rate of the reruns also rose at {} s, from {before} to {after}:\n",
                 format_bounds(jump)[0]
             );
             text.extend(lines[first..].iter().take(2).map(|item| self.format_log_line(' ', item)));
@@ -281,10 +298,16 @@ impl SearchFindings<'_> {
 
     fn format_summary(&self) -> String {
         let SearchStats { runs, other_failures, time, is_cut_short, .. } = *self.stats;
-        let mut parts =
-            vec![format!("{} in {}", plural(runs, "continuation"), duration(time.as_secs_f64()))];
+        let mut parts = vec![format!(
+            "The search did {} in {}.",
+            plural(runs, "rerun"),
+            duration(time.as_secs_f64())
+        )];
         if other_failures > 0 {
-            parts.push(format!("{} failed much later or in another way", count(other_failures)));
+            parts.push(format!(
+                "{} of the reruns failed much later or in a different way.",
+                count(other_failures)
+            ));
         }
         if let Some(jump) = self.jumps.first().copied().or_else(|| self.curve.steepest_half()) {
             let [from_ns, to_ns] = [self.window_start(&jump), self.curve.window_end(&jump)];
@@ -292,13 +315,17 @@ impl SearchFindings<'_> {
             let lines = count(self.curve.line_times_between(from_ns, to_ns).len() as u64);
             let total = plural(self.log.len() as u64, "line");
             parts.push(format!(
-                "the window from {from} s to {to} s has {lines} of the log's {total}"
+                "The relevant part of the log, from {from} s to {to} s, has {lines} of the {total}."
             ));
         }
         if is_cut_short {
-            parts.push("the time ran out, so the shares are rough; --for gives it more".to_owned());
+            parts.push(
+                "The search ran out of time, so the percentages are only rough estimates. To \
+                 search for longer, add an option such as `--for 5m`."
+                    .to_owned(),
+            );
         }
-        parts.join("; ")
+        parts.join(" ")
     }
 }
 

@@ -110,8 +110,11 @@ impl CauseSearch<'_> {
                     stats.other_failures += other_failures;
                     stats.other_failures_from_start += if at_ns == 0 { other_failures } else { 0 };
                 }
-                let progress_text = plural(stats.runs, "continuation");
-                let line = format!("{progress_text}, now from {:.3} s", at_ns as f64 / 1e9);
+                let progress_text = plural(stats.runs, "rerun");
+                let line = format!(
+                    "{progress_text} done, now changing the random numbers at {:.3} s",
+                    at_ns as f64 / 1e9
+                );
                 self.progress.heartbeat(|| line.clone());
                 self.progress.message(line);
             },

@@ -6,7 +6,7 @@ use protocol::cluster::name_servers;
 use protocol::probe::ThreadStep;
 use protocol::trace::ServerName;
 
-const TEST_CALLS_LABEL: &str = "calls of the test";
+const TEST_CALLS_LABEL: &str = "threads that handle the test's calls";
 
 /// The servers and source lines at which the threads with the same name were active.
 #[derive(Default)]

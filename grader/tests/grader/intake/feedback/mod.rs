@@ -24,7 +24,7 @@ fn read_feedback_zip(dir: &TestDir, platform: &str) -> Vec<u8> {
 /// grades.
 fn output_after_export(dir: &TestDir, args: &str, code: i32) -> String {
     let output = run_for_output(dir, args, code);
-    let (_, rest) = output.split_once(" to import in ").expect(&output);
+    let (_, rest) = output.split_once(". Import this file into ").expect(&output);
     rest.split_once('\n').expect("a line").1.to_owned()
 }
 
@@ -70,15 +70,15 @@ fn canvas_hands_each_page_to_its_students_alone() {
     };
     assert!(inboxes().into_keys().eq(501..=506), "a row under review gets nothing");
     let held = read(&dir.path("class-grades/reports/anon_xY3z1/student.txt"));
-    assert!(held.contains("points for the tests shown, under review\n"), "{held}");
+    assert!(held.contains("points for the tests shown in this report, under review\n"), "{held}");
 
     let summary = crate::read_json(&dir.path("class-grades/summary.json"));
     let question = summary["submissions"][8]["questions"][0]["id"].as_str().expect("a question");
     assert_data_eq!(
         output_after_export(&dir, &format!("{command} --answer {question}=507"), 0),
         str![[r#"
-feedback for 7 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
-no feedback file for 508: Canvas takes it only for a file in its download
+wrote feedback for 7 students to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
+no feedback file was written for 508: Canvas accepts feedback files only for submissions that came from a Canvas download
 
 "#]]
     );
@@ -87,17 +87,19 @@ no feedback file for 508: Canvas takes it only for a file in its download
         let text = text.replace("&#x2f;", "/").replace("&#x27;", "'");
         assert!(text.contains("s/one") || text.contains("  one "), "{text}");
         assert_eq!(text.contains("<html"), student != 504, "an archive has room for the page");
-        assert!(text.contains("repeats these runs only with `--isolation full`"), "{text}");
+        assert!(text.contains("together with `--isolation full`"), "{text}");
         assert_eq!(text.contains("Ann's"), student == 501);
-        for secret in ["s/two", "  two ", "Bob's", "Eve's", "confined", &here] {
+        let sandbox_lines = ["sandbox on", "sandbox off", "sandbox incomplete"];
+        for secret in ["s/two", "  two ", "Bob's", "Eve's", &here].into_iter().chain(sandbox_lines)
+        {
             assert!(!text.contains(secret), "{student} reads {secret}");
         }
     }
     assert_data_eq!(
         inboxes()[&503].split_once("\n\n").expect("a heading").0,
         str![[r#"
-your upload: 0 of 1 points for the tests shown, graded
-late penalties and exceptions are not shown here, so your own grade may differ
+your upload: 0 of 1 points for the tests shown in this report, graded
+this group report does not include late penalties or exceptions for individual students, so your own grade may differ
 "#]]
     );
 
@@ -118,17 +120,20 @@ late penalties and exceptions are not shown here, so your own grade may differ
     assert_data_eq!(
         output_after_export(&dir, command, 0),
         str![[r#"
-feedback for 4 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
-no feedback file for 508: Canvas takes it only for a file in its download
-no feedback file for 502: it would reach a partner who is left out of the export
-no feedback file for 504: the page is missing; `grader class --again ID` writes it
+wrote feedback for 4 students to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
+no feedback file was written for 508: Canvas accepts feedback files only for submissions that came from a Canvas download
+no feedback file was written for 502: the file would also reach a group member who is left out of the export
+no feedback file was written for 504: the student's report file is missing. To write the report again, run `grader class` with `--again ID`
 
 "#]]
     );
     assert!(inboxes().into_keys().eq([501, 505, 506, 507]) && inboxes()[&501].contains("Regraded"));
     fs::remove_file(dir.path("class-grades/canvas.csv")).expect("removed");
     let output = run_for_output(&dir, command, 0);
-    assert!(output.contains("canvas-feedback.zip.old is out of date"), "{output}");
+    assert!(
+        output.contains("feedback file was renamed to `class-grades/canvas-feedback.zip.old`"),
+        "{output}"
+    );
     assert!(!dir.path("class-grades/canvas-feedback.zip").exists());
 }
 
@@ -163,11 +168,11 @@ fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
     assert_data_eq!(
         grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"),
         str![[r#"
-11: Grade: 90 of 100. Report: 1 of 1 points for the tests shown, graded; handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST). [grader bc212f]
-12: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
-13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
-14: Grade: 0 of 100. Report: no points, no submission; nothing was handed in. [grader 957691]
-feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multiple feedback files in a zip"
+11: Grade: 90 of 100. Report: 1 of 1 points for the tests shown in this report, graded; submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST). [grader f80321]
+12: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
+13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
+14: Grade: 0 of 100. Report: no points, no submission; nothing was submitted. [grader 11c3b4]
+wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. Upload this file to the platform with "Upload multiple feedback files in a zip"
 
 "#]]
     );
@@ -189,13 +194,13 @@ feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multipl
     assert_data_eq!(
         grade(&mut comments, regraded),
         str![[r#"
-11: Grade: 75 of 100. Report: 1 of 1 points for the tests shown, graded; -1 by hand: ‹b›a‹/b› ＆ b. [grader b7575d]
-12: See me. Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
-13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
+11: Grade: 75 of 100. Report: 1 of 1 points for the tests shown in this report, graded; the instructor adjusted the grade by -1: ‹b›a‹/b› ＆ b. [grader 535eaf]
+12: See me. Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
+13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: - ill,
   excused
-Moodle's comment stays for bob (edited by hand, and out of date), 14; for the others' comments, import class-grades/moodle-comments.csv first
-feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multiple feedback files in a zip"
+the existing comments in Moodle are not replaced for these students: bob (the comment was edited by hand and is now out of date), 14. To add the comments for the other students, import `class-grades/moodle-comments.csv` before you import the grades
+wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. Upload this file to the platform with "Upload multiple feedback files in a zip"
 
 "#]]
     );
@@ -212,7 +217,12 @@ feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multipl
     );
     let output =
         run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
-    assert!(output.contains("no feedback file for anybody: Canvas takes it only for"), "{output}");
+    assert!(
+        output.contains(
+            "no feedback file was written for any student: Canvas accepts feedback files only for"
+        ),
+        "{output}"
+    );
     for file in ["moodle.csv", "moodle-feedback.zip", "canvas-feedback.zip"] {
         assert!(!dir.path("class-grades").join(file).exists(), "{file}");
     }

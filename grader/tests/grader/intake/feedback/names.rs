@@ -106,7 +106,7 @@ fn assert_feedback_is_private(inboxes: &Inboxes, groups: &[(String, Vec<u64>)]) 
         for other in STUDENT_IDS {
             let has = |mark: &str| text.contains(&format!("{mark}{other}"));
             assert_eq!(
-                has("not valid: line "),
+                has("has an error on line "),
                 other == members[0],
                 "{student} ({name}) reads {text}"
             );
@@ -186,7 +186,8 @@ fn no_name_or_number_misleads_moodle() {
         );
         let inboxes = importers::deliver_on_moodle(&zip, &by_group);
         assert_feedback_is_private(&inboxes, &groups);
-        let left_out = output.lines().find(|line| line.starts_with("no feedback file for"));
+        let left_out =
+            output.lines().find(|line| line.starts_with("no feedback file was written for"));
         for (number, members) in by_group {
             let is_taken = STUDENT_IDS.contains(&number) && !members.contains(&number);
             for member in members {
