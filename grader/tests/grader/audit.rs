@@ -282,7 +282,7 @@ error: cannot write the report `gone/audit.html`: [..]
 "#]
     ]);
     grader(&dir, "audit --html - --json -").assert().code(2).stdout_eq("").stderr_eq(str![[r#"
-error: only one report can be written to standard output. Specify a file for each of the other reports
+error: `--json` and `--html` cannot both write to standard output. Pass a file name to one of these options
 
 "#]]);
     let command = grader(&dir, "audit --count 2 --seed 1 --html - --json audit.json");

@@ -74,7 +74,7 @@ fn a_raft_that_is_not_checked_gets_one_line() {
     for (file, text) in [("node.go", UNSUPPORTED_RAFT), ("node_test.go", TESTS_SOURCE)] {
         dir.write(&format!("lab/other/{file}"), &text.replace("RequestVote", "Ask"));
     }
-    assert_note("", "2 tests", "it found no RPC handler");
+    assert_note("", "2 tests", "`grader` found no RPC handler");
     dir.write("grader.toml", "[go]\nclock = 'synctest'");
     assert_note("helper", "1 test", "Remove `clock = \"synctest\"` from [go]");
     dir.write("grader.toml", "[go]\nclock = 'synctest'\nviolations = 'ignore'");
