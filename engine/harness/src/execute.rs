@@ -129,12 +129,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         commits: tally.commits,
         lacks_log: !tally.has_log,
         steps: stats.steps,
-        // The trace hash is left empty on the real clock. It is also empty if the simulation had to
-        // be interrupted. In that case, `stats.hash` is 0.
-        trace_hash: match (request.clock, stats.hash) {
-            (Clock::Real, _) | (_, 0) => String::new(),
-            (Clock::Sim, hash) => format!("{hash:016x}"),
-        },
+        trace_hash: format_trace_hash(request.clock, stats.hash),
         ..base_record
     };
     let failure = failure
@@ -154,6 +149,15 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     };
     let record = Record { cause: cause.filter(|_| failure.is_some()), ..record };
     Ok(finish_record(record, failure, tally, notes))
+}
+
+/// Formats the trace hash for the record. The result is empty on the real clock. It is also empty
+/// if the simulation had to be interrupted, in which case `hash` is 0.
+fn format_trace_hash(clock: Clock, hash: u64) -> String {
+    match (clock, hash) {
+        (Clock::Real, _) | (_, 0) => String::new(),
+        (Clock::Sim, hash) => format!("{hash:016x}"),
+    }
 }
 
 /// Explains a lack of progress with the threads of the `nodes`, because the judge's own threads are
