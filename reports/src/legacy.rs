@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use protocol::{FailureKind, RunOutcome, harmless};
 
 use crate::model::Report;
-use crate::remarks::Subject;
+use crate::remarks::{LEFT_OUT, REPLACED, Subject};
 
 const DISTURBED_PREFIX: &str = "the machine may have disturbed the run: ";
 const UNSEEN_LOCK_PREFIX: &str = "races are not looked for at a lock that bypasses the runtime";
@@ -43,16 +43,27 @@ pub(crate) fn infer_subject(note: &str, report: &Report) -> Subject {
 
 /// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
 /// prefix `note: `, which a note has when it follows compiler errors.
+///
+/// Today's wording is recognized too, because callers of `remarks::on_files` also pass new notes.
 pub(crate) fn file_notes<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
-    let notes =
-        notes.filter(|note| FILE_NOTE_PREFIXES.iter().any(|prefix| note.starts_with(prefix)));
+    let prefixes = [FILE_NOTE_PREFIXES, [REPLACED, LEFT_OUT]].concat();
+    let notes = notes.filter(|note| prefixes.iter().any(|prefix| note.starts_with(prefix)));
     notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::part::Line;
+
+    #[test]
+    fn notes_about_files_are_found_in_the_old_and_the_current_wording() {
+        for prefix in [FILE_NOTE_PREFIXES, [REPLACED, LEFT_OUT]].concat() {
+            let note = format!("{prefix}: config.go");
+            assert_eq!(file_notes([note.as_str(), "another note"].into_iter()), [note.as_str()]);
+        }
+    }
 
     #[test]
     fn a_disturbed_run_of_an_old_shard_is_known_by_its_words() {
