@@ -45,7 +45,8 @@ pub struct Doubt {
     /// Whether it is never asked. A ruling on it still counts.
     #[serde(default)]
     pub is_silent: bool,
-    /// Its wording for several students. Doubts with the same `ForMany::key` are one question.
+    /// The wording of the question if several students have this doubt. Doubts with the same
+    /// `ForMany::key` are combined into one question.
     #[serde(skip)]
     pub for_many: Option<ForMany>,
     /// What a ruling must remember, if the doubt is about the branches of a repository.

@@ -91,7 +91,8 @@ impl SimCore {
         let location = thread.at.filter(|location| source_paths::is_submission_code(location));
         let Some((wait, location)) = thread.wait.zip(location) else { return };
         let thread_noun = if waiter_count == 1 { "thread" } else { "threads" };
-        let (thread_name, wait_reason) = (thread.name, wait.what);
+        let thread_name = thread.name;
+        let wait_reason = wait.what;
         self.clues.add(Clue::new(
             format!(
                 "{thread_name} {WAITS_WITH_LOCK} {wait_reason} at {location}. This lock blocks \

@@ -87,7 +87,8 @@ fn move_env_var_to_long_help(option: Arg) -> Arg {
 }
 
 fn format_examples(page: &HelpPage, styles: &Styles) -> StyledStr {
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let mut text = format!("{header}Examples:{header:#}");
     for (description, line) in page.examples {
         // Writing to a string cannot fail.
