@@ -22,6 +22,10 @@ LABS = {"labapi", "labkit", "linearizability"} | SUITES
 INTERNAL = {
     "grader_core",
     "grader_course",
+    "class_command",
+    "class_import_export",
+    "class_late_work",
+    "class_ledger",
     "grader_class",
     "grader_intake",
     "grader_ledger",

@@ -1,6 +1,5 @@
-//! Determines which files of an upload belong to the submission, and when it was submitted. Both a
-//! single run and the grading of a class use this crate. The crate is internal, and `classroom`
-//! re-exports its public items.
+//! Determines which files of an upload belong to the submission. Both a single run and the grading
+//! of a class use this crate. The crate is internal, and `classroom` re-exports its public items.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -8,9 +7,6 @@
 //! | [`folders`] | walks folder trees, with limits on depth and size |
 //! | [`files`] | creates safe folder names, and decodes text files |
 //! | `found` | the result of searching a folder for a submission |
-//! | [`time`] | parses dates and times in many formats |
-//! | [`autograder`] | reads the times that Gradescope passes to an autograder |
-//! | [`lateness`] | computes late days and the late penalty |
 //! | `points` | a validated number of points |
 //! | `error` | the error type of this crate |
 
@@ -21,15 +17,12 @@
 )]
 #![allow(clippy::missing_errors_doc, reason = "`Error` says when each of its kinds occurs")]
 
-pub mod autograder;
 pub mod clutter;
 mod error;
 pub mod files;
 pub mod folders;
 mod found;
-pub mod lateness;
 mod points;
-pub mod time;
 
 pub use error::{Error, Result};
 pub use found::{Found, Gradable, NoPackage};

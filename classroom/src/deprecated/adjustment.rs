@@ -14,7 +14,7 @@ use crate::exceptions::{self, Exception};
 use crate::lateness::{Late, Lateness};
 use crate::time::{self, Calendar};
 use crate::{Error, Result};
-use grader_intake::list;
+use class_import_export::list;
 
 /// The adjustment of one submission's points.
 #[derive(Clone, Debug, Default, PartialEq)]

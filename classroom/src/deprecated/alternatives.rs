@@ -17,7 +17,7 @@ use crate::lateness::Late;
 use crate::review::Answers;
 use crate::roster::Intake;
 use crate::{Result, commits, parallel};
-use grader_intake::upload::{Attempt, Upload};
+use class_import_export::upload::{Attempt, Upload};
 
 /// The work that one answer lets count.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,11 +9,11 @@ use reports::score::Score;
 
 use crate::alternatives::Alternatives;
 use crate::intake::finder::{Found, Gradable, NoPackage};
-pub use grader_intake::files::{REPORTS, reports_of};
-use grader_intake::lookup;
-use grader_intake::member::{AsMember, Member};
-use grader_intake::unpack::content;
-use grader_intake::unpack::workspace::UploadPlace;
+pub use class_import_export::files::{REPORTS, reports_of};
+use class_import_export::lookup;
+use class_import_export::member::{AsMember, Member};
+use class_import_export::unpack::content;
+use class_import_export::unpack::workspace::UploadPlace;
 
 /// The rows that earlier calls have graded.
 pub trait Graded: Sync {

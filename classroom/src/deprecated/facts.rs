@@ -16,19 +16,19 @@ use crate::lateness::Late;
 use crate::review::{Answers, doubt, id_of};
 use crate::roster::Roster;
 use crate::{Result, time};
-pub use grader_intake::facts::{FILE, FormerDigests, SCHEMA};
-use grader_intake::member::{AsMember, Member};
+pub use class_import_export::facts::{FILE, FormerDigests, SCHEMA};
+use class_import_export::member::{AsMember, Member};
 
 /// What a class has noted in earlier calls.
 #[derive(Debug, Default)]
 pub struct Facts {
-    file: grader_intake::facts::Facts,
+    file: class_import_export::facts::Facts,
     /// The ids of the questions whether the list is newer than the download.
     ahead: BTreeSet<String>,
 }
 
 impl std::ops::Deref for Facts {
-    type Target = grader_intake::facts::Facts;
+    type Target = class_import_export::facts::Facts;
 
     fn deref(&self) -> &Self::Target {
         &self.file
@@ -44,7 +44,10 @@ impl std::ops::DerefMut for Facts {
 impl Facts {
     /// Reads what the class in the folder `out` and its `merged` shards have noted.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
-        Ok(Self { file: grader_intake::facts::Facts::read(out, merged)?, ahead: BTreeSet::new() })
+        Ok(Self {
+            file: class_import_export::facts::Facts::read(out, merged)?,
+            ahead: BTreeSet::new(),
+        })
     }
 
     /// Notes who has left since the `last` summary, and takes their uploads out of `roster`.
@@ -55,7 +58,7 @@ impl Facts {
         last: Option<&Class>,
         answers: &Answers,
     ) -> Vec<String> {
-        let mut class = grader_intake::roster::Roster {
+        let mut class = class_import_export::roster::Roster {
             members: roster.entries.iter().map(|entry| entry.as_member().into_owned()).collect(),
             list: roster.list.clone(),
             unlisted: std::mem::take(&mut roster.unlisted),

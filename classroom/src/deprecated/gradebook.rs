@@ -1,8 +1,8 @@
 //! The platforms that import grades, as an enum.
 
-use grader_intake::answers::Answers;
-use grader_intake::export::Export;
-use grader_intake::platforms::{self, Importer};
+use class_import_export::answers::Answers;
+use class_import_export::export::Export;
+use class_import_export::platforms::{self, Importer};
 use reports::class::Class;
 
 use crate::Result;

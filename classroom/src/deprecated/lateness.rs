@@ -1,6 +1,6 @@
 //! How late a class's work is.
 
-use handin::lateness::{Late, Lateness, days_after};
+use class_late_work::lateness::{Late, Lateness, days_after};
 use jiff::{Timestamp, Zoned};
 use reports::units::{percent_number, plural};
 

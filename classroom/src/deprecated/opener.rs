@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use grader_intake::answers::Answers;
-use grader_intake::package::finder::{Finder, Found, digest_of};
-use grader_intake::package::reader::{Reader, UploadContents};
-use grader_intake::unpack::workspace::Workspace;
-use grader_intake::upload::{Attempt, Upload};
-use grader_ledger::doubt::{Doubt, Role};
-use grader_ledger::hand_in::Assumptions;
+use class_import_export::answers::Answers;
+use class_import_export::package::finder::{Finder, Found, digest_of};
+use class_import_export::package::reader::{Reader, UploadContents};
+use class_import_export::unpack::workspace::Workspace;
+use class_import_export::upload::{Attempt, Upload};
+use class_ledger::doubt::{Doubt, Role};
+use class_ledger::hand_in::Assumptions;
 use reports::class::{Question, Topic};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -187,7 +187,7 @@ fn answer(asker: Asker<'_>, doubt: &Doubt) -> Option<String> {
 /// The work that the answers to `doubt` would let count, which came with `attempt`.
 fn alternatives(doubt: &Doubt, attempt: Attempt) -> Vec<Alternative> {
     let choices = doubt.choices.iter().filter(|choice| choice.answer != crate::review::ACCEPT);
-    let alternative = |choice: &grader_ledger::doubt::Choice| {
+    let alternative = |choice: &class_ledger::doubt::Choice| {
         let standing = match choice.role {
             _ if choice.answer.is_empty() => Standing::Unknown,
             Role::IfBetter => Standing::Rival,

@@ -16,12 +16,12 @@ use crate::list::List;
 use crate::review::Answers;
 use crate::time::Calendar;
 use crate::{Result, names, parallel};
-use grader_intake::member::Member;
-use grader_intake::package::finder::{Finder, Found, Gradable, NoPackage, digest_of};
-pub use grader_intake::roster::UNPACKED;
-use grader_intake::roster::{Inbox, NO_UPLOAD_MESSAGE, RosterReader};
-use grader_intake::unpack::archive;
-use grader_intake::upload::{Attempt, Upload};
+use class_import_export::member::Member;
+use class_import_export::package::finder::{Finder, Found, Gradable, NoPackage, digest_of};
+pub use class_import_export::roster::UNPACKED;
+use class_import_export::roster::{Inbox, NO_UPLOAD_MESSAGE, RosterReader};
+use class_import_export::unpack::archive;
+use class_import_export::upload::{Attempt, Upload};
 
 /// The place and the rules for reading a class.
 #[derive(Debug)]
@@ -175,7 +175,8 @@ impl<S: Gradable> Roster<S> {
                 None => all.push(of_member(&absent(member.id.clone(), folder), member)),
             }
         }
-        let grader_intake::roster::Roster { download, list, matched_by, unlisted, .. } = class;
+        let class_import_export::roster::Roster { download, list, matched_by, unlisted, .. } =
+            class;
         Ok(Self { entries: all, download, list, matched_by, unlisted, settled })
     }
 

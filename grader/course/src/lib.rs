@@ -4,7 +4,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`scaffold`] | generates starters, and the files that set up the toolkit on other machines |
-//! | [`intake`] | finds the submissions in an upload that `grader-intake` has unpacked |
+//! | [`intake`] | finds the submissions in an upload that `class-import-export` has unpacked |
 //! | [`workers`] | grades many submissions concurrently on one machine |
 //! | [`proof`] | checks a course's tests by grading its reference solution and its starter |
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use grader_intake::answers::Answers;
-use grader_intake::facts::Facts;
+use class_import_export::answers::Answers;
+use class_import_export::facts::Facts;
 use reports::Report;
 use reports::class::Topic;
 use reports::class::{self, Class};

@@ -11,7 +11,7 @@ use crate::entry::Entry;
 use crate::lateness::{Late, Lateness};
 use crate::review::{Answers, doubt, id_of};
 use crate::time;
-use grader_intake::platforms;
+use class_import_export::platforms;
 
 /// The key of the only doubt that does not rest on times.
 const DRAFT: &str = "draft";

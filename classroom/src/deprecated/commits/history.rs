@@ -2,13 +2,13 @@
 
 use std::io;
 
-use grader_intake::git::repository::Repository;
-pub(super) use grader_ledger::history::Commit;
+use class_import_export::git::repository::Repository;
+pub(super) use class_ledger::history::Commit;
 use jiff::Timestamp;
 
 #[derive(Debug)]
 pub(super) struct History {
-    read: grader_ledger::history::History,
+    read: class_ledger::history::History,
     /// The name and the place of each commit at which another branch ends, or that has a tag.
     pub(super) branches: Vec<(String, usize)>,
     /// The name and the place of each commit that has a tag.
@@ -18,7 +18,7 @@ pub(super) struct History {
 impl History {
     /// The history of `repository`, with the commits `known` as long as git keeps them.
     pub(super) fn read(repository: &Repository, known: &[&str]) -> io::Result<Self> {
-        let read = grader_intake::git::history::read(repository, known)?;
+        let read = class_import_export::git::history::read(repository, known)?;
         let names = |only_tags: bool| {
             let wanted = read.branches.iter().filter(|branch| branch.is_tag || !only_tags);
             let mut names: Vec<_> =
@@ -41,7 +41,7 @@ impl History {
 }
 
 impl std::ops::Deref for History {
-    type Target = grader_ledger::history::History;
+    type Target = class_ledger::history::History;
 
     fn deref(&self) -> &Self::Target {
         &self.read

@@ -13,9 +13,9 @@ use crate::alternatives::has_new_doubts;
 use crate::entry::Entry;
 use crate::intake::finder::Finder;
 use crate::intake::repository::short;
-use grader_intake::git::merged;
-use grader_ledger::doubt::Line as Chosen;
-pub(super) use grader_ledger::history::local;
+use class_import_export::git::merged;
+use class_ledger::doubt::Line as Chosen;
+pub(super) use class_ledger::history::local;
 
 /// Other branches and tags that are looked at, the newest first.
 pub(super) const MAX_BRANCHES: usize = 10;

@@ -26,8 +26,8 @@ use crate::intake::upload::Upload;
 use crate::review::doubt;
 use crate::roster::Intake;
 use crate::{Error, Result, names, parallel};
-use grader_intake::git::repository::Repository;
-use grader_intake::package::finder::{Finder, Found, NoPackage, digest_of};
+use class_import_export::git::repository::Repository;
+use class_import_export::package::finder::{Finder, Found, NoPackage, digest_of};
 use history::{Commit, History};
 
 /// Commits that are tried for one line of work: the least late of them, and the last.
@@ -84,7 +84,7 @@ pub(crate) fn of_entry<F: Finder>(
     let places = (folder.as_path(), inside.as_path());
     let last = graded.row(&entry.id).and_then(|row| row.handed_in.commit.as_deref());
     let chosen = asker.answers.decision(&name(intake, places)).and_then(|it| match &it.2.chosen {
-        grader_ledger::doubt::Line::Branch { commit, .. } => Some(commit.as_str()),
+        class_ledger::doubt::Line::Branch { commit, .. } => Some(commit.as_str()),
         _ => None,
     });
     let known: Vec<&str> = last.into_iter().chain(chosen).collect();
@@ -311,7 +311,7 @@ impl<F: Finder> Chooser<'_, F> {
         entry: &mut Entry<F::Package>,
         tip: usize,
     ) -> Result<Vec<Entry<F::Package>>> {
-        let grader_ledger::history::History { commits, is_shallow, .. } = &*self.history;
+        let class_ledger::history::History { commits, is_shallow, .. } = &*self.history;
         let mut places = self.candidates(&entry.id, tip);
         let mut notes = Vec::new();
         if places.is_empty() {

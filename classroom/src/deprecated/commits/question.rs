@@ -15,8 +15,8 @@ use crate::intake::finder::Finder;
 use crate::intake::repository::short;
 use crate::review::{ACCEPT, answer, id_of, question};
 use crate::time;
-use grader_intake::upload::Attempt;
-use grader_ledger::doubt::{BranchRuling as Decision, Line as Chosen};
+use class_import_export::upload::Attempt;
+use class_ledger::doubt::{BranchRuling as Decision, Line as Chosen};
 
 /// A decision that was made before this call, or by an answer to an earlier version's question.
 pub(super) struct Earlier {

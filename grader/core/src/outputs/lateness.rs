@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use handin::autograder::{METADATA, Metadata};
-use handin::lateness::due_on_gradescope;
-use handin::time::{Calendar, Moment};
+use class_late_work::autograder::{METADATA, Metadata};
+use class_late_work::lateness::due_on_gradescope;
+use class_late_work::time::{Calendar, Moment};
 use jiff::tz::TimeZone;
 use reports::score::{Adjusted, Marks, Score};
 

@@ -1,7 +1,7 @@
 //! Resolves the `[late]` table of the settings file into a due date and penalty rules.
 
-use handin::lateness::Late;
-use handin::time::{Calendar, Meaning};
+use class_late_work::lateness::Late;
+use class_late_work::time::{Calendar, Meaning};
 use jiff::Zoned;
 
 use crate::exit::{Result, Stop};

@@ -10,7 +10,7 @@ use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 
 use super::wording;
 use crate::files;
-use handin::time::Moment;
+use class_late_work::time::Moment;
 
 /// No-break space characters, which often appear in text copied from a web page or a word
 /// processor.

@@ -14,8 +14,8 @@ use super::reading::{deserialize_due_time, deserialize_text, word};
 use crate::cli::values::{ExploreLimit, Seconds, TimeSpan};
 use crate::cli::{Gradebook, UploadSelection};
 use crate::history::Retention;
+use class_late_work::time::{self, DateOrder, Moment};
 use handin::Points;
-use handin::time::{self, DateOrder, Moment};
 
 /// The `[build]` settings, which specify the code and crates that a submission may use.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 use std::time::SystemTime;
 
-use grader_intake::facts::{Facts, FormerDigests};
+use class_import_export::facts::{Facts, FormerDigests};
 
 use crate::build;
 use crate::plan::submission::Source;

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use backend::interface::Find;
+use class_import_export::package::finder::{self, Finds};
+use class_import_export::unpack::workspace::Workspace;
 use go_labs::plan::course::Course;
 use go_labs::plan::handed_in;
-use grader_intake::package::finder::{self, Finds};
-use grader_intake::unpack::workspace::Workspace;
 use protocol::harmless;
 
 use super::digests::Digests;
@@ -46,7 +46,7 @@ impl SubmissionKind {
     }
 }
 
-/// Finds the submissions in a folder for `grader-intake`, and combines incomplete submissions with
+/// Finds the submissions in a folder for `class-import-export`, and combines incomplete submissions with
 /// a starter.
 #[derive(Debug)]
 pub struct Finder {
@@ -175,7 +175,7 @@ impl finder::Finder for Finder {
         folder: &Path,
         finds: &Finds<Source>,
         workspace: &Workspace,
-    ) -> grader_intake::Result<Option<Finds<Source>>> {
+    ) -> class_import_export::Result<Option<Finds<Source>>> {
         let combined = self
             .combine_with_starter(folder, finds)
             .map(|overlay| overlay.write(workspace))

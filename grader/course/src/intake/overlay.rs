@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
-use grader_intake::file_name::without_copy_number;
+use class_import_export::file_name::without_copy_number;
 
 use super::flattened;
 use super::starter::{

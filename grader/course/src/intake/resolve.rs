@@ -4,14 +4,14 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use class_import_export::package::reader::Reader;
+use class_import_export::unpack::workspace::Workspace;
+use class_import_export::upload::Upload;
+use class_ledger::hand_in::Assumptions;
 use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use go_labs::plan::TEST;
 use go_labs::plan::course::Course;
-use grader_intake::package::reader::Reader;
-use grader_intake::unpack::workspace::Workspace;
-use grader_intake::upload::Upload;
-use grader_ledger::hand_in::Assumptions;
 
 use super::digests::Digests;
 use super::finder::{Finder, SubmissionKind};

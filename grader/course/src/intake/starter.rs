@@ -10,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
-use grader_intake::unpack::workspace::Workspace;
+use class_import_export::unpack::workspace::Workspace;
 use protocol::harmless;
 use reports::remarks;
 use sha2::{Digest, Sha256};
@@ -165,7 +165,10 @@ impl Overlay {
     /// was written before and the student's files are unchanged, the old copies of the toolkit's
     /// files are kept. Otherwise a toolkit update would make the package look like a new
     /// submission.
-    pub(super) fn write(self, workspace: &Workspace) -> grader_intake::Result<(PathBuf, String)> {
+    pub(super) fn write(
+        self,
+        workspace: &Workspace,
+    ) -> class_import_export::Result<(PathBuf, String)> {
         let package = workspace.part("package");
         let mut stamp = format!("own {}", content_stamp(self.replace_toolkit_files(|_| None)));
         if package.path().is_dir() && !package.has(&stamp) {

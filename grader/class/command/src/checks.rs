@@ -1,0 +1,195 @@
+//! Rejects an invocation in which a likely mistake of the instructor would change many grades.
+//! Examples are a wrong folder, a forgotten table, and late penalties without any submission times.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use class_import_export::member::Member;
+use class_import_export::names;
+use class_import_export::roster::{NO_UPLOAD_MESSAGE, Roster};
+use class_late_work::time;
+use class_ledger::decide::Decision;
+use class_ledger::grade::Grade;
+use class_ledger::hand_in::HandIn;
+use class_ledger::ledger::Ledger;
+use class_ledger::policy::Policy;
+use protocol::cut;
+
+use crate::build::manifest::Manifest;
+use crate::exit::{Result, Stop};
+use crate::journal::RecordedGrades;
+use crate::plan::ClassPlan;
+use crate::terminal;
+
+/// At least one in this many expected submissions must be in the download. If there are fewer, the
+/// instructor probably passed the wrong folder.
+const MAX_EXPECTED_PER_FOUND: usize = 4;
+
+/// Returns whether the current download contains something from `member` that looks like a
+/// submission, even if it is invalid.
+fn has_upload(member: &Member, ledger: &Ledger) -> bool {
+    ledger.present(&member.accounts).map(HandIn::work).any(|work| {
+        let path = Path::new(&work.path);
+        work.is_package() || path.is_file() || path.join(Manifest::FILE).symlink_metadata().is_ok()
+    })
+}
+
+/// Fails if the folder that was downloaded from the course platform contains no submission, or if
+/// the student list matches too few of the uploads in that folder.
+pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
+    let members = &roster.members;
+    let found_count = members.iter().filter(|member| has_upload(member, ledger)).count();
+    if let Some(list) = plan.list.as_ref().filter(|list| list.has_paths()) {
+        let description = format!("submissions that are listed in `{}`", list.file.display());
+        return reject_too_few(found_count, members.len(), &plan.download, &description);
+    }
+    let folder = plan.download.display();
+    if found_count == 0 {
+        let mut hand_ins = ledger.present(&members[0].accounts);
+        let reason =
+            hand_ins.find_map(|hand_in| hand_in.work().why_missing()).unwrap_or(NO_UPLOAD_MESSAGE);
+        return Err(Stop::usage(format!(
+            "no student has a submission in `{folder}` ({reason}). Pass the download from your \
+             course platform, unchanged. To give every student 0 points instead, add \
+             `--accept-missing`"
+        )));
+    }
+    let uploads = roster.download.uploads.len();
+    match &plan.list {
+        Some(list)
+            if uploads.saturating_sub(roster.unlisted.len()) * MAX_EXPECTED_PER_FOUND < uploads =>
+        {
+            let remedy = roster.download.advice_on_names().unwrap_or_else(|| {
+                "use a student list that contains the students' IDs, logins or email addresses, or \
+                 add a column `path` to the list"
+                    .to_owned()
+            });
+            let list_file = list.file.display();
+            let problem = format!(
+                "very few of the uploads in `{folder}` match a student in the list `{list_file}`"
+            );
+            Err(Stop::usage(problem)
+                .with_remedy(&remedy)
+                .with_remedy("to grade the class anyway, add `--accept-missing`"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fails if the download contains too few of the submissions that were already graded. `grades`
+/// contains the grades that are recorded in the grades folder `out`.
+pub(crate) fn check_graded_are_present(
+    members: &[Member],
+    ledger: &Ledger,
+    grades: &RecordedGrades,
+    out: &Path,
+    plan: &ClassPlan,
+) -> Result<()> {
+    let with_upload = members.iter().filter(|member| has_upload(member, ledger));
+    let ids: names::Ids<'_> = with_upload.clone().map(|member| &*member.id).collect();
+    // Also match by account names and by the cells of the student list. An upload's ID may have
+    // changed since it was graded, because the instructor answered a question about the upload or
+    // the ID now comes from another column.
+    let other_ids: BTreeSet<&String> =
+        with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
+    let graded = grades.rows().filter(|entry| entry.has_work());
+    let found = graded
+        .clone()
+        .filter(|entry| ids.overlap(&entry.row.id) || other_ids.contains(&entry.row.id));
+    let description = format!("submissions that were already graded into `{}`", out.display());
+    reject_too_few(found.count(), graded.count(), &plan.download, &description)
+}
+
+fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &str) -> Result<()> {
+    if expected == 0 || (found > 0 && found * MAX_EXPECTED_PER_FOUND >= expected) {
+        return Ok(());
+    }
+    let amount = if found == 0 {
+        "none of the".to_owned()
+    } else {
+        format!("only {found} of the {expected}")
+    };
+    Err(Stop::usage(format!(
+        "the download `{}` contains {amount} {description}. Pass the folder that contains these \
+         submissions. If the missing students really submitted nothing, add `--accept-missing`",
+        folder.display()
+    )))
+}
+
+/// Fails if late penalties are configured but no submission time is known. Also fails if a penalty
+/// from an earlier grading would disappear without the instructor's request. Warns about exceptions
+/// for individual students that look like mistakes.
+pub(crate) fn check_late_rules(
+    decision: &Decision,
+    policy: &Policy,
+    grades: &RecordedGrades,
+    plan: &ClassPlan,
+) -> Result<()> {
+    let loses_penalty = |grade: &&Grade| {
+        let was_penalized = grades
+            .get(&grade.row)
+            .is_some_and(|entry| entry.row.days_late > Some(0) && entry.row.earned.is_some());
+        let student = &policy.students[grade.student];
+        let is_intended = grade.adjustment.by_hand.is_some()
+            || (policy.late.is_some() && student.has_exception_line);
+        was_penalized && grade.has_package() && grade.adjustment.days_late.is_none() && !is_intended
+    };
+    let lifted_rows: Vec<&str> =
+        decision.grades.iter().filter(loses_penalty).map(|grade| &*grade.row).collect();
+    if !lifted_rows.is_empty() {
+        let remedy = match policy.late {
+            Some(_) => {
+                "The submission times of these students are no longer known. Put the column \
+                 `submitted` back into the student list or the exceptions file"
+            }
+            None => {
+                "grader.toml no longer sets `due` under [late]. Put the deadline back. If late \
+                 submissions should lose no points, set `penalty = 0` there"
+            }
+        };
+        return Err(Stop::usage(format!(
+            "this command would remove the late penalties of these students: {}. {remedy}",
+            cut(&lifted_rows.join(", "))
+        )));
+    }
+    let students = || policy.students.iter();
+    let has_any_time = decision.grades.iter().any(|grade| grade.adjustment.days_late.is_some())
+        || students().any(|student| {
+            student.listing.submitted.is_some() || student.exception.submitted.is_some()
+        });
+    if policy.late.is_some() && !has_any_time && decision.grades.iter().any(Grade::has_package) {
+        return Err(Stop::usage(
+            "grader.toml has a [late] section, but no submission time is known. Add a column \
+             `submitted` to the student list or the exceptions file, or pass Moodle's grading \
+             worksheet with `--list`",
+        ));
+    }
+    if policy.late.is_none() && students().any(|student| student.exception.submitted.is_some()) {
+        terminal::warn(
+            "the column `submitted` in the exceptions file is ignored, because grader.toml has no \
+             deadline. To use these times, set `due` under [late]",
+        );
+    }
+    for student in students() {
+        let exception = &student.exception;
+        if let Some((due, _)) =
+            exception.due.as_ref().zip(plan.late.as_ref()).filter(|(due, late)| **due < late.due)
+        {
+            terminal::warn(&format!(
+                "the exception for student `{}` sets the deadline to {}, which is earlier than the \
+                 deadline of the class. Check the column `due` in the exceptions file",
+                student.id,
+                time::shown(due)
+            ));
+        }
+        let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
+        if points > policy.full_score {
+            terminal::warn(&format!(
+                "the exception for student `{}` gives {points} points, but the maximum score is \
+                 {}. Check the columns `points` and `bonus` in the exceptions file",
+                student.id, policy.full_score
+            ));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,274 @@
+//! Reads the downloaded submissions of a class, and computes the grades from the ledger (the stored
+//! record of the class's uploads and results).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use class_import_export::names;
+use class_import_export::roster::{Roster, RosterReader};
+use class_ledger::decide::{Decision, decide};
+use class_ledger::grade::Need;
+use class_ledger::hand_in::{HandIn, Source};
+use class_ledger::ledger::Ledger;
+use class_ledger::policy::Policy;
+
+use crate::exit::Result;
+use crate::intake::digests::Digests;
+use crate::intake::finder::Finder;
+use crate::intake::starter::Starters;
+use crate::journal::{JournalEntry, RecordedGrades};
+use crate::plan::ClassPlan;
+use crate::record::Recorder;
+use crate::repairs::Repairs;
+use crate::state::ClassState;
+use crate::upgrade::{self, Conversion};
+use crate::{checks, export, policy, rulings, terminal};
+
+/// A class whose download has been read and recorded in the ledger.
+pub struct LoadedClass {
+    pub plan: ClassPlan,
+    pub(crate) state: ClassState,
+    pub(crate) recorder: Recorder,
+    pub(crate) roster: Roster,
+    /// Names of the students who have been removed from the student list.
+    pub(crate) leavers: Vec<String>,
+}
+
+/// Information about the tests that is needed to compute the grades.
+#[derive(Clone, Copy)]
+pub(crate) struct TestInfo {
+    pub(crate) full_score: f64,
+    /// Whether more submissions can be tested. This is false if another version of the grader
+    /// graded the class.
+    pub(crate) can_run: bool,
+}
+
+/// A loaded class with its grading rules (`Policy`) and its most recently computed grades
+/// (`Decision`).
+pub(crate) struct DecidedClass {
+    /// The resolved flags and settings, which are shared with the threads that test submissions.
+    pub(crate) plan: Arc<ClassPlan>,
+    pub(crate) state: ClassState,
+    pub(crate) recorder: Recorder,
+    pub(crate) roster: Roster,
+    pub(crate) policy: Policy,
+    pub(crate) decision: Decision,
+    pub(crate) repairs: Repairs,
+}
+
+impl LoadedClass {
+    /// Reads the download that `plan` specifies, and records it in the ledger.
+    ///
+    /// If `check_all_edits` is true, first checks all previously unpacked folders for manual edits.
+    /// Otherwise, checks only the folders that must be unpacked again.
+    pub(crate) fn load(plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
+        let mut state = ClassState::open(&plan)?;
+        let starters = Starters::new(plan.starter.as_deref())?;
+        let finder =
+            Finder { kind: plan.lab.clone(), starters, digests: Digests::new(&state.facts) };
+        let mut recorder = Recorder::new(finder, &plan.out_folder);
+        if check_all_edits {
+            recorder.workspace.set_edits_aside()?;
+        }
+        let reader = RosterReader {
+            path: &plan.download,
+            out_folder: &recorder.out_folder,
+            course_paths: &plan.course_files,
+            finder: &recorder.finder,
+            workspace: &recorder.workspace,
+            pattern: plan.pattern.as_ref(),
+            calendar: &plan.calendar,
+            answers: &state.answers,
+        };
+        let mut roster = reader.read(plan.list.as_ref())?;
+        recorder.inboxes = std::mem::take(&mut roster.inboxes);
+        recorder.folder.clone_from(&roster.download.folder);
+        recorder.has_deadline = plan.late.is_some();
+        recorder.branch.clone_from(&plan.branch);
+        recorder.record_download(&mut state.ledger)?;
+        if !plan.accept_missing {
+            checks::check_roster(&roster, &state.ledger, &plan)?;
+        }
+        let leavers = state.facts.drop_leavers(&mut roster, plan.summary.as_ref(), &state.answers);
+        Ok(Self { plan, state, recorder, roster, leavers })
+    }
+
+    /// Returns whether any submission is a Rust package.
+    pub fn has_rust(&self) -> bool {
+        self.recorder.has_rust.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether any submission is a server program that speaks the JSON lines protocol.
+    pub fn has_servers(&self) -> bool {
+        self.recorder.has_servers.load(Ordering::Relaxed)
+    }
+
+    /// Adds the recorded results in `grades`, the instructor's tables, the repairs and the new
+    /// answers to the ledger. Then computes the grades and saves the state of the class.
+    pub(crate) fn decide(
+        self,
+        grades: &mut RecordedGrades,
+        tests: TestInfo,
+    ) -> Result<DecidedClass> {
+        let Self { plan, mut state, recorder, mut roster, .. } = self;
+        // Free the uploads, because they are already in the ledger and use much memory in a large
+        // class.
+        let uploads = std::mem::take(&mut roster.download.uploads).into_iter();
+        let names = uploads.map(|upload| names::of_path(&upload.name));
+        let in_download: BTreeSet<String> = names.chain(recorder.inboxes.keys().cloned()).collect();
+        upgrade::convert_version_1_rows(grades, &recorder.out_folder)?;
+        upgrade::restore_former_ids(&mut roster, &recorder, &state.ledger, grades);
+        if !plan.accept_missing {
+            checks::check_graded_are_present(
+                &roster.members,
+                &state.ledger,
+                grades,
+                &recorder.out_folder,
+                &plan,
+            )?;
+        }
+        upgrade::take_over_removed_commits(&plan, &roster.members, &mut state.ledger);
+        let mut repairs = Repairs::open(&plan)?;
+        let mut update_and_decide =
+            |roster: &mut Roster, state: &mut ClassState, grades: &RecordedGrades| -> Result<_> {
+                policy::assign_accounts(roster, &in_download, &mut state.ledger, grades, &plan);
+                if plan.accept_missing {
+                    policy::withdraw_missing(&roster.members, &mut state.ledger);
+                }
+                let policy = policy::build(&plan, &roster.members, state, grades)?;
+                let policy =
+                    Policy { full_score: tests.full_score, takes_runs: tests.can_run, ..policy };
+                grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
+                repairs.record(&roster.members, &recorder, &plan, &mut state.ledger)?;
+                let decision = decide_until_stable(&policy, state, &recorder)?;
+                Ok((policy, decision))
+            };
+        let (mut policy, mut decision) = update_and_decide(&mut roster, &mut state, grades)?;
+        if upgrade::is_needed(grades) {
+            let members = &roster.members;
+            Conversion {
+                plan: &plan,
+                members,
+                policy: &policy,
+                recorder: &recorder,
+                state: &mut state,
+            }
+            .convert(grades)?;
+            (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
+            if recorder.finder.digests.legacy_write_time.is_some() {
+                upgrade::migrate_shared_answers(&plan, &decision, &mut state);
+                (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
+            }
+        }
+        let mut class = DecidedClass {
+            plan: Arc::new(plan),
+            state,
+            recorder,
+            roster,
+            policy,
+            decision,
+            repairs,
+        };
+        class.begin_repairs(grades)?;
+        checks::check_late_rules(&class.decision, &class.policy, grades, &class.plan)?;
+        class.save_answers()?;
+        class.save()?;
+        Ok(class)
+    }
+}
+
+impl DecidedClass {
+    /// Recomputes the grades after the ledger has changed.
+    pub(crate) fn decide_again(&mut self) -> Result<()> {
+        self.decision = decide_until_stable(&self.policy, &mut self.state, &self.recorder)?;
+        Ok(())
+    }
+
+    /// Registers each folder that the instructor has created or edited by hand as a repair (a
+    /// corrected version of an upload). Recomputes the grades if there is a new repair.
+    fn begin_repairs(&mut self, grades: &RecordedGrades) -> Result<()> {
+        let Self { plan, state, recorder, roster, decision, repairs, .. } = self;
+        let repair_context = crate::repairs::RepairContext {
+            members: &roster.members,
+            decision,
+            ledger: &state.ledger,
+            recorder,
+            grades,
+        };
+        if repairs.begin_from_manual_edits(&repair_context)? {
+            repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
+            self.decide_again()?;
+        }
+        Ok(())
+    }
+
+    /// Saves the answers that were passed with `--answer`. Fails if an answer is invalid, for
+    /// example because it refers to an unknown question.
+    fn save_answers(&mut self) -> Result<()> {
+        let ClassState { answers, facts, .. } = &mut self.state;
+        export::repeat_export_questions(&self.plan, facts, answers);
+        let previous_rows = self.plan.summary.iter().flat_map(|class| &class.submissions);
+        for answer in answers.drop_lapsed(previous_rows.flat_map(|row| &row.questions)) {
+            terminal::warn(&format!(
+                "`--answer {answer}` is ignored, because its question no longer applies after \
+                 another answer or a new upload"
+            ));
+        }
+        answers.note_shared(self.decision.shared.clone());
+        Ok(answers.keep(&self.plan.out_folder)?)
+    }
+
+    /// Saves the state of the class, including the facts that the latest grades are based on.
+    pub(crate) fn save(&mut self) -> Result<()> {
+        let ClassState { ledger, facts, .. } = &mut self.state;
+        facts.contents.uploads.clear();
+        for grade in &self.decision.grades {
+            let student = &self.policy.students[grade.student];
+            ledger.record_basis(student, grade);
+            // Record the digest of each graded upload, so that an export can detect a download that
+            // belongs to a different assignment.
+            let counted =
+                grade.counted.as_ref().and_then(|counted| ledger.hand_in(&counted.hand_in));
+            let digest = counted.map_or("", HandIn::subject);
+            let is_upload = |hand_in: &HandIn| {
+                hand_in.subject() == digest && !matches!(hand_in.source, Source::Repair { .. })
+            };
+            if !digest.is_empty() && ledger.present(&student.accounts).any(is_upload) {
+                facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
+            }
+        }
+        facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
+        self.repairs.save(ledger)?;
+        self.state.save(&self.plan.out_folder)
+    }
+}
+
+/// Adds the test result in `entry` to `ledger`. Skips an unverified result of 0 points, such as a
+/// failed build, because the grading machine may have caused that result.
+pub(crate) fn record_result(ledger: &mut Ledger, entry: &JournalEntry) {
+    if let Some(account) = entry.account.as_ref().filter(|_| !entry.is_unverified_zero()) {
+        ledger.account_mut(account).results.insert(entry.digest.clone(), entry.to_test_result());
+    }
+}
+
+/// Computes the grades in a loop. Each round reads the commits and upload versions that the grades
+/// still need, or applies the instructor's answers. The loop ends when nothing is left to read or
+/// to apply.
+fn decide_until_stable(
+    policy: &Policy,
+    state: &mut ClassState,
+    recorder: &Recorder,
+) -> Result<Decision> {
+    loop {
+        let decision = decide(&state.ledger, policy);
+        let needs = decision.grades.iter().flat_map(|grade| &grade.needs);
+        let unread_needs: BTreeSet<&Need> =
+            needs.filter(|need| !matches!(need, Need::Run { .. })).collect();
+        if !unread_needs.is_empty() {
+            recorder.record_needed(&unread_needs, &mut state.ledger)?;
+        } else if !rulings::record_answers(&decision, policy, &state.answers, &mut state.ledger) {
+            return Ok(decision);
+        }
+    }
+}

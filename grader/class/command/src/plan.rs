@@ -1,0 +1,367 @@
+//! Resolves the flags, environment variables and settings file of `grader class` into a
+//! `ClassPlan`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use class_import_export::exceptions::Exceptions;
+use class_import_export::list::List;
+use class_import_export::platforms::pattern::NamePattern;
+use class_import_export::platforms::{self, Importer};
+use class_import_export::unpack::archive;
+use class_late_work::lateness::Late;
+use class_late_work::time::{self, Calendar};
+use class_ledger::policy::Counts;
+use go_labs::plan::course::Course;
+use grader_core::plan::TestPlan;
+use grader_core::plan::scoring::ScoringRules;
+use jiff::tz::TimeZone;
+use protocol::Isolation;
+use reports::Shard;
+use reports::class::Class;
+
+use crate::cli::values::TimeSpan;
+use crate::cli::{self, ClassArgs};
+use crate::exit::{Result, SETUP, Stop};
+use crate::intake::finder::SubmissionKind;
+use crate::journal;
+use crate::lock::FolderLock;
+use crate::settings::Settings;
+use crate::workers::DEFAULT_SUBMISSION_TIME;
+
+/// Name of the subfolder of the grades folder that stores the summary of the `--take-over` folder.
+pub(crate) const TAKEN_OVER_FOLDER: &str = "earlier";
+
+/// The resolved flags and settings of one `grader class` invocation.
+#[derive(Debug)]
+pub struct ClassPlan {
+    /// Path of the folder or archive with the submissions, as given on the command line.
+    pub download: PathBuf,
+    /// The kind of submission that the lab accepts.
+    pub lab: SubmissionKind,
+    /// Path of the course's own starter, if one is configured.
+    pub(crate) starter: Option<PathBuf>,
+    /// Canonical paths of the course's own files and folders. They may be located among the
+    /// submissions.
+    pub(crate) course_files: Vec<PathBuf>,
+    /// The course's pattern for the file names of uploads, if one is configured.
+    pub(crate) pattern: Option<NamePattern>,
+    pub(crate) calendar: Calendar,
+    pub(crate) late: Option<Late>,
+    pub(crate) grace_days: Option<u64>,
+    /// The grades folders of the other labs of the semester, from which the used grace days are
+    /// read.
+    pub(crate) earlier_labs: Vec<PathBuf>,
+    /// Whether the latest or the best version of a student's work is graded. `None` selects the
+    /// default rules.
+    pub(crate) counts: Option<Counts>,
+    pub(crate) branch: Option<String>,
+    pub(crate) staff: Vec<String>,
+    /// The instructor's answers to questions, from `--answer`.
+    pub(crate) answers: Vec<String>,
+    /// The students whose submitted versions are all tested and listed, from `--explain`.
+    pub(crate) explain: Vec<String>,
+    /// The student list, if one was given or stored by an earlier invocation.
+    pub list: Option<List>,
+    /// The class summary that the previous invocation wrote. Falls back to the summary of the
+    /// `--take-over` folder.
+    pub summary: Option<Class>,
+    /// The learning platforms to which the grades are exported.
+    pub(crate) exports: Vec<&'static Importer>,
+    /// The assignment in the platform's gradebook that receives the grades, from `--assignment`.
+    pub assignment: Option<String>,
+    /// The students to whom grading is restricted, from `--only`.
+    pub only: Vec<String>,
+    /// The students whose submissions are tested again, from `--again`.
+    pub regraded_students: Vec<String>,
+    /// The students whose submissions are copied for the instructor to edit, from `--repair`.
+    pub repair: Vec<String>,
+    /// The earlier grades folder whose submissions, answers and repairs are imported, from
+    /// `--take-over`.
+    pub(crate) take_over: Option<PathBuf>,
+    /// The summary of the grades folder that was imported with `--take-over`, in this invocation or
+    /// an earlier one.
+    pub(crate) taken_over: Option<Class>,
+    /// The shard of the class that this invocation grades.
+    pub shard: Shard,
+    /// Wall-clock seconds that each submission took in an earlier grading, keyed by row ID. They
+    /// are used to balance the shards.
+    pub durations_s: BTreeMap<String, f64>,
+    /// The grades folders of other machines whose results are merged, from `--merge`.
+    pub merge: Vec<PathBuf>,
+    /// A phrase for the user that explains where the time zone of the class comes from.
+    pub(crate) zone_source: &'static str,
+    /// The instructor's exceptions for individual students, such as extensions and bonuses.
+    pub(crate) exceptions: Exceptions,
+    /// Whether a submission that is missing from the download is treated as not submitted, even if
+    /// it was graded before (`--accept-missing`).
+    pub accept_missing: bool,
+    /// The grades folder, to which all reports are written.
+    pub out_folder: PathBuf,
+    _lock: FolderLock,
+    /// The tests to run, the number of runs, and the options for running them.
+    pub tests: TestPlan,
+    /// Whether the base seed is fixed. It is fixed if the user specified a seed, or if a shard has
+    /// been merged with `--merge`. Otherwise the seed comes from the existing journal, or is random
+    /// for a new class.
+    pub(crate) seed_given: bool,
+    /// The scoring rules, and the tests that are hidden from students.
+    pub scoring: ScoringRules,
+    /// Whether HTML reports are written in addition to the text reports.
+    pub html: bool,
+    /// Wall-clock time limit for the tests of one submission.
+    pub submission_time: Duration,
+    /// Wall-clock time from the start of the command after which no further submission is started.
+    pub deadline: Option<Duration>,
+}
+
+/// Suffix of the default grades folder. For example, `submissions` is graded into
+/// `submissions-grades`.
+const DEFAULT_OUT_SUFFIX: &str = "grades";
+
+/// Parses the setting `file-names` in `[class]`. Returns `None` if it is not set.
+fn name_pattern(settings: &Settings) -> Result<Option<NamePattern>> {
+    let (Some(text), Some(file)) = (&settings.class.file_names, &settings.file) else {
+        return Ok(None);
+    };
+    let pattern = text.parse().map_err(|error| {
+        Stop::usage(format!(
+            "the setting `file-names` under [class] in `{}` is invalid: {error:#}",
+            file.path.display()
+        ))
+    });
+    pattern.map(Some)
+}
+
+fn lab_from_settings(settings: &Settings) -> Result<SubmissionKind> {
+    Ok(match &settings.go.tests {
+        Some(tests) => SubmissionKind::Go(Course::read(tests, &settings.go, None)?),
+        None if settings.build.rust_only => SubmissionKind::Rust,
+        None => SubmissionKind::Any,
+    })
+}
+
+fn grace_days(settings: &Settings, has_due: bool, earlier_labs: &[PathBuf]) -> Result<Option<u64>> {
+    let days = settings.late.grace_days;
+    if (days.is_some() && !has_due) || (days.is_none() && !earlier_labs.is_empty()) {
+        return Err(Stop::usage(
+            "grace days need both `due` and `grace-days` under [late] in grader.toml. Add the \
+             missing setting",
+        ));
+    }
+    Ok(days)
+}
+
+impl ClassPlan {
+    /// Combines the flags with the settings, and locks the grades folder.
+    pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
+        reject_student_settings(&args.folder, settings)?;
+        let class = &settings.class;
+        let pattern = name_pattern(settings)?;
+        args.tests.explore = args.tests.explore.or(class.explore);
+        let seed = args.tests.batch.seed.or(settings.seed);
+        let (seed_given, shard) = (seed.is_some(), args.shard.validated_shard(seed)?);
+        let shard = shard.unwrap_or(Shard::ALL);
+        args.tests.names = args.names;
+        let mut tests = TestPlan::new(args.tests, settings)?;
+        tests.selection.selects_whole_labs = true;
+        tests.reject_fail_fast()?;
+        let scoring = ScoringRules::new(settings)?;
+        scoring.check_run_count(tests.count)?;
+        let span = |span: TimeSpan| span.0;
+        let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
+        let list = args.list.or_else(|| class.list.clone());
+        let out = args.out.or_else(|| class.out.clone());
+        let out = out.unwrap_or_else(|| default_out_folder(&args.folder, shard));
+        let lock = FolderLock::acquire(&out)?;
+        let lab = lab_from_settings(settings)?;
+        let starter = args.starter.starter.or_else(|| settings.starter.clone());
+        let earlier_folder = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER_FOLDER));
+        let taken_over = Class::read(&earlier_folder).ok();
+        let summary = Class::read(&out).ok();
+        let file = settings.file.as_ref().map(|file| file.path.clone());
+        let course_paths = [&list, &exceptions, &starter, &settings.go.tests, &file];
+        let course_files = course_paths
+            .into_iter()
+            .flatten()
+            .chain([&out])
+            .filter_map(|path| path.canonicalize().ok())
+            .collect();
+        let zone_from_journal = |folder: &PathBuf| {
+            journal::read_grades(folder).ok()?.rows().find_map(|entry| entry.time_zone.clone())
+        };
+        let zones = [&out].into_iter().chain(&args.merge).filter_map(zone_from_journal);
+        let zones = zones.chain(taken_over.iter().filter_map(|class| class.time_zone.clone()));
+        let (zone, zone_source) = resolve_time_zone(settings, zones)?;
+        let calendar = Calendar { zone, order: settings.late.date_order };
+        let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
+        let due = late.as_ref().map(|late| &late.due);
+        let exceptions =
+            exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
+        let stored_list = || {
+            let summary_list = summary.as_ref().and_then(|class| List::of_summary(class, &out));
+            summary_list.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier_folder))
+        };
+        let earlier_labs =
+            if args.earlier.is_empty() { class.earlier.clone() } else { args.earlier };
+        let grace_days = grace_days(settings, due.is_some(), &earlier_labs)?;
+        Ok(Self {
+            _lock: lock,
+            download: args.folder,
+            lab,
+            starter,
+            course_files,
+            pattern,
+            calendar,
+            late,
+            grace_days,
+            earlier_labs,
+            counts: class.counts.map(|counts| match counts {
+                cli::UploadSelection::Latest => Counts::Latest,
+                cli::UploadSelection::Best => Counts::Best,
+            }),
+            branch: class.branch.clone(),
+            staff: class.staff.clone(),
+            answers: args.answer,
+            explain: args.explain,
+            list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
+            summary: summary.or_else(|| taken_over.clone()),
+            out_folder: out,
+            exports: match args.export.export {
+                from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
+                from_flags => importers(&from_flags),
+            },
+            assignment: args.export.assignment.or_else(|| class.assignment.clone()),
+            only: args.only,
+            regraded_students: args.again,
+            repair: args.repair,
+            take_over: args.take_over,
+            taken_over,
+            shard,
+            durations_s: args
+                .costs
+                .map_or_else(|| Ok(BTreeMap::new()), |folder| read_durations(&folder))?,
+            merge: args.merge,
+            zone_source,
+            exceptions: exceptions.unwrap_or_default(),
+            accept_missing: args.accept_missing,
+            tests,
+            seed_given,
+            scoring,
+            html: args.html.unwrap_or(class.html),
+            submission_time: args
+                .submission_time
+                .or(class.submission_time)
+                .map_or(DEFAULT_SUBMISSION_TIME, span),
+            deadline: args.deadline.or(class.deadline).map(span),
+        })
+    }
+
+    /// Returns the name and the value of each setting that affects the test runs, except for the
+    /// submission and the seed. The points of the tests are not included, because a change of
+    /// points needs no new runs.
+    pub(crate) fn run_settings(
+        &self,
+        build_settings: Vec<(&'static str, String)>,
+    ) -> BTreeMap<String, String> {
+        let TestPlan { selection, count, explore, environment, .. } = &self.tests;
+        let test = selection.test_pattern.as_ref().map_or_else(String::new, ToString::to_string);
+        let settings = [
+            ("version", env!("CARGO_PKG_VERSION").to_owned()),
+            ("suite", [&selection.suites[..], &selection.names].concat().join(", ")),
+            ("test", test),
+            ("count", count.to_string()),
+            ("explore", explore.map_or_else(String::new, |extent| extent.to_string())),
+            ("clock", environment.clock.to_string()),
+            ("policy", environment.policy.to_string()),
+            ("limits", environment.limits.to_string()),
+            ("vlevel", environment.vlevel.to_string()),
+            ("submission-time", humantime::format_duration(self.submission_time).to_string()),
+        ];
+        let isolation = (environment.isolation != Isolation::Full)
+            .then(|| ("isolation", environment.isolation.to_string()));
+        let settings = settings.into_iter().chain(isolation).chain(build_settings);
+        reports::terms::from(settings)
+    }
+
+    /// Returns the name of the time zone of the class, or `None` if the class has no due date.
+    pub(crate) fn time_zone(&self) -> Option<String> {
+        let Self { late, calendar, .. } = self;
+        late.as_ref().map(|late| time::zone_name(&calendar.zone, late.due.timestamp()))
+    }
+}
+
+/// Returns the importers for the platforms in `gradebooks`, which come from a flag or a setting.
+pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
+    let is_named =
+        |importer: &&Importer| gradebooks.iter().any(|name| name.has_name(importer.name));
+    platforms::importers().into_iter().filter(is_named).collect()
+}
+
+/// Returns the time zone of the class and a phrase that explains its source. The `time-zone`
+/// setting has priority, then the first of the previously recorded `zones`, then the system's time
+/// zone.
+fn resolve_time_zone(
+    settings: &Settings,
+    mut zones: impl Iterator<Item = String>,
+) -> Result<(TimeZone, &'static str)> {
+    if let Some(zone) = &settings.late.time_zone {
+        return Ok((zone.0.clone(), "from the setting `time-zone`"));
+    }
+    let Some(name) = zones.next() else {
+        return Ok((
+            TimeZone::system(),
+            "this machine's time zone; to change it, set `time-zone` under [late] in grader.toml",
+        ));
+    };
+    let zone = time::zone(&name).map_err(|_| {
+        Stop::new(
+            SETUP,
+            format!(
+                "this machine does not know the class's time zone `{name}`. Install the package \
+                 `tzdata`"
+            ),
+        )
+    })?;
+    Ok((zone, "the time zone that was used when the class was first graded"))
+}
+
+/// Fails if the settings file was found automatically in a subfolder of the submissions folder
+/// `class`, because a student may have written that file.
+fn reject_student_settings(class: &Path, settings: &Settings) -> Result<()> {
+    let Some(settings_file) = settings.file.as_ref().filter(|file| !file.is_explicit) else {
+        return Ok(());
+    };
+    let class = class.canonicalize().unwrap_or_else(|_| class.to_owned());
+    let folder = settings_file.path.parent().unwrap_or(Path::new(""));
+    if folder == class || !folder.starts_with(&class) {
+        return Ok(());
+    }
+    let (file, class) = (settings_file.path.display(), class.display());
+    Err(Stop::usage(format!(
+        "the settings file `{file}` is inside the folder of submissions `{class}`, so a student \
+         may have written the file. Run `grader` from a folder of your own, or pass your settings \
+         file with `--config`"
+    )))
+}
+
+/// Reads the wall-clock seconds that each submission took from the summary in the grades folder
+/// `folder`.
+fn read_durations(folder: &Path) -> Result<BTreeMap<String, f64>> {
+    let summary = Class::read(folder).map_err(|error| Stop::usage(error.to_string()))?;
+    Ok(summary.submissions.into_iter().map(|row| (row.id, row.wall_s)).collect())
+}
+
+/// Returns the default grades folder. It is next to the submissions folder `class`, because a
+/// folder inside `class` would be mistaken for a submission.
+fn default_out_folder(class: &Path, shard: Shard) -> PathBuf {
+    let class = std::path::absolute(class).unwrap_or_else(|_| class.to_owned());
+    let name = class.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let name = archive::stem(&name).filter(|_| class.is_file()).unwrap_or(&name);
+    let shard_suffix = match shard {
+        Shard::ALL => String::new(),
+        _ => format!("-{}-of-{}", shard.number(), shard.of()),
+    };
+    class.with_file_name(format!("{name}-{DEFAULT_OUT_SUFFIX}{shard_suffix}"))
+}

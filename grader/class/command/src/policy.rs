@@ -1,0 +1,267 @@
+//! Builds the grading rules (`Policy`) of a class from its settings, its student list and its
+//! exceptions table.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use class_import_export::exceptions::{self, Exception};
+use class_import_export::lookup::key;
+use class_import_export::member::Member;
+use class_import_export::roster::Roster;
+use class_import_export::{list, names};
+use class_ledger::doubt::Doubt;
+use class_ledger::hand_in::HandIn;
+use class_ledger::ledger::{Ledger, Owner};
+use class_ledger::policy::{Policy, Student, Students};
+use go_labs::plan::course::Course;
+use jiff::Timestamp;
+use reports::class::{Row, Status, Topic};
+
+use crate::exit::{Result, Stop};
+use crate::grace;
+use crate::journal::{self, RecordedGrades};
+use crate::plan::ClassPlan;
+use crate::state::ClassState;
+
+/// Records the current owners of each account in `ledger`. An account is the name under which
+/// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
+/// other accounts are assigned to their earlier owners in `roster`.
+///
+/// If there is no student list, a student who was graded before stays in the roster, unless
+/// `--accept-missing` was passed.
+pub(crate) fn assign_accounts(
+    roster: &mut Roster,
+    in_download: &BTreeSet<String>,
+    ledger: &mut Ledger,
+    grades: &RecordedGrades,
+    plan: &ClassPlan,
+) {
+    for name in in_download {
+        ledger.accounts.get_mut(name).into_iter().for_each(|account| account.owners.clear());
+    }
+    let mut member_indices = BTreeMap::new();
+    for (index, member) in roster.members.iter().enumerate() {
+        member_indices
+            .extend(member.listed_as.iter().chain([&member.id]).map(|id| (id.clone(), index)));
+        for name in member.accounts.iter().filter(|name| in_download.contains(*name)) {
+            let owner = Owner { id: member.id.clone(), listed_as: member.listed_as.clone() };
+            ledger.account_mut(name).owners.push(owner);
+        }
+    }
+    let graded_ids: names::Ids<'_> =
+        grades.rows().filter(|entry| entry.has_work()).map(|entry| &*entry.row.id).collect();
+    for (name, account) in ledger.accounts.iter().filter(|(name, _)| !in_download.contains(*name)) {
+        if account.hand_ins.values().all(|hand_in| hand_in.is_withdrawn) {
+            continue;
+        }
+        for Owner { id, listed_as } in &account.owners {
+            let mut index =
+                member_indices.get(id).or_else(|| member_indices.get(listed_as.as_ref()?)).copied();
+            if index.is_none()
+                && plan.list.is_none()
+                && !plan.accept_missing
+                && graded_ids.overlap(id)
+            {
+                index = Some(*member_indices.entry(id.clone()).or_insert(roster.members.len()));
+                roster.members.push(Member { id: id.clone(), ..Member::default() });
+            }
+            let Some(index) = index.filter(|index| !roster.members[*index].accounts.contains(name))
+            else {
+                continue;
+            };
+            if roster.members[index].accounts.is_empty() {
+                rename_member(roster, index, id);
+            }
+            roster.members[index].accounts.push(name.clone());
+        }
+    }
+    for member in roster.members.iter_mut().filter(|_| plan.list.is_none()) {
+        // Without a student list, keep the name and columns from the list that was used when the
+        // student was graded.
+        if let Some(entry) = grades.get(&member.id) {
+            member.name = entry.row.name.clone().or(member.name.take());
+            member.columns.clone_from(&entry.row.columns);
+        }
+    }
+}
+
+/// Changes the ID of the roster member at `index` back to `id`, under which the student was graded
+/// before. A gradebook may already contain `id`, so the student must keep that ID.
+pub(crate) fn rename_member(roster: &mut Roster, index: usize, id: &str) {
+    let former_id = std::mem::replace(&mut roster.members[index].id, id.to_owned());
+    roster.members[index].aliases.insert(key(&former_id));
+    for line in
+        roster.list.iter_mut().flat_map(|list| &mut list.lines).filter(|line| line.id == former_id)
+    {
+        id.split('/').next().unwrap_or(id).clone_into(&mut line.id);
+    }
+}
+
+/// Handles each member who has no gradable submission in the current download. Marks that member's
+/// submissions as withdrawn if they have disappeared from the download.
+pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
+    for member in members {
+        if ledger.present(&member.accounts).any(|hand_in| hand_in.work().is_package()) {
+            continue;
+        }
+        for name in &member.accounts {
+            for hand_in in ledger.account_mut(name).hand_ins.values_mut() {
+                hand_in.is_withdrawn = !hand_in.is_present;
+            }
+        }
+    }
+}
+
+/// Builds the grading rules for `members`. The caller must set `full_score` in the result, because
+/// the maximum score is not known here.
+pub(crate) fn build(
+    plan: &ClassPlan,
+    members: &[Member],
+    state: &mut ClassState,
+    grades: &RecordedGrades,
+) -> Result<Policy> {
+    let exceptions = checked_exceptions(plan, members, state, grades)?;
+    let columns: Vec<_> =
+        members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
+    let listings =
+        list::listings(&columns, &plan.calendar, plan.late.as_ref().map(|late| &late.due))?;
+    let out = plan.out_folder.canonicalize().unwrap_or_default();
+    let used_grace = plan
+        .grace_days
+        .map(|allowed| grace::used_grace_days(members, &state.earlier_labs, &out, allowed));
+    let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
+    let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
+    let is_only_in_earlier = |row: &&Row| {
+        row.progress() != Status::NoSubmission
+            && row.score.points > 0.0
+            && !grades.get(&row.id).is_some_and(journal::JournalEntry::has_work)
+    };
+    let earlier_by_id: BTreeMap<&str, &Row> =
+        earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row)).collect();
+    let mut students = Vec::with_capacity(members.len());
+    for (member, listing) in members.iter().zip(listings) {
+        let id_prefix = format!("{}/", member.id);
+        let folder_exceptions =
+            exceptions.range(id_prefix.clone()..).map_while(|(id, exception)| {
+                Some((id.strip_prefix(&id_prefix)?.to_owned(), exception.clone()))
+            });
+        let has_clone = member.accounts.iter().any(|name| state.ledger.history(name).is_some());
+        students.push(Student {
+            id: member.id.clone(),
+            accounts: member.accounts.clone(),
+            group: member.group.clone(),
+            aliases: member.aliases.iter().filter(|_| has_clone).cloned().collect(),
+            is_listed: member.listed_as.is_some(),
+            listing,
+            exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),
+            has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
+            exceptions_by_folder: folder_exceptions.collect(),
+            grace: used_grace.next().unwrap_or_default(),
+            earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
+            questions: member.questions.clone(),
+        });
+        // Move the student's records of specified submission times and manual grades to the
+        // student's current ID. Until the student's first upload, these records were stored under
+        // the ID from the student list.
+        let statements = &mut state.ledger.statements;
+        if let Some(moved_statements) = member
+            .listed_as
+            .as_ref()
+            .filter(|id| **id != member.id)
+            .and_then(|id| statements.remove(id))
+        {
+            statements.entry(member.id.clone()).or_default().extend(moved_statements);
+        }
+    }
+    Ok(Policy {
+        scheme: plan.scoring.scheme.clone(),
+        full_score: 0.0,
+        late: plan.late.clone(),
+        grace_days: plan.grace_days,
+        counts: plan.counts,
+        branch: plan.branch.clone(),
+        staff: plan.staff.clone(),
+        zone: plan.calendar.zone.clone(),
+        now: Timestamp::now(),
+        takes_runs: true,
+        accepts_missing: plan.accept_missing,
+        doubts: skeleton_doubts(plan),
+        students: Students::new(students),
+    })
+}
+
+/// Returns a `Doubt` (a possible question for the instructor) for each skeleton file in the test
+/// folder of a Go course. A skeleton file contains unimplemented code that students should write.
+/// Such a file replaces every student's code or conflicts with it, so all grades are uncertain.
+pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
+    let labs = plan.lab.go_course().map(Course::each).unwrap_or_default();
+    let doubt = |(file, content): (std::path::PathBuf, String)| {
+        let file = file.to_string_lossy();
+        let text = format!(
+            "Your folder of tests contains `{file}`, a skeleton file that students are supposed to \
+             complete. Your file replaces each student's own version. Should your file be used for \
+             every student? If not, remove the file from your folder of tests, and grade into a \
+             new folder with `--out`."
+        );
+        Doubt::new(Topic::Class, &["skeleton", &file, &content], &text)
+            .or_accept("use your file instead of each student's own version")
+    };
+    labs.iter().flat_map(Course::skeletons).map(doubt).collect()
+}
+
+/// Returns the exceptions that the instructor has granted to students (such as a later due date),
+/// keyed by row ID. Fails if an exception matches no student, or if an exception that was applied
+/// earlier is missing.
+fn checked_exceptions(
+    plan: &ClassPlan,
+    members: &[Member],
+    state: &ClassState,
+    grades: &RecordedGrades,
+) -> Result<BTreeMap<String, Exception>> {
+    let current_ids: names::Ids<'_> = members.iter().map(|member| &*member.id).collect();
+    let leavers = state.facts.leavers();
+    let leaver_ids: names::Ids<'_> = leavers.iter().map(|leaver| &*leaver.id).collect();
+    let mut ids: Vec<String> =
+        members.iter().chain(&leavers).map(|member| member.id.clone()).collect();
+    for member in members {
+        let works = state.ledger.hand_ins(&member.accounts).flat_map(HandIn::works);
+        let folders = works.filter_map(|work| work.folder.as_ref());
+        ids.extend(folders.map(|folder| format!("{}/{folder}", member.id)));
+    }
+    // Accept the instructor's exception for a row that no longer exists, unless the ID of that row
+    // is an alias of a current student.
+    let gone_ids: Vec<&String> =
+        grades.rows().map(|entry| &entry.row.id).filter(|id| !current_ids.cover(id)).collect();
+    let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
+    ids.extend(gone_ids.into_iter().filter(|id| !is_alias(id)).cloned());
+    let without_row = leavers.iter().filter(|leaver| !current_ids.overlap(&leaver.id));
+    let exceptions = if leavers.is_empty() {
+        plan.exceptions.by_id(members, &ids)?
+    } else {
+        plan.exceptions
+            .by_id(&members.iter().chain(without_row).cloned().collect::<Vec<_>>(), &ids)?
+    };
+    if plan.late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
+        return Err(Stop::usage(
+            "the exceptions file has a column `due`, but the class has no deadline. Set `due` \
+             under [late] in grader.toml",
+        ));
+    }
+    let taken_over = plan.take_over.as_deref().map(journal::read_grades).transpose()?;
+    let earlier_entries = grades.rows().chain(taken_over.iter().flat_map(RecordedGrades::rows));
+    let exception_ids =
+        earlier_entries.filter(|entry| entry.is_exception).map(|entry| &entry.row.id);
+    let previous_ids = plan
+        .summary
+        .as_ref()
+        .map(|class| class.submissions.iter().map(|row| &*row.id).collect::<names::Ids<'_>>());
+    // An exception that was applied earlier must still be listed, but only if the student had a row
+    // in the previous summary. A student who left the class and returned had no row in between.
+    let had_row =
+        |id: &str| previous_ids.as_ref().is_none_or(|previous_ids| previous_ids.cover(id));
+    let is_needed = |id: &&String| {
+        had_row(id) && !leaver_ids.cover(id) && (current_ids.cover(id) || exceptions.is_empty())
+    };
+    let required_ids: BTreeSet<String> = exception_ids.filter(is_needed).cloned().collect();
+    exceptions::check_kept(&exceptions, &Vec::from_iter(required_ids))?;
+    Ok(exceptions)
+}

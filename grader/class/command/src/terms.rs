@@ -1,0 +1,203 @@
+//! Tests `grader class` on a sample of the randomly generated semesters from the ledger's tests.
+//! The test uses real downloads, git clones and tables. Only building and running the submissions
+//! is faked.
+
+#[path = "../../ledger/tests/terms/story.rs"]
+mod story;
+
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::{env, fs};
+
+use class_ledger::policy::Counts;
+use reports::class::{Class, Row};
+
+use self::story::{BRANCH, LAST_DAY, Platform, STAFF, Settings, Team, Term, Version, time};
+use crate::exit::{CLASS_UNFINISHED, PASSED};
+use crate::histories::course::MANIFEST;
+use crate::histories::fake_examiner::{self, library_source};
+use crate::histories::{run_in_subprocesses, worker_seeds};
+
+#[test]
+#[ignore = "slow"]
+fn downloads_and_clones_give_the_grades_of_the_story() {
+    let Some(seeds) = worker_seeds(testkit::campaign::sample_or_full(40, 120), 1) else {
+        return run_in_subprocesses("terms::downloads_and_clones_give_the_grades_of_the_story");
+    };
+    for seed in seeds {
+        let term = Term::draw(seed);
+        let rows = grade_term(&term, &seed.to_string());
+        assert_eq!(rows.len(), term.truths().len(), "{term:?}");
+        for (truth, row) in term.truths().iter().zip(rows) {
+            let grace_days = row.grace.map_or(0, |days| days.used);
+            truth.check(row.score.points, grace_days, &row.questions, &term);
+        }
+    }
+}
+
+/// Runs all `grader class` invocations of the generated semester `term` in the new directory
+/// `folder`. Returns the rows of the final summary.
+fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
+    fs::create_dir(folder).and_then(|()| env::set_current_dir(folder)).expect("a folder");
+    write_package("starter", Version::default());
+    let run_class = |extra_args: &str| {
+        let args = format!(
+            "class s --count 1 --seed 1 --list list.csv --exceptions ex.csv --out grades \
+             {extra_args}"
+        );
+        let outcome = fake_examiner::run_class(&args);
+        assert!(matches!(outcome, Ok(PASSED | CLASS_UNFINISHED)), "{outcome:?}\n{term:?}");
+        Class::read("grades".as_ref()).expect("a summary").submissions
+    };
+    let mut rows = Vec::new();
+    for &(hour, settings) in &term.calls {
+        write_settings(settings, term.platform);
+        write_download(term, hour);
+        rows = run_class("");
+        let mut first_row = 0;
+        for team in &term.teams {
+            if let Some((_, version)) = team.repair.filter(|(repair_hour, _)| *repair_hour == hour)
+            {
+                run_class(&format!("--repair {}", rows[first_row].id));
+                write_package(&format!("grades/repairs/{}", rows[first_row].id), version);
+            }
+            first_row += team.extensions.len();
+        }
+    }
+    env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
+    rows
+}
+
+fn write(file: &str, text: &str) {
+    fs::create_dir_all(Path::new(file).parent().expect("a folder")).expect("made");
+    fs::write(file, text).expect("written");
+}
+
+fn write_package(folder: &str, version: Version) {
+    write(&format!("{folder}/Cargo.toml"), MANIFEST);
+    write(&format!("{folder}/src/lib.rs"), &library_source(version.passes, version.number));
+}
+
+fn write_settings(settings: Settings, platform: Platform) {
+    let Settings { penalty, grace_days, counts, names_branch, names_staff } = settings;
+    let mut text = format!(
+        "starter = 'starter'\n[late]\ndue = '2026-03-01 23:59'\ntime-zone = 'UTC'\n\
+         days = {LAST_DAY}\npenalty = {penalty}\ngrace-days = {grace_days}\n[class]\n"
+    );
+    let lines = [
+        (counts == Some(Counts::Latest), "counts = 'latest'".to_owned()),
+        (counts == Some(Counts::Best), "counts = 'best'".to_owned()),
+        (names_branch, format!("branch = '{BRANCH}'")),
+        (names_staff, format!("staff = ['{STAFF}']")),
+        (platform == Platform::Attempts, "file-names = '{login}+{time}+{file}'".to_owned()),
+    ];
+    text.extend(lines.into_iter().filter(|(is_set, _)| *is_set).map(|(_, line)| line + "\n"));
+    write("./grader.toml", &text);
+}
+
+/// Writes the download, the student list and the exceptions table as they are `hour` hours after
+/// the deadline.
+fn write_download(term: &Term, hour: i64) {
+    let _ = fs::remove_dir_all("class");
+    let platform = term.platform;
+    let id_heading = if platform == Platform::Moodle { "Identifier" } else { "id" };
+    let mut list = format!("{id_heading},login,name,group,submitted\n");
+    let mut exceptions = "login,submitted,due\n".to_owned();
+    for (number, team) in term.teams.iter().enumerate() {
+        write_clone(team, &format!("class/team{number}"), hour);
+        for (member, days) in team.extensions.iter().enumerate() {
+            let id = 500 + 10 * number + member;
+            let login = format!("u{id}");
+            let name = ["Ann", "Bob", "Cyd"][number].to_owned() + ["lee", "ohm"][member];
+            let mut listed_time = String::new();
+            let mut stated_time = String::new();
+            for upload in team.uploads_at(member, hour, platform) {
+                let upload_time = time(upload.hour).to_string();
+                let folder = match platform {
+                    Platform::Canvas => {
+                        stated_time = if team.has_stated_times && upload.hour > 0 {
+                            upload_time
+                        } else {
+                            String::new()
+                        };
+                        let late = if upload.hour > 0 { "_LATE" } else { "" };
+                        format!(
+                            "{}{late}_{id}_{}_raft",
+                            name.to_lowercase(),
+                            (upload.hour + 1000) * 10 + (number as u64).cast_signed()
+                        )
+                    }
+                    Platform::Moodle => {
+                        listed_time = upload_time;
+                        format!("{name}_{id}_assignsubmission_file")
+                    }
+                    _ => format!("{login}+{}+raft", time(upload.hour).as_second()),
+                };
+                write_package(&format!("class/{folder}"), upload.version);
+            }
+            let id = if platform == Platform::Moodle {
+                format!("Participant {id}")
+            } else {
+                id.to_string()
+            };
+            let _ = writeln!(list, "{id},{login},{name},team{number},{listed_time}");
+            let due = if *days > 0 { format!("+{days} days") } else { String::new() };
+            let _ = writeln!(exceptions, "{login},{stated_time},{due}");
+        }
+    }
+    write("./list.csv", &list);
+    write("./ex.csv", &exceptions);
+}
+
+/// Creates a git repository in `folder` with the commits and branches that `team` has at `hour`.
+/// Does nothing if the team has no branches at that time.
+fn write_clone(team: &Team, folder: &str, hour: i64) {
+    let tips = team.branches_at(hour);
+    if tips.is_empty() {
+        return;
+    }
+    let data = |text: &str| format!("data {}\n{text}\n", text.len());
+    let mut stream = String::new();
+    for (index, commit) in team.commits.iter().enumerate() {
+        let email = if commit.is_by_staff { STAFF } else { folder };
+        let committer = if commit.is_squash { "noreply@github.com" } else { email };
+        let [authored, date] = [commit.authored, commit.date].map(|hour| time(hour).as_second());
+        let _ = write!(
+            stream,
+            "reset refs/heads/draft\ncommit refs/heads/draft\nmark :{}\n\
+             author {email} <{email}> {authored} +0000\ncommitter A <{committer}> {date} +0000\n{}",
+            index + 1,
+            data(&format!("Step {index}{}", if commit.is_squash { " (#2)" } else { "" }))
+        );
+        for (word, parent) in ["from", "merge"].into_iter().zip(&commit.parents) {
+            let _ = writeln!(stream, "{word} :{}", parent + 1);
+        }
+        let sources = library_source(commit.version.passes, commit.version.number);
+        for (file, text) in [
+            ("Cargo.toml", MANIFEST),
+            ("src/lib.rs", &sources),
+            ("NOTES.md", &commit.notes.to_string()),
+        ] {
+            let _ = write!(stream, "M 644 inline {file}\n{}", data(text));
+        }
+    }
+    for (branch, tip) in tips {
+        let _ = writeln!(stream, "reset refs/heads/{branch}\nfrom :{}", tip + 1);
+    }
+    fs::create_dir_all(folder).expect("a folder");
+    for (args, input) in [
+        ("init -q -b main", ""),
+        ("fast-import --quiet", &stream),
+        ("branch -q -D draft", ""),
+        ("reset -q --hard", ""),
+    ] {
+        let mut git = Command::new("git");
+        git.current_dir(folder).args(args.split(' ')).stdin(Stdio::piped());
+        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
+        let mut child = git.spawn().expect("git");
+        child.stdin.take().expect("a pipe").write_all(input.as_bytes()).expect("written");
+        assert!(child.wait().expect("ended").success(), "git {args}");
+    }
+}

@@ -1,0 +1,393 @@
+//! Computes the points of a submission and writes its reports. The instructor gets a full report,
+//! and the student gets a report that reveals nothing about hidden tests.
+
+use std::path::Path;
+
+use reports::Report;
+use reports::class::{Row, Status};
+use reports::html::student::{self, Heading};
+use reports::html::timelines::Timelines;
+use reports::score::{Adjusted, Marks, Score};
+use reports::terminal::Options;
+use serde_json::{Value, json};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::exit::Result;
+use crate::folders::ReportFolders;
+use crate::journal::JournalEntry;
+use crate::redaction::PathRedactor;
+use crate::results::{self, JSON_REPORT};
+use crate::{feedback, student_view, terminal};
+use class_import_export::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
+use class_import_export::files::report_prefix;
+use class_ledger::penalty::Adjustment;
+use grader_core::plan::scoring::ScoringRules;
+
+/// Computes the points and writes the reports for one summary row.
+pub(crate) struct ReportWriter<'a> {
+    /// The scoring rules, and the tests that are hidden from students.
+    pub scoring: &'a ScoringRules,
+    /// Whether HTML reports are written in addition to the text reports.
+    pub html: bool,
+    /// The grades folder, to which the reports are written.
+    pub folders: &'a ReportFolders,
+    /// The maximum score of a submission.
+    pub full_score: f64,
+    /// The late penalty and the instructor's exception that apply to the row's points.
+    pub adjustment: &'a Adjustment,
+    /// Whether the points are provisional, because the row has an unanswered question for the
+    /// instructor.
+    pub is_provisional: bool,
+    /// Whether to ignore passes on the real clock and in second attempts, so that the original
+    /// simulated runs decide each test.
+    pub overrules_real_clock: bool,
+    /// The name of the time zone of the class. `None` if the class has no due date.
+    pub(crate) time_zone: Option<String>,
+    /// Removes the paths of the instructor's machine from the students' reports.
+    pub redactor: &'a PathRedactor,
+}
+
+/// Notice in the reports of a row that is under review. The reports do not quote the questions for
+/// the instructor, because a question may mention other students or hidden tests.
+const PROVISIONAL_NOTICE: &str =
+    "these points may still change, because the submission is under review by the instructor";
+
+/// Line width of the text reports, in columns.
+const REPORT_WIDTH: usize = 100;
+
+/// File name of the instructor's HTML report.
+const HTML_REPORT: &str = "report.html";
+
+/// File name of the instructor's reports, without the extension.
+const FULL_REPORT_STEM: &str = "report";
+
+impl ReportWriter<'_> {
+    /// Computes the points from the test results in `entry`, and stores them in `entry` with an
+    /// explanation.
+    fn compute_score(&self, entry: &mut JournalEntry) {
+        let scheme = &self.scoring.scheme;
+        let (row, mut counts) = (entry.row.clone(), entry.counts.clone());
+        if self.overrules_real_clock {
+            let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
+            tests.for_each(reports::counts::TestCounts::overrule_real_clock);
+        }
+        entry.row = if entry.counts.is_empty() {
+            Row { score: Score::none_of(self.full_score).rounded(), ..row }
+        } else {
+            row.with_points(&counts, scheme)
+        };
+        let mut reasons: Vec<String> =
+            entry.cause.iter().cloned().chain(scheme.unearned(&counts)).collect();
+        let adjustment = self.adjustment;
+        let earned = entry.row.score;
+        let points = adjustment.apply(earned.points);
+        entry.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
+        let exact = if entry.counts.is_empty() { earned } else { scheme.score(&counts) };
+        let exact =
+            Score { points: adjustment.apply(exact.points).unwrap_or(exact.points), ..exact };
+        let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
+        let is_round =
+            is_same(exact.points, entry.row.score.points) && is_same(exact.of, earned.of);
+        entry.row.unrounded = (!is_round).then_some(exact);
+        entry.row.earned = points.map(|_| earned.points);
+        entry.row.days_late = adjustment.days_late;
+
+        entry.time_zone.clone_from(&self.time_zone);
+        reasons.extend(adjustment.why.clone());
+        reasons.extend(entry.row.handed_in.notes.iter().cloned());
+        entry.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
+        entry.marked = self.inputs_hash(entry);
+    }
+
+    /// Returns a hash of the settings that determine the points and the hidden tests.
+    pub(crate) fn settings_hash(&self) -> String {
+        hash_json(&json!([
+            self.scoring.points_key(),
+            self.scoring.hidden_tests.as_strings(),
+            self.full_score
+        ]))
+    }
+
+    /// Returns the [`settings_hash`](Self::settings_hash), followed by a hash of the other inputs
+    /// to the submission's points and reports. The test results are not included.
+    ///
+    /// The hash includes the notes on the submission, because the reports quote them and nothing
+    /// else records their facts. If a note is reworded, the row's reports are rewritten once from
+    /// the stored results. No test is run, and the points and questions stay the same.
+    fn inputs_hash(&self, entry: &JournalEntry) -> String {
+        let Row { name, columns, path, handed_in, grace, .. } = &entry.row;
+        let flags = [self.is_provisional, self.overrules_real_clock, entry.is_exception];
+        let adjustment = class_ledger::stored_keys::adjustment(self.adjustment);
+        self.settings_hash()
+            + &hash_json(&json!([
+                name,
+                columns,
+                path,
+                handed_in,
+                grace,
+                self.time_zone,
+                flags,
+                adjustment
+            ]))
+    }
+
+    /// Returns whether the points and the report files for `entry` are up to date. `stored_hash` is
+    /// the `inputs_hash` from when they were last written.
+    pub(crate) fn is_current(&self, entry: &JournalEntry, stored_hash: &str) -> bool {
+        let has_file = |file| self.folders.file(&entry.row.id, file).is_file();
+        let lacks_page = self.html && has_file("report.txt") && !has_file(HTML_REPORT);
+        let was_withdrawn = || !has_file("student.txt") && has_file(JSON_REPORT);
+        stored_hash == self.inputs_hash(entry) && !lacks_page && !was_withdrawn()
+    }
+
+    /// Recomputes the points of `entry` and regenerates its reports from the existing report files.
+    /// `former_path` is the path that the submission had when those files were written. The new
+    /// reports show the submission's current path instead.
+    pub(crate) fn rescore_and_write(
+        &self,
+        entry: &mut JournalEntry,
+        former_path: &str,
+    ) -> Result<()> {
+        self.compute_score(entry);
+        let id = &entry.row.id;
+        if !entry.row.status.has_report() {
+            return self.write_failure(
+                entry,
+                &results::read_failure_details(&self.folders.submission_folder(id)),
+            );
+        }
+        match Report::read(&self.folders.file(id, JSON_REPORT)) {
+            Ok(report) => {
+                self.write_reports(entry, &replace_path(report, former_path, &entry.row.path))
+            }
+            Err(error) => {
+                let message = format!(
+                    "the points of submission `{id}` were recomputed, but its reports could not be \
+                     updated and still show the old points"
+                );
+                terminal::warn(&format!("{message}: {error}"));
+                // Rename the old reports for the student and the group, because they may show a
+                // test that has been hidden since they were written.
+                for (page, extension) in
+                    [OWN_PAGE, GROUP_PAGE].iter().flat_map(|page| [(page, "txt"), (page, "html")])
+                {
+                    feedback::rename_outdated(
+                        &self.folders.file(id, &format!("{page}.{extension}")),
+                    )?;
+                }
+                Ok(())
+            }
+        }
+    }
+
+    /// Writes the test `report` in its versions for the instructor, the student and, if needed, the
+    /// student's group.
+    fn write_reports(&self, entry: &JournalEntry, report: &Report) -> Result<()> {
+        let id = &entry.row.id;
+        let write = |file: &str, text: &str| self.folders.write(id, file, text);
+        let options = Options { width: REPORT_WIDTH, color: false };
+        let mut full_report = report.clone();
+        full_report.overrule_real_clock(self.overrules_real_clock);
+        self.scoring.scheme.mark(&mut full_report);
+        if let Some(marks) = &mut full_report.score {
+            let points = entry.row.earned.map(|_| entry.row.score.points);
+            marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
+        }
+        let student_report = student_view::for_student(&full_report, |test| {
+            self.scoring.hidden_tests.is_match(test)
+        });
+        let student_report = self.redactor.redact_report(student_report, &entry.row);
+        let group_report = is_shared(&entry.row).then(|| student_view::for_group(&student_report));
+        let marks = student_report.score.as_ref();
+        let versions = [
+            (FULL_REPORT_STEM, &full_report, self.heading(entry)),
+            (OWN_PAGE, &student_report, self.heading_for_student(entry, marks)),
+        ];
+        let group = group_report
+            .iter()
+            .map(|report| (GROUP_PAGE, report, self.heading_for_group(entry, marks)));
+        write(JSON_REPORT, &reports::json::render(&full_report))?;
+        for (name, report, heading) in versions.into_iter().chain(group) {
+            write(
+                &format!("{name}.txt"),
+                &(heading_to_text(&heading) + &reports::terminal::render(report, options)),
+            )?;
+            if self.writes_html(id) {
+                write(
+                    &format!("{name}.html"),
+                    &student::graded(&heading, report, &Timelines::read(report)),
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the reports for a submission whose tests were not run. `details` describes the error,
+    /// and contains for example the compiler output.
+    fn write_failure(&self, entry: &JournalEntry, details: &str) -> Result<()> {
+        let row = &entry.row;
+        let redacted = &*self.redactor.redact(details, row);
+        let versions = [
+            (FULL_REPORT_STEM, details, self.heading(entry)),
+            (OWN_PAGE, redacted, self.heading_for_student(entry, None)),
+        ];
+        let group =
+            is_shared(row).then(|| (GROUP_PAGE, redacted, self.heading_for_group(entry, None)));
+        for (name, details, heading) in versions.into_iter().chain(group) {
+            self.folders.write(
+                &row.id,
+                &format!("{name}.txt"),
+                &(heading_to_text(&heading) + details),
+            )?;
+            if self.writes_html(&row.id) {
+                self.folders.write(
+                    &row.id,
+                    &format!("{name}.html"),
+                    &student::ungraded(&heading, details),
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the file name for the report `name` in the folder of the row `id`. Such a report
+    /// describes a submitted version that is not used for the grade.
+    pub(crate) fn other_version_file(&self, id: &str, name: &str) -> String {
+        format!("{name}.{}", if self.writes_html(id) { "html" } else { "txt" })
+    }
+
+    /// Writes the report for `other`, a submitted version that is not used for the grade, to `file`
+    /// in the folder of `row`. The test results are read from the folder `from`. The report omits
+    /// the points, because they may change.
+    pub(crate) fn write_other_version(
+        &self,
+        row: &Row,
+        file: &str,
+        other: &JournalEntry,
+        from: &Path,
+    ) -> Result<()> {
+        let heading = Heading {
+            id: row.id.clone(),
+            name: row.name.clone(),
+            points: "a version of the submission that is not used for the grade".to_owned(),
+            status: other.row.status,
+            reasons: [other.row.path.clone()].into_iter().chain(other.cause.clone()).collect(),
+        };
+        let options = Options { width: REPORT_WIDTH, color: false };
+        let content = match (Report::read(&from.join(JSON_REPORT)), self.writes_html(&row.id)) {
+            (Ok(report), true) => student::graded(&heading, &report, &Timelines::read(&report)),
+            (Ok(report), false) => {
+                heading_to_text(&heading) + &reports::terminal::render(&report, options)
+            }
+            (Err(_), true) => student::ungraded(&heading, &results::read_failure_details(from)),
+            (Err(_), false) => heading_to_text(&heading) + &results::read_failure_details(from),
+        };
+        self.folders.write(&row.id, file, &content)
+    }
+
+    /// Returns whether HTML reports are written for the row `id`. Existing HTML reports are updated
+    /// even without `--html`, so that they do not become outdated.
+    fn writes_html(&self, id: &str) -> bool {
+        self.html || self.folders.file(id, HTML_REPORT).is_file()
+    }
+
+    /// Returns the heading of the student's report. If the report omits hidden tests, the heading
+    /// gives the points only for the tests shown. The total score and its explanation would reveal
+    /// information about the hidden tests.
+    fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
+        let row = &entry.row;
+        let has_hidden_tests = !self.scoring.hidden_tests.is_empty();
+        let points = match visible_marks {
+            Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
+                Some(format!("{points} of {full_score} points for the tests shown in this report"))
+            }
+            None if has_hidden_tests && row.score.points > 0.0 => {
+                Some(format!("{} points", row.score.points))
+            }
+            None if has_hidden_tests => Some("no points".to_owned()),
+            _ => None,
+        };
+        let mut heading = self.heading(entry);
+        if let Some(points) = points {
+            // Omit `entry.cause` for a graded row. The cause may list tests that the grader
+            // abandoned, including hidden tests. The report body already lists the abandoned tests
+            // that are not hidden.
+            let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
+            let adjustment_reason = self.adjustment.why.clone();
+            let reasons = cause
+                .into_iter()
+                .chain(adjustment_reason)
+                .chain(row.handed_in.notes.iter().cloned());
+            let reasons = reasons.chain(row.grace.map(|days| days.to_string()));
+            let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
+            heading = Heading {
+                points,
+                reasons: provisional.into_iter().chain(reasons).collect(),
+                ..heading
+            };
+        }
+        heading.reasons.iter_mut().for_each(|reason| *reason = self.redactor.redact(reason, row));
+        heading
+    }
+
+    /// Returns the heading of the report for a whole group. It contains the points from the tests,
+    /// and nothing that applies to only one member.
+    fn heading_for_group(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
+        let row = &entry.row;
+        let points =
+            visible_marks.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
+                let tests = if *partial { "the tests shown in this report" } else { "the tests" };
+                format!("{} of {} points for {tests}", score.points, score.of)
+            });
+        let cause = entry.cause.iter().filter(|_| row.status != Status::Graded);
+        let reasons =
+            cause.chain(&row.handed_in.notes).map(|reason| self.redactor.redact(reason, row));
+        Heading {
+            id: "your upload".to_owned(),
+            name: None,
+            points,
+            status: row.status,
+            reasons: reasons.chain([student_view::GROUP_REPORT_NOTICE.to_owned()]).collect(),
+        }
+    }
+
+    /// Returns the heading of the instructor's report.
+    fn heading(&self, entry: &JournalEntry) -> Heading {
+        let row = &entry.row;
+        let Score { points, of: full_score } = row.score;
+        let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
+        Heading {
+            id: row.id.clone(),
+            name: row.name.clone(),
+            points: format!("{points} of {full_score} points"),
+            status: if provisional.is_some() { Status::Review } else { row.status },
+            reasons: provisional
+                .into_iter()
+                .chain(row.reason.clone())
+                .chain(row.grace.map(|days| days.to_string()))
+                .collect(),
+        }
+    }
+}
+
+/// Returns `report` with every occurrence of the path `from` replaced by `to`, for example in the
+/// replay commands.
+fn replace_path(report: Report, from: &str, to: &str) -> Report {
+    let [from, to] = [from, to].map(|path| json!(path).to_string().trim_matches('"').to_owned());
+    if from == to || from.is_empty() {
+        return report;
+    }
+    serde_json::from_str(&reports::json::render(&report).replace(&from, &to)).unwrap_or(report)
+}
+
+fn hash_json(value: &Value) -> String {
+    format!("{:016x}", xxh3_64(value.to_string().as_bytes()))
+}
+
+/// Formats a report heading as one paragraph of plain text.
+fn heading_to_text(Heading { id, name, points, status, reasons }: &Heading) -> String {
+    let prefix = report_prefix(id, name.as_deref());
+    let status_prefix = if *status == Status::Review { "under " } else { "" };
+    let first_line = format!("{prefix}{points}, {status_prefix}{status}");
+    [first_line].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
+}

@@ -1,0 +1,366 @@
+//! Manages the instructor's answers to the review questions that the grader asks about a class. An
+//! answer is either stored from an earlier invocation or passed on the command line.
+
+mod rulings;
+mod shared;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard};
+
+use protocol::{cut, harmless};
+use reports::class::{Answer, Question, Topic};
+use serde::{Deserialize, Serialize};
+
+use crate::{Error, Result, names, stored};
+pub use class_ledger::doubt::{ACCEPT, id_of};
+
+/// The question ID in `--answer all=accept`. This argument answers the unanswered questions that
+/// offer the choice `accept`.
+const ALL: &str = "all";
+
+/// Name of the file that stores the answers. The file is in the output folder of the class.
+pub const FILE: &str = "answers.json";
+/// Schema identifier of the file that stores the answers.
+pub const SCHEMA: &str = "lab-class-answers/1";
+
+/// Creates a question whose ID is a hash of `facts`. The facts must not depend on the machine or on
+/// the location of the class folder.
+pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
+    let (id, text) = (id_of(facts), harmless::line(&cut(text)));
+    Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
+}
+
+/// Creates a possible answer to a question. The instructor types `choice` to select the answer, and
+/// `meaning` describes its effect.
+pub fn answer(choice: &str, meaning: &str) -> Answer {
+    Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
+}
+
+/// Creates a question whose only possible answer is `accept`. An instructor who disagrees must
+/// instead fix the problem that the question reports.
+pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Question {
+    Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
+}
+
+/// Maps the ID of a combined question to the IDs of the per-student questions that it covers.
+type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
+
+/// The state of a combined question. If the same question applies to many students, the instructor
+/// sees one combined question instead of one question for each student.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Shared {
+    /// The chosen answer to each per-student question, or `None` if that question is still open.
+    pub choices: Vec<Option<String>>,
+    /// The ID of the combined question. It covers all per-student questions that are still
+    /// unanswered.
+    pub id: String,
+}
+
+impl Shared {
+    /// Returns the items of `rows` whose question is still open. `rows` must have one item for each
+    /// entry of `choices`, in the same order.
+    pub fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
+        let parts = rows.into_iter().zip(&self.choices);
+        parts.filter(|(_, choice)| choice.is_none()).map(|(row, _)| row).collect()
+    }
+}
+
+/// The content of the file `answers.json`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct AnswersFile {
+    /// The stored answers, keyed by question ID.
+    answers: BTreeMap<String, AnswerRecord>,
+    /// The combined questions that are still open, each with the IDs of the questions it covers.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    open: PartIdsByQuestion,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct AnswerRecord {
+    /// The text of the question, stored for people who read the file.
+    question: String,
+    /// The ID of the combined question under which this question was shown to the instructor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    asked_as: Option<String>,
+    choice: String,
+    /// Hashes of the students who were on the class list when the instructor answered, separated by
+    /// spaces. Set only if the answer says that an upload belongs to none of these students.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    rests_on: Option<String>,
+    /// The chosen branch, if the question is about the branches of a repository.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    decision: Option<class_ledger::doubt::BranchRuling>,
+}
+
+/// The instructor's answers from this invocation of the command and from earlier invocations.
+#[derive(Debug, Default)]
+pub struct Answers {
+    stored_records: BTreeMap<String, AnswerRecord>,
+    /// The combined questions that were still unanswered after the previous invocation.
+    open_parts: PartIdsByQuestion,
+    /// Whether `stored_records` includes answers from the folders of merged shards. If so, the
+    /// answers file of the class must be rewritten.
+    is_merged: bool,
+    /// The choices passed with `--answer` in this invocation, keyed by question ID.
+    typed_choices: BTreeMap<String, String>,
+    question_log: Mutex<QuestionLog>,
+}
+
+/// Records which questions one invocation has asked, and which answers those questions used.
+#[derive(Debug, Default)]
+struct QuestionLog {
+    /// Maps the current ID of a question to its other IDs, such as the IDs from earlier versions.
+    former_ids: BTreeMap<String, BTreeSet<String>>,
+    /// The question IDs from `--answer` arguments that matched a question of this invocation. Each
+    /// ID maps to `None` if its choice was valid, and to the question if its choice was invalid.
+    used_ids: BTreeMap<String, Option<Question>>,
+    /// The answers that will be stored, keyed by the current question ID.
+    records: BTreeMap<String, AnswerRecord>,
+    open_parts: PartIdsByQuestion,
+    /// If set, `all=accept` answers only the questions with these IDs. `None` means that
+    /// `all=accept` is not restricted.
+    shown_ids: Option<BTreeSet<String>>,
+}
+
+impl Answers {
+    /// Reads the stored answers from the output folder `out` and from the folders of the `merged`
+    /// shards. Each string in `typed` has the form `QUESTION=CHOICE` and overrides a stored answer.
+    pub fn read(out: &Path, merged: &[impl AsRef<Path>], typed: &[String]) -> Result<Self> {
+        let mut answers = Self::default();
+        for folder in merged {
+            answers.stored_records.extend(read_answers_file(folder.as_ref())?.answers);
+        }
+        answers.is_merged = !answers.stored_records.is_empty();
+        let class_file = read_answers_file(out)?;
+        answers.stored_records.extend(class_file.answers);
+        answers.open_parts = class_file.open;
+        for arg in typed {
+            let pair = arg.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
+            let (id, choice) = pair.ok_or_else(|| {
+                Error::input(format!(
+                    "--answer: expected QUESTION=CHOICE or {ALL}={ACCEPT}, but got {arg:?}. Copy \
+                     one of the commands that are printed below each question"
+                ))
+            })?;
+            answers.typed_choices.insert(id.to_lowercase(), names::plain(choice));
+        }
+        Ok(answers)
+    }
+
+    /// Returns `question` with a new ID that also depends on `facts`. An answer that version 1.0
+    /// stored under the original ID still applies, and is stored again under the new ID.
+    #[doc(hidden)]
+    pub fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
+        let former_id = question.id.clone();
+        let question = Question { id: id_of(&[&[&*former_id], facts].concat()), ..question };
+        self.add_former_id(&question, &former_id);
+        question
+    }
+
+    /// Registers `former` as another ID of `question`, so that an answer to that ID also applies.
+    /// For example, an earlier version may have given the question that ID.
+    pub fn add_former_id(&self, question: &Question, former: &str) {
+        if former != question.id {
+            self.lock_log()
+                .former_ids
+                .entry(question.id.clone())
+                .or_default()
+                .insert(former.to_owned());
+        }
+    }
+
+    /// Returns the instructor's answer to `question`, or `None` if no answer matches a choice that
+    /// the question offers.
+    pub fn choice(&self, question: &Question) -> Option<String> {
+        let is_valid = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
+        self.choice_if(question, is_valid, &[])
+    }
+
+    /// Returns the instructor's answer to `question`, if there is an answer and `is_valid` accepts
+    /// it.
+    ///
+    /// The choice [`ACCEPT`] confirms that an upload belongs to none of the students in
+    /// `ruled_out`, which must be sorted. A stored `accept` expires when `ruled_out` contains a new
+    /// student.
+    pub(crate) fn choice_if(
+        &self,
+        question: &Question,
+        is_valid: impl Fn(&str) -> bool,
+        ruled_out: &[&str],
+    ) -> Option<String> {
+        let mut log = self.lock_log();
+        let former_ids = log.former_ids.get(&question.id).cloned().unwrap_or_default();
+        let ids = || [&question.id].into_iter().chain(&former_ids);
+        let rests_on = |choice: &str| {
+            let hashes = || ruled_out.iter().map(|student| id_of(&[student])).collect::<Vec<_>>();
+            (choice == ACCEPT && !ruled_out.is_empty()).then(|| hashes().join(" "))
+        };
+        let still_applies = |record: &&AnswerRecord| {
+            let is_current = |hashes: &String| {
+                let stored_hashes: BTreeSet<&str> = hashes.split(' ').collect();
+                let is_known = |student: &&str| stored_hashes.contains(&*id_of(&[student]));
+                // Earlier versions stored a single hash of all students, so accept that format too.
+                let has_all = ruled_out.iter().all(is_known) || *hashes == id_of(ruled_out);
+                has_all && !ruled_out.is_empty()
+            };
+            record.rests_on.as_ref().is_none_or(is_current) && is_valid(&record.choice)
+        };
+        let stored_record = ids().find_map(|id| self.stored_records.get(id)).filter(still_applies);
+        let typed_by_id = ids().find_map(|id| self.typed_choices.get_key_value(id));
+        let is_shown =
+            log.shown_ids.as_ref().is_none_or(|shown_ids| ids().any(|id| shown_ids.contains(id)));
+        let typed_for_all =
+            self.typed_choices.get_key_value(ALL).filter(|_| stored_record.is_none() && is_shown);
+        let choice = match typed_by_id.or(typed_for_all) {
+            Some((id, typed_choice)) => {
+                log.used_ids
+                    .insert(id.clone(), (!is_valid(typed_choice)).then(|| question.clone()));
+                is_valid(typed_choice).then(|| typed_choice.clone())?
+            }
+            None => stored_record?.choice.clone(),
+        };
+        let (rests_on, text) = (rests_on(&choice), question.text.clone());
+        let asked_as = stored_record.and_then(|record| record.asked_as.clone());
+        let record = AnswerRecord {
+            question: text,
+            asked_as,
+            choice: choice.clone(),
+            rests_on,
+            decision: None,
+        };
+        log.records.insert(question.id.clone(), record);
+        Some(choice)
+    }
+
+    /// Returns the choice that an earlier invocation stored for `question`, even if that choice has
+    /// become invalid.
+    pub(crate) fn stored_choice(&self, question: &Question) -> Option<&str> {
+        self.stored_records.get(&question.id).map(|record| record.choice.as_str())
+    }
+
+    /// Marks `question` as irrelevant. An `--answer` argument for the question is then ignored
+    /// instead of being reported as an error.
+    #[doc(hidden)]
+    pub fn waive(&self, question: &Question) {
+        let mut log = self.lock_log();
+        let former_ids = log.former_ids.remove(&question.id).unwrap_or_default();
+        for id in former_ids
+            .iter()
+            .chain([&question.id])
+            .filter(|id| self.typed_choices.contains_key(*id))
+        {
+            log.used_ids.insert(id.clone(), None);
+        }
+    }
+
+    /// Calls `ask` if this invocation has at least one `--answer` argument. While `ask` runs,
+    /// `all=accept` answers only the questions in `shown`, which the instructor has already seen.
+    pub fn ask_again<'a>(&self, shown: impl Iterator<Item = &'a Question>, ask: impl FnOnce()) {
+        if !self.typed_choices.is_empty() {
+            self.lock_log().shown_ids = Some(shown.map(|question| question.id.clone()).collect());
+            ask();
+            self.lock_log().shown_ids = None;
+        }
+    }
+
+    /// Returns `true` if no answer is stored.
+    pub fn is_empty(&self) -> bool {
+        self.stored_records.is_empty()
+    }
+
+    /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
+    pub fn accept(&self, question: &Question) {
+        let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
+        let record = AnswerRecord { question: text, choice, ..AnswerRecord::default() };
+        self.lock_log().records.insert(question.id.clone(), record);
+    }
+
+    fn lock_log(&self) -> MutexGuard<'_, QuestionLog> {
+        self.question_log.lock().expect("nothing panics under the lock")
+    }
+
+    /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
+    /// questions and returns `None`.
+    #[doc(hidden)]
+    pub fn settle(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
+        let choice = self.choice(&question);
+        if choice.is_none() && !open.contains(&question) {
+            open.push(question);
+        }
+        choice
+    }
+
+    /// Removes and returns the `--answer` arguments for questions that were `shown` earlier but
+    /// were not asked in this invocation.
+    ///
+    /// Such an argument is tolerated because another answer may have made its question unnecessary.
+    /// If no `--answer` argument matched a question, nothing is removed.
+    pub fn drop_lapsed<'a>(&mut self, shown: impl Iterator<Item = &'a Question>) -> Vec<String> {
+        let used_ids: BTreeSet<String> = self.lock_log().used_ids.keys().cloned().collect();
+        let lapsed =
+            shown.filter(|question| !used_ids.is_empty() && !used_ids.contains(&question.id));
+        let dropped = lapsed.filter_map(|question| self.typed_choices.remove_entry(&question.id));
+        dropped.map(|(id, choice)| format!("{id}={choice}")).collect()
+    }
+
+    /// Stores the answers of this invocation in the output folder `out`.
+    ///
+    /// Call this method after asking every question that the instructor may have seen. `all=accept`
+    /// does not answer questions that are asked afterwards.
+    pub fn keep(&mut self, out: &Path) -> Result<()> {
+        let log = std::mem::take(&mut *self.lock_log());
+        for (id, choice) in
+            std::mem::take(&mut self.typed_choices).iter().filter(|(id, _)| *id != ALL)
+        {
+            let is_repeated = |(stored_id, record): (&String, &AnswerRecord)| {
+                (stored_id == id || record.asked_as.as_ref() == Some(id))
+                    && record.choice == *choice
+            };
+            let reason = match log.used_ids.get(id) {
+                Some(None) => continue,
+                // Allow an argument that repeats a stored answer, because a script may still pass
+                // the argument after its question has disappeared.
+                None if self.stored_records.iter().any(is_repeated) => continue,
+                Some(Some(question)) => {
+                    let choices =
+                        question.answers.iter().map(|answer| format!("`{}`", answer.choice));
+                    let choices = choices.collect::<Vec<_>>().join(" or ");
+                    format!("`{choice}` is not a valid answer to question {id}. Choose {choices}")
+                }
+                None => format!(
+                    "this class has no question with the ID `{}`. Run the command without --answer \
+                     to see the open questions",
+                    harmless::line(id)
+                ),
+            };
+            return Err(Error::input(format!("--answer: {reason}")));
+        }
+        let old_records = self.stored_records.clone();
+        for former_id in log.former_ids.values().flatten() {
+            self.stored_records.remove(former_id);
+        }
+        self.stored_records.extend(log.records);
+        if self.stored_records == old_records
+            && self.open_parts == log.open_parts
+            && !self.is_merged
+        {
+            return Ok(());
+        }
+        self.open_parts = log.open_parts;
+        stored::write(
+            &out.join(FILE),
+            SCHEMA,
+            &AnswersFile { answers: self.stored_records.clone(), open: self.open_parts.clone() },
+        )
+    }
+}
+
+fn read_answers_file(folder: &Path) -> Result<AnswersFile> {
+    let result = stored::read::<AnswersFile>(&folder.join(FILE), SCHEMA);
+    let remedy = "Fix the file, or delete it and answer the questions again";
+    result.map_err(|reason| {
+        Error::input(format!("cannot read the saved answers in {reason}. {remedy}"))
+    })
+}

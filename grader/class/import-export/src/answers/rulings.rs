@@ -1,0 +1,116 @@
+//! Applies the instructor's answers to the uncertain facts (`Doubt`) in the ledger of a class.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use class_ledger::doubt::{BranchRuling, Doubt};
+use reports::class::Question;
+
+use super::{ALL, AnswerRecord, Answers};
+
+#[doc(hidden)]
+impl Answers {
+    /// Returns the stored choices, keyed by question ID. Omits choices of a Git branch, because
+    /// those need further validation.
+    pub fn stored(&self) -> BTreeMap<String, String> {
+        let without_branches =
+            self.stored_records.iter().filter(|(_, record)| record.decision.is_none());
+        without_branches.map(|(id, record)| (id.clone(), record.choice.clone())).collect()
+    }
+
+    /// Returns the stored choices of a Git branch, keyed by repository name.
+    pub fn branch_rulings(&self) -> BTreeMap<String, BranchRuling> {
+        let rulings = self.stored_records.values().filter_map(|record| record.decision.clone());
+        rulings.map(|ruling| (ruling.repository.clone(), ruling)).collect()
+    }
+
+    /// Returns `true` if any answer is stored or was passed on the command line.
+    pub fn has_any(&self) -> bool {
+        !self.stored_records.is_empty() || !self.typed_choices.is_empty()
+    }
+
+    /// Returns the instructor's answer to `doubt`. A question may have been shown under several
+    /// IDs, and the answer may use any of these IDs.
+    ///
+    /// `shown_as` is the ID of the unanswered question that currently covers `doubt`. If `shown_as`
+    /// is `None`, `all=accept` does not apply.
+    pub fn ruling(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
+        let question = doubt.question();
+        let answered_ids =
+            self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
+        let mut answered_ids =
+            answered_ids.filter(|(_, parts)| parts.contains(&doubt.id)).map(|(id, _)| &**id);
+        // Also accept the ID under which the question was answered before, so that the instructor
+        // can repeat the `--answer` argument, possibly with a different choice.
+        let previous_id =
+            self.stored_records.get(&doubt.id).and_then(|record| record.asked_as.as_deref());
+        let asked_as =
+            answered_ids.next().or(previous_id).or(shown_as).filter(|id| *id != doubt.id);
+        for id in doubt.former_ids.iter().map(String::as_str).chain(asked_as) {
+            self.add_former_id(&question, id);
+        }
+        self.lock_log().shown_ids = shown_as.is_none().then(BTreeSet::new);
+        let choice = self.choice_if(&question, |answer| doubt.position(answer).is_some(), &[]);
+        let mut log = self.lock_log();
+        log.shown_ids = None;
+        if let Some(record) = log.records.get_mut(&doubt.id) {
+            record.asked_as = record.asked_as.take().or(asked_as.map(str::to_owned));
+        }
+        choice
+    }
+
+    /// Records the unanswered questions that combine several `Doubt`s. `shared` maps the ID of each
+    /// such question to the IDs of its `Doubt`s.
+    pub fn note_shared(&self, shared: BTreeMap<String, BTreeSet<String>>) {
+        self.lock_log().open_parts.extend(shared);
+    }
+
+    /// Returns the stored branch choice for `repository`, as the question ID, the answer and the
+    /// `BranchRuling`.
+    pub fn decision(&self, repository: &str) -> Option<(&str, &str, &BranchRuling)> {
+        self.stored_records.iter().find_map(|(id, record)| {
+            let ruling =
+                record.decision.as_ref().filter(|ruling| ruling.repository == repository)?;
+            Some((id.as_str(), record.choice.as_str(), ruling))
+        })
+    }
+
+    /// Records that `question` was answered with `choice`, which resulted in `ruling`. Replaces any
+    /// earlier branch choice for the same repository.
+    pub fn decide(&self, question: &Question, choice: &str, ruling: BranchRuling) {
+        if let Some((earlier_id, ..)) = self.decision(&ruling.repository) {
+            self.add_former_id(question, earlier_id);
+        }
+        let mut log = self.lock_log();
+        let asked_as = log.records.get(&question.id).and_then(|record| record.asked_as.clone());
+        let is_other = |other: &BranchRuling| other.repository != ruling.repository;
+        log.records.retain(|_, record| record.decision.as_ref().is_none_or(is_other));
+        let record = AnswerRecord {
+            question: question.text.clone(),
+            choice: choice.to_owned(),
+            asked_as,
+            decision: Some(ruling),
+            rests_on: None,
+        };
+        log.records.insert(question.id.clone(), record);
+    }
+
+    /// Returns `true` if the command line answers at least one question by ID. `all=accept` is not
+    /// such an answer.
+    pub fn has_typed(&self) -> bool {
+        self.typed_choices.keys().any(|id| id != ALL)
+    }
+
+    /// Returns the choice that the command line gives for the question `id`, and marks that answer
+    /// as used. Ignores `all=accept`.
+    pub fn typed(&self, id: &str) -> Option<&str> {
+        let choice = self.typed_choices.get(id)?;
+        self.lock_log().used_ids.entry(id.to_owned()).or_default();
+        Some(choice)
+    }
+
+    /// Returns the choice for the question `id` from the command line or from the stored answers.
+    /// Use this method for questions that only an earlier version asked.
+    pub fn former(&self, id: &str) -> Option<&str> {
+        self.typed(id).or_else(|| Some(&self.stored_records.get(id)?.choice))
+    }
+}

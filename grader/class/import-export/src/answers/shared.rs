@@ -1,0 +1,54 @@
+//! Combines similar questions about many students into one question, and stores the answer
+//! separately for each student.
+//!
+//! Each student has a *part*, which is a question that depends only on the facts about that
+//! student. The instructor sees one combined question for all unanswered parts. A later upload by
+//! one student therefore does not invalidate the answers for the other students.
+
+use reports::class::Question;
+
+use super::{Answers, Shared, id_of};
+
+impl Answers {
+    /// Looks up the answers to the per-student questions in `parts`. Earlier versions stored one
+    /// answer for all parts, under an ID that is computed from `former_facts`.
+    pub fn share(&self, parts: &[Question], former_facts: &[&str]) -> Shared {
+        let former_id = id_of(former_facts);
+        let is_new = |part: &&Question| !self.stored_records.contains_key(&part.id);
+        let shown_id = combined_id(parts.iter().filter(is_new));
+        let choose = |part: &Question| {
+            // Prefer the combined ID that the previous invocation showed. Another answer in this
+            // invocation may have changed one of the parts, and therefore the combined ID.
+            let mut answered =
+                self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
+            let shown_id = answered
+                .find(|(_, part_ids)| part_ids.contains(&part.id))
+                .map_or(&shown_id, |entry| entry.0);
+            // Also accept the ID under which the part was answered before, so that the instructor
+            // can repeat the `--answer` argument, possibly with a different choice.
+            let asked_as = match self.stored_records.get(&part.id) {
+                Some(record) => record.asked_as.clone(),
+                None => Some(shown_id.clone()).filter(|shown_id| *shown_id != part.id),
+            };
+            for id in asked_as.iter().chain([&former_id]) {
+                self.add_former_id(part, id);
+            }
+            let choice = self.choice(part)?;
+            self.lock_log().records.get_mut(&part.id)?.asked_as = asked_as;
+            Some(choice)
+        };
+        let shared = Shared { choices: parts.iter().map(choose).collect(), id: String::new() };
+        let open_parts = shared.open(parts);
+        let id = combined_id(open_parts.iter().copied());
+        if open_parts.len() > 1 {
+            self.lock_log()
+                .open_parts
+                .insert(id.clone(), open_parts.iter().map(|part| part.id.clone()).collect());
+        }
+        Shared { id, ..shared }
+    }
+}
+
+fn combined_id<'a>(parts: impl Iterator<Item = &'a Question>) -> String {
+    class_ledger::doubt::id_of_all(parts.map(|part| part.id.as_str()))
+}

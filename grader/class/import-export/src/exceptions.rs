@@ -1,0 +1,443 @@
+//! Reads the table of exceptions, in which a course gives individual students a different deadline,
+//! submission time or score. The table has one line per student.
+//!
+//! A line applies to all submissions of its student, but not to the student's partners. A line is
+//! rejected if it matches no student. It is also rejected if it matches several students, unless it
+//! gives the name of their group's upload. An unknown column is rejected if it looks as if it
+//! should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use jiff::Zoned;
+use protocol::{cut, harmless};
+
+use crate::lookup::{Name, NameIndex, key, participant_number};
+use crate::member::{AsMember, Member};
+use crate::table::column::{self, Column};
+use crate::table::{Points, Row, Table};
+use crate::{Error, Result, names};
+use class_late_work::time::{Calendar, Meaning};
+pub use class_ledger::policy::Exception;
+use reports::suggest::hint;
+
+/// The parsed table of exceptions for individual students.
+#[derive(Debug, Default)]
+pub struct Exceptions {
+    file: PathBuf,
+    lines: Vec<ExceptionLine>,
+    /// Warnings about the table, for example about lines and columns that were ignored.
+    pub remarks: Vec<String>,
+}
+
+#[derive(Debug)]
+struct ExceptionLine {
+    number: u64,
+    /// The cells of the line that contain an ID, a login or an email address. The cell in the
+    /// column `id` comes first.
+    ids: Vec<String>,
+    /// Whether the first entry of `ids` comes from the column `id`.
+    has_id_cell: bool,
+    /// The student's name. If the line also has an ID, the ID selects the student. The line is then
+    /// rejected if the name belongs to a different student.
+    person_name: Option<String>,
+    exception: Exception,
+}
+
+/// The columns that can change a grade. A table of exceptions must have at least one such column.
+const EXCEPTION_COLUMNS: [Column; 4] =
+    [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
+
+/// If a column heading contains one of these substrings, the author of the table probably expects
+/// the column to change a grade.
+const GRADE_KEYWORDS: [&str; 9] =
+    ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
+
+impl Exceptions {
+    /// Reads the table of exceptions in `file`.
+    ///
+    /// # Errors
+    /// Returns a one-line message with the file, the line number and the problem.
+    pub fn read(file: &Path, calendar: &Calendar) -> Result<Self> {
+        Self::read_for(file, calendar, None)
+    }
+
+    /// Reads the exceptions like [`read`](Self::read). `due` is the deadline of the class, which is
+    /// needed to resolve relative extensions such as `+2 days`.
+    #[doc(hidden)]
+    pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&Zoned>) -> Result<Self> {
+        let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
+        let file_name = file.display();
+        let result =
+            result.with_context(|| format!("cannot read the exceptions file `{file_name}`"));
+        let mut exceptions = result.map_err(Error::input)?;
+        exceptions.remarks.iter_mut().for_each(|remark| *remark = format!("{file_name}: {remark}"));
+        Ok(Self { file: file.to_owned(), ..exceptions })
+    }
+
+    fn from_table(
+        table: &Table,
+        calendar: &Calendar,
+        class_due: Option<&Zoned>,
+    ) -> anyhow::Result<Self> {
+        // If the table is a copy of the grader's summary, `score` holds the computed score and is
+        // not an override. In that case, use only the columns with standard headings.
+        let is_summary = ["status", "score", "of"]
+            .iter()
+            .all(|name| table.headings.iter().any(|heading| heading == name));
+        let find_column =
+            |column| if is_summary { table.exactly(column) } else { table.first(column) };
+        let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
+        let reason = find_column(Column::Reason);
+        let used_columns = [submitted, due, points, bonus, reason];
+        let mut remarks = table.remarks.clone();
+        remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);
+        let standard = EXCEPTION_COLUMNS.map(Column::heading).join("`, `");
+        ensure!(
+            used_columns[..4].iter().any(Option::is_some),
+            "the table has none of the columns `{standard}`. Add at least one of these columns"
+        );
+        let cells = |index| {
+            table.rows.iter().map(|row| located_cell(table, row, index)).collect::<Vec<_>>()
+        };
+        let times = column::times(&cells(submitted), calendar, Meaning::Submitted)?.into_iter();
+        let times = times.zip(column::deadlines(&cells(due), calendar, class_due)?);
+        let parse_line = |(row, (submitted, due)): (&Row, _)| {
+            let (points_cell, bonus_cell) = (
+                parse_points(located_cell(table, row, points), " (0 or more)")?,
+                parse_points(located_cell(table, row, bonus), "")?,
+            );
+            let (points, bonus) = match (points_cell, bonus_cell) {
+                (Some((_, true)), Some(_)) => {
+                    bail!(
+                        "line {} gives two bonuses, because points that start with `+` are also a \
+                         bonus. Keep only the value in the column `bonus`",
+                        row.line
+                    )
+                }
+                (Some((..0.0, _)), _) => bail!(
+                    "line {}: the number of points must be 0 or more. To subtract points, put a \
+                     negative number in the column `bonus`",
+                    row.line
+                ),
+                (Some((bonus, true)), None) => (None, Some(bonus)),
+                _ => (points_cell.map(|parsed| parsed.0), bonus_cell.map(|parsed| parsed.0)),
+            };
+            let reason = Some(harmless::line(located_cell(table, row, reason).1))
+                .filter(|text| !text.is_empty());
+            let (ids, has_id) = (id_cells(table, row), table.cell(row, Column::Id).is_some());
+            let exception = Exception { submitted, due, points, bonus, reason };
+            Ok(ExceptionLine {
+                number: row.line,
+                ids,
+                has_id_cell: has_id,
+                person_name: table.name(row),
+                exception,
+            })
+        };
+        let lines = table.rows.iter().zip(times).map(parse_line).collect::<anyhow::Result<_>>()?;
+        Ok(Self { file: PathBuf::new(), lines, remarks })
+    }
+
+    /// Returns the exceptions, keyed by the ID of the submission or student that each applies to.
+    /// `ids` lists all rows of the grade summary, including rows that are not in `entries`.
+    ///
+    /// # Errors
+    /// Fails if a line matches no student, is ambiguous, or matches a student who already has an
+    /// exception. Also fails if two cells of a line refer to different students.
+    pub fn by_id<S>(
+        &self,
+        entries: &[impl AsMember<S>],
+        ids: &[String],
+    ) -> Result<BTreeMap<String, Exception>> {
+        let mut exceptions = BTreeMap::new();
+        if self.lines.is_empty() {
+            return Ok(exceptions);
+        }
+        let members: Vec<Cow<'_, Member>> = entries.iter().map(AsMember::as_member).collect();
+        let students = StudentIndex::new(&members, ids);
+        for line in &self.lines {
+            for student in students.resolve_line(line)? {
+                if exceptions.insert(student.to_owned(), line.exception.clone()).is_some() {
+                    let (file, number, name) =
+                        (self.file.display(), line.number, line.identifier());
+                    return Err(Error::input(format!(
+                        "cannot read the exceptions file `{file}`: line {number} is a second \
+                         exception for `{name}`. Use only one line for each student"
+                    )));
+                }
+            }
+        }
+        Ok(exceptions)
+    }
+}
+
+impl ExceptionLine {
+    /// Returns the first cell that identifies the student of this line.
+    fn identifier(&self) -> &str {
+        self.ids.first().or(self.person_name.as_ref()).map_or("", String::as_str)
+    }
+}
+
+/// An index that finds the students of a class by ID, login, email address or name.
+struct StudentIndex<'a> {
+    entries: &'a [Cow<'a, Member>],
+    /// The IDs of all rows of the grade summary, including rows that are missing from `entries`.
+    row_ids: &'a [String],
+    /// Maps every ID, alias and name of a student to the student's position in `entries`.
+    by_any_identifier: NameIndex,
+    /// Maps the personal name of a student to the student's position in `entries`.
+    by_name: NameIndex,
+    has_emails: bool,
+}
+
+impl<'a> StudentIndex<'a> {
+    fn new(entries: &'a [Cow<'a, Member>], row_ids: &'a [String]) -> Self {
+        let mut by_any_identifier = NameIndex::default();
+        for (index, entry) in entries.iter().enumerate() {
+            let aliases = entry.aliases.iter().cloned().chain([key(&entry.id)]);
+            by_any_identifier.add(index, Name::new(&entry.id, aliases.collect()));
+            let columns = entry.columns.iter();
+            let ids = columns.filter(|(name, _)| Column::of(name).is_some_and(is_id_column));
+            let identifiers = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
+            for text in ids.map(|(_, cell)| cell).chain(identifiers.into_iter().flatten()) {
+                by_any_identifier.add(index, Name::new(text, Vec::new()));
+            }
+        }
+        let name =
+            |entry: &Cow<'_, Member>| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
+        let by_name = NameIndex::from_names(entries.iter().map(name));
+        let mut aliases = entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.id]));
+        let has_emails = aliases.any(|alias| alias.contains('@'));
+        Self { entries, row_ids, by_any_identifier, by_name, has_emails }
+    }
+
+    /// Returns the IDs of the students that match `names` in `index`. The set is empty if no
+    /// student matches.
+    fn find(&self, index: &NameIndex, names: &[Name]) -> BTreeSet<&'a str> {
+        let positions = index.find(names).into_iter().flat_map(|matches| matches.positions);
+        positions.map(|position| self.entries[position].id.as_str()).collect()
+    }
+
+    /// Returns the IDs of the students that match the text in `cell`.
+    fn find_by_cell(&self, cell: &str) -> BTreeSet<&'a str> {
+        let mut names = vec![Name::from_id(cell)];
+        // If the students have email addresses, an address must match in full. Otherwise, also try
+        // the part before the `@`.
+        if !(self.has_emails && cell.contains('@')) {
+            let number = cell.starts_with("Participant ").then(|| participant_number(cell));
+            let number = Name::new("", number.into_iter().collect());
+            names.extend([Name::from_mailbox(cell), number, Name::from_person(cell)]);
+        }
+        self.find(&self.by_any_identifier, &names)
+    }
+
+    /// Returns the IDs that `line` applies to. The result is either the ID of one row of the grade
+    /// summary, or the IDs of the matching students.
+    fn resolve_line(&self, line: &'a ExceptionLine) -> Result<BTreeSet<&'a str>> {
+        let name = line.identifier();
+        let input_error = |reason: &str| {
+            Error::input(format!("cannot apply the exception for `{name}`: {reason}"))
+        };
+        let is_row = self.row_ids.iter().any(|id| names::means(name, id));
+        let row_students =
+            self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
+        let mut row_students: BTreeSet<&str> =
+            row_students.map(|entry| entry.id.as_str()).collect();
+        if is_row && row_students.is_empty() {
+            row_students.insert(name);
+        }
+        let mut matched = self.find_by_cell(name);
+        // `name` may be the ID of a row in the grade summary. Select only that row if `name` is in
+        // the column `id`, or if `find_by_cell` did not find the row's student. Otherwise keep all
+        // matches, because in another column the same text may be the number of a different
+        // student.
+        if is_row && (line.has_id_cell || matched.is_disjoint(&row_students)) {
+            matched.clone_from(&row_students);
+        }
+        let mut first = name;
+        let ids = line.ids.iter().skip(1).map(|cell| (cell, self.find_by_cell(cell)));
+        let mut other_cells: Vec<_> = ids.collect();
+        let has_match =
+            !matched.is_empty() || other_cells.iter().any(|(_, found)| !found.is_empty());
+        if let Some(person) =
+            line.person_name.as_ref().filter(|_| has_match && !line.ids.is_empty())
+        {
+            other_cells.push((person, self.find(&self.by_name, &[Name::from_person(person)])));
+        }
+        for (cell, found) in other_cells.into_iter().filter(|(_, found)| !found.is_empty()) {
+            if matched.is_empty() {
+                (first, matched) = (cell, found);
+            } else if matched.is_disjoint(&found) {
+                return Err(input_error(&format!(
+                    "line {} refers to two different students, `{first}` and `{cell}`. Correct or \
+                     clear one of the two cells",
+                    line.number
+                )));
+            } else {
+                matched.retain(|student| found.contains(student));
+            }
+        }
+        if matched.is_empty() {
+            let hint = hint(name, self.row_ids.iter().map(String::as_str));
+            let reason = "no student or submission in the class has this ID or name";
+            return Err(input_error(&format!(
+                "{reason}{hint}. Use an ID from the column `id` of summary.csv"
+            )));
+        }
+        if matched.is_subset(&row_students) {
+            return Ok([name].into());
+        }
+        // The name of a group's upload selects all members of the group. The personal name or ID of
+        // one member does not select the group.
+        let is_group = || {
+            let members = self.entries.iter().filter(|entry| matched.contains(&*entry.id));
+            members.map(|entry| entry.upload_paths.first()).collect::<BTreeSet<_>>().len() == 1
+                && self.find(&self.by_name, &[Name::from_person(name)]).is_empty()
+                && matched.iter().all(|student| key(student) != key(name))
+        };
+        if matched.len() > 1 && !is_group() {
+            return Err(input_error(
+                "this ID or name matches several students. Use an ID from the column `id` of \
+                 summary.csv",
+            ));
+        }
+        Ok(matched)
+    }
+}
+
+/// Returns a warning that lists the columns that are ignored, or `None` if there are none.
+///
+/// # Errors
+/// Fails if an ignored column looks as if it should change a grade.
+fn check_unused_columns(
+    table: &Table,
+    used_columns: &[Option<usize>],
+    is_summary: bool,
+) -> anyhow::Result<Option<String>> {
+    let identifying: Vec<usize> = table.identifying().collect();
+    let is_unused =
+        |index: &usize| !used_columns.contains(&Some(*index)) && !identifying.contains(index);
+    let is_filled =
+        |index: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*index]));
+    let standard = EXCEPTION_COLUMNS.map(Column::heading);
+    let mut names = Vec::new();
+    for index in (0..table.headings.len()).filter(is_unused) {
+        let (heading, lower) = (&table.headings[index], table.headings[index].to_lowercase());
+        let may_affect_grade = GRADE_KEYWORDS.iter().any(|part| lower.contains(part))
+            || standard
+                .iter()
+                .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
+        // If the table also has a column with the standard heading, treat a column with a
+        // synonymous heading as a harmless note.
+        let is_synonym = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
+        ensure!(
+            !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
+            "the column `{heading}` seems meant to change grades, but would be ignored. Rename the \
+             column to one of `{}`, or remove it",
+            standard.join("`, `")
+        );
+        names.push(format!("`{heading}`"));
+    }
+    Ok((!names.is_empty()).then(|| format!("these columns are ignored: {}", names.join(", "))))
+}
+
+/// Returns the location of a cell, for error messages, and the text of the cell. The cell is in
+/// `row` and in the column at `index`. Both strings are empty if `index` is `None`.
+fn located_cell<'a>(table: &Table, row: &'a Row, index: Option<usize>) -> (String, &'a str) {
+    let location = |index: usize| format!("line {}, `{}`", row.line, table.headings[index]);
+    index.map_or((String::new(), ""), |index| (location(index), &row.cells[index]))
+}
+
+/// Parses the points in a cell, and also returns whether the number has a plus sign. Returns `None`
+/// for a blank cell. `range` describes the allowed values in the error message.
+fn parse_points(
+    (location, text): (String, &str),
+    range: &str,
+) -> anyhow::Result<Option<(f64, bool)>> {
+    if column::is_blank(text) {
+        return Ok(None);
+    }
+    let signed = text.trim_start_matches('\'');
+    let digits = signed.strip_prefix(['+', '-', '\u{2212}']).unwrap_or(signed);
+    let points = digits.trim_start().parse();
+    let points = points
+        .map_err(|_| anyhow!("{location}: expected a number of points{range}, but found {text:?}"));
+    let Points(points) = points?;
+    let is_negative = signed.starts_with(['-', '\u{2212}']);
+    Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
+}
+
+/// Returns `true` if `column` identifies a student by something other than the personal name.
+fn is_id_column(column: Column) -> bool {
+    column.identifies() && !matches!(column, Column::Name | Column::FirstName | Column::LastName)
+}
+
+/// Returns the non-empty cells of `row` that contain an ID, a login or an email address. The cell
+/// in the column `id` comes first.
+fn id_cells(table: &Table, row: &Row) -> Vec<String> {
+    let id_column = table.first(Column::Id);
+    let is_other = |index: &usize| {
+        Some(*index) != id_column && Column::of(&table.headings[*index]).is_some_and(is_id_column)
+    };
+    let cells = id_column.into_iter().chain(table.identifying().filter(is_other));
+    cells.map(|index| names::plain(&row.cells[index])).filter(|cell| !cell.is_empty()).collect()
+}
+
+/// Returns the exception for the submission `id`. If the submission has no exception itself,
+/// returns the exception for the nearest folder that contains the submission.
+pub fn of<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&'a Exception> {
+    let matching = exceptions.iter().filter(|(name, _)| names::means(name, id));
+    matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
+}
+
+/// Checks that every submission in `before` still has an exception. `before` lists the submissions
+/// that had one earlier. A missing exception is an error, because the points would change, and the
+/// instructor may simply have forgotten to pass the file.
+pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
+    let missing_ids = before.iter().filter(|id| of(exceptions, id).is_none());
+    let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();
+    if missing_ids.is_empty() {
+        return Ok(());
+    }
+    let names = cut(&missing_ids.join(", "));
+    Err(Error::input(format!(
+        "these students had an exception earlier but have none now, so their points would change: \
+         {names}. Pass the exceptions file with --exceptions. To withdraw an exception, keep its \
+         line in the file with only the student's ID"
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn exceptions(names: &[&str]) -> BTreeMap<String, Exception> {
+        let to_entry = |name: &&str| {
+            let reason = Some((*name).to_owned());
+            ((*name).to_owned(), Exception { reason, ..Exception::default() })
+        };
+        names.iter().map(to_entry).collect()
+    }
+
+    #[test]
+    fn the_nearest_exception_counts() {
+        let exceptions = exceptions(&["ann", "ann/b", "'@bob"]);
+        let reason = |id: &str| of(&exceptions, id).and_then(|found| found.reason.as_deref());
+        assert_eq!(reason("ann/a"), Some("ann"));
+        assert_eq!(reason("ann/b"), Some("ann/b"));
+        assert_eq!(reason("@bob"), Some("'@bob"));
+        assert_eq!(reason("anna"), None);
+    }
+
+    #[test]
+    fn no_exception_is_forgotten() {
+        let current = exceptions(&["ann"]);
+        let before = ["ann", "bob", "cy"].map(str::to_owned);
+        check_kept(&current, &before[..1]).expect("it is there");
+        let error = check_kept(&current, &before).expect_err("two are missing");
+        assert!(error.to_string().contains("points would change: bob, cy. "), "{error}");
+    }
+}

@@ -1,0 +1,51 @@
+//! Represents one student of a class, with all IDs and names from the download and the class list.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use class_ledger::policy::Group;
+use reports::class::{HandedIn, Question};
+
+/// A student who is on the class list or who has uploaded something.
+#[derive(Clone, Debug, Default)]
+pub struct Member {
+    /// The unique ID of the student. The ID comes from the platform, from the class list, or from
+    /// the name of a folder or archive.
+    pub id: String,
+    /// The student's ID according to the class list, without regard to any upload. `None` if the
+    /// student is not on the list.
+    pub listed_as: Option<String>,
+    /// The student's other IDs and names, normalized for matching.
+    pub aliases: BTreeSet<String>,
+    pub name: Option<String>,
+    /// The remaining cells of the student's row in the class list, keyed by heading.
+    pub columns: BTreeMap<String, String>,
+    /// The platform's metadata about the student's upload. The `notes` in the metadata explain how
+    /// the upload was assigned to the student.
+    pub handed_in: HandedIn,
+    /// Whether the student's upload is filed under this student's ID, and not under a partner's ID.
+    pub is_author: bool,
+    /// The accounts of the student's team, starting with the student's own account. An account is
+    /// the name under which uploads arrive, such as a platform user or a folder.
+    pub accounts: Vec<String>,
+    pub group: Option<Group>,
+    /// The paths of the files in the student's upload, and of the folder into which they are
+    /// unpacked.
+    pub upload_paths: Vec<PathBuf>,
+    /// The unanswered questions for the instructor about which student an upload belongs to.
+    pub questions: Vec<Question>,
+}
+
+/// A type that can be viewed as a student (`Member`). This trait does not use `S`. The parameter
+/// exists so that the deprecated `Entry<S>` of the `classroom` crate can implement the trait for
+/// its package type `S`.
+pub trait AsMember<S = ()> {
+    fn as_member(&self) -> Cow<'_, Member>;
+}
+
+impl AsMember for Member {
+    fn as_member(&self) -> Cow<'_, Member> {
+        Cow::Borrowed(self)
+    }
+}

@@ -1,0 +1,414 @@
+//! Collects the uncertain facts about one upload. Each fact is a `Doubt`, which may become a
+//! question for the instructor.
+//!
+//! Only the platform's metadata can prove which of several submissions is the latest. Any other
+//! choice between submissions is reported as uncertain. Unreadable files that could contain a
+//! solution are reported too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::Metadata;
+use std::path::{Path, PathBuf};
+
+use jiff::Timestamp;
+use protocol::harmless;
+use reports::class::Topic;
+use reports::remarks;
+
+use super::finder::{Finder, Found, question_digest};
+use super::search::{Candidate, content_hash};
+use super::untested::Untested;
+use super::versions::{self, AlternativeVersion};
+use crate::stored_keys::{self, UntestedProblem};
+use crate::unpack::archive;
+use crate::unpack::kind::FileKind;
+use crate::unpack::refusal::Refusal;
+use crate::upload::{Attempt, Part, Upload};
+use crate::{names, platforms};
+use class_ledger::doubt::{ACCEPT, Doubt, Role, id_of};
+use class_ledger::hand_in::Assumptions;
+use handin::folders::is_source;
+
+/// The description of the answer `accept` in a question that offers several candidates.
+const KEEP_FIRST_TEXT: &str = "grade the first choice in this list, which is the default";
+
+/// Words that mark a folder name as a backup. These words only affect which package is chosen
+/// provisionally.
+const BACKUP_WORDS: [&str; 6] = ["old", "backup", "bak", "copy", "orig", "original"];
+
+/// Collects the uncertain facts (`Doubt`) that are found while one upload is read.
+pub(crate) struct DoubtCollector<'a, F> {
+    finder: &'a F,
+    assumptions: &'a Assumptions,
+    /// The name of the upload that is being read.
+    upload_name: String,
+    /// The uncertain facts for which `assumptions` contains no answer.
+    pub(crate) unresolved: Vec<Doubt>,
+}
+
+/// A file or package that the instructor can choose for grading.
+struct GradingOption {
+    name: String,
+    /// A hash of the content of the file or package.
+    hash: String,
+    path: PathBuf,
+    /// The modification time of the newest file as a Unix timestamp, or 0 if the time is unknown.
+    modified: i64,
+    role: Role,
+}
+
+impl<'a, F: Finder> DoubtCollector<'a, F> {
+    pub(crate) fn new(finder: &'a F, assumptions: &'a Assumptions, upload_name: String) -> Self {
+        Self { finder, assumptions, upload_name, unresolved: Vec::new() }
+    }
+
+    /// Builds the `Doubt` that asks which of the `options` should be graded. The result does not
+    /// include the choice [`ACCEPT`].
+    fn choice_doubt(&self, reason: &str, options: &[GradingOption]) -> Doubt {
+        let hashes = options.iter().flat_map(|option| [&*option.name, &option.hash]);
+        let facts: Vec<&str> = [&*self.upload_name].into_iter().chain(hashes).collect();
+        let mut doubt =
+            Doubt::new(Topic::Upload, &facts, &format!("{reason}. Which one should be graded?"));
+        for (option, label) in
+            options.iter().zip(answer_labels(options.iter().map(|option| &option.name)))
+        {
+            let newest =
+                Timestamp::from_second(option.modified).ok().filter(|_| option.modified > 0);
+            let date =
+                newest.map(|time| time.strftime(", last modified %Y-%m-%d %H:%M").to_string());
+            doubt = doubt.or(
+                &label,
+                &format!("grade `{label}`{}", date.unwrap_or_default()),
+                option.role,
+            );
+            doubt.files.push(absolute_path_string(&option.path));
+        }
+        doubt
+    }
+
+    /// Reports that it is uncertain which of the `options` should be graded. Returns the index of
+    /// the assumed answer, or 0 if there is none.
+    fn pick(&mut self, problem_key: &str, reason: &str, options: &[GradingOption]) -> usize {
+        let mut doubt = self
+            .choice_doubt(reason, options)
+            .with_problem_key(problem_key)
+            .or_accept(KEEP_FIRST_TEXT);
+        doubt.choices[0].role = Role::Provisional;
+        self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
+    }
+
+    /// Returns the index of the choice that `assumptions` selects for `doubt`. If there is no
+    /// assumed answer, records `doubt` as unresolved and returns `None`.
+    fn raise(&mut self, doubt: Doubt) -> Option<usize> {
+        let assumed = self.assumptions.get(&doubt.id).and_then(|answer| doubt.position(answer));
+        if assumed.is_none() {
+            self.unresolved.push(doubt);
+        }
+        assumed
+    }
+
+    /// Returns `true` if the instructor has already answered the question that version 1.1 of the
+    /// toolkit asked about `options`. The current version does not show that question.
+    fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
+        let mut doubt = self.choice_doubt("", options).or_accept("");
+        doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
+        self.raise(Doubt { is_silent: true, ..doubt }).is_some()
+    }
+
+    /// Returns `parts` with only one file from each set of single files that have the same name.
+    /// Reports a `Doubt` if such files are source files with different content.
+    pub(crate) fn without_duplicates(&mut self, parts: &[&Part]) -> Vec<Part> {
+        let is_single = |part: &&Part| part.path.is_file() && !archive::is_archive(&part.path);
+        let (files, others): (Vec<&Part>, Vec<&Part>) = parts.iter().copied().partition(is_single);
+        let mut by_name = BTreeMap::<&str, Vec<&Part>>::new();
+        for file in files {
+            by_name.entry(&file.name).or_default().push(file);
+        }
+        let mut unique_parts: Vec<Part> = others.into_iter().cloned().collect();
+        for (name, mut duplicates) in by_name {
+            duplicates.sort_by_key(|part| u64::MAX - part.rank);
+            let option = |part: &&Part| GradingOption {
+                name: part.display_name(),
+                hash: content_hash(&part.path).to_string(),
+                path: part.path.clone(),
+                modified: 0,
+                role: if part.rank == duplicates[0].rank {
+                    Role::IfDifferent
+                } else {
+                    Role::IfBetter
+                },
+            };
+            let has_code =
+                |part: &&Part| matches!(FileKind::detect(&part.path), FileKind::Source(_));
+            let is_uncertain = duplicates.len() > 1
+                && (is_source(name.as_ref()) || duplicates.iter().any(has_code));
+            let options: Vec<_> = duplicates.iter().filter(|_| is_uncertain).map(option).collect();
+            let reason = format!(
+                "The upload contains {} files that were submitted under the name `{name}`",
+                duplicates.len()
+            );
+            let differ = options.iter().any(|candidate| candidate.hash != options[0].hash);
+            let key = stored_keys::several_files(duplicates.len(), name);
+            let chosen = if differ { self.pick(&key, &reason, &options) } else { 0 };
+            unique_parts.push(duplicates[chosen].clone());
+        }
+        unique_parts
+    }
+
+    fn grading_options(&self, candidates: &[Candidate<F::Package>]) -> Vec<GradingOption> {
+        let to_option = |candidate: &Candidate<F::Package>| GradingOption {
+            name: candidate.location.name.clone(),
+            hash: candidate.digest(self.finder),
+            path: candidate.location.folder.clone(),
+            modified: candidate.location.modified,
+            role: if candidate.location.sort_key() == candidates[0].location.sort_key() {
+                Role::IfDifferent
+            } else {
+                Role::IfBetter
+            },
+        };
+        candidates.iter().map(to_option).collect()
+    }
+
+    /// Returns `true` if the instructor already chose among `candidates` with version 1.1 of the
+    /// toolkit. That version also asked about single files that were uploaded next to a package.
+    pub(crate) fn was_chosen_before(&mut self, candidates: &[Candidate<F::Package>]) -> bool {
+        self.has_former_answer(&self.grading_options(candidates))
+    }
+
+    /// Chooses the candidate to grade, and reports a `Doubt` if the choice is uncertain. `latest`
+    /// is the last attempt of the upload. Returns `None` if there are no candidates.
+    pub(crate) fn choose_candidate(
+        &mut self,
+        candidates: &[Candidate<F::Package>],
+        latest: Attempt,
+        notes: &mut Vec<String>,
+    ) -> Option<Candidate<F::Package>> {
+        let mut best = candidates.first()?;
+        let is_latest = best.location.attempt == latest;
+        if candidates.len() > 1 {
+            let reason = "The upload contains several different versions of the submission";
+            let options = self.grading_options(candidates);
+            best = &candidates[self.pick(stored_keys::SEVERAL_SUBMISSIONS, reason, &options)];
+        }
+        if candidates.len() > 1 || !is_latest {
+            notes.push(format!(
+                "`{}` was chosen for grading from the uploaded files",
+                best.location.name
+            ));
+        }
+        for guess in &best.finds.guesses {
+            let facts = format!("{guess} {}", best.digest(self.finder));
+            let doubt = Doubt::new(
+                Topic::Upload,
+                &[&self.upload_name, &facts],
+                &format!(
+                    "`grader` had to guess how to read the upload: {guess}. Is this guess correct?"
+                ),
+            )
+            .with_problem_key(&stored_keys::guess(guess));
+            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
+        }
+        Some(best.clone())
+    }
+
+    /// Reports a `Doubt` about `all_files`, which were uploaded next to the graded candidate `best`
+    /// but are not tested. The answer in `assumptions` may select some of these files to replace
+    /// tested files. In that case, returns the selection.
+    ///
+    /// If there are no untested files and `best` contains no student work, the question has a
+    /// different subject. It asks about archive entries that were not unpacked (`has_left_out`), or
+    /// about earlier attempts that the platform's download omits.
+    pub(crate) fn report_untested<'b>(
+        &mut self,
+        all_files: &'b [Untested],
+        best: &Candidate<F::Package>,
+        upload: &Upload,
+        has_left_out: bool,
+    ) -> Option<AlternativeVersion<'b>> {
+        let untested: Vec<&Untested> = all_files.iter().filter(|file| !file.is_unrelated).collect();
+        let file_names: Vec<&str> = untested.iter().map(|file| file.name.as_str()).collect();
+        // Do not ask about earlier attempts if the upload contains the starter. A student who
+        // uploads the starter has not replaced a solution by accident.
+        let hides_attempts = platforms::for_upload(&upload.handed_in)
+            .filter(|platform| platform.hides_attempts && !best.finds.has_any());
+        let problem = match (!untested.is_empty(), best.finds.is_work) {
+            (true, true) if untested.iter().all(|file| file.is_overwritten) => {
+                UntestedProblem::OverwrittenFiles
+            }
+            (true, true) => UntestedProblem::FilesBesideWork,
+            (true, false) => UntestedProblem::FilesWithoutWork,
+            (false, false) if has_left_out => UntestedProblem::SkippedEntries,
+            (false, false) => UntestedProblem::HiddenAttempts(hides_attempts?.id),
+            (false, true) => return None,
+        };
+        let text = untested_question(problem, &file_names);
+        // Compute the question's ID only from the tested code and the untested files. A git commit
+        // and its working tree then get the same question, even if other files, such as logs,
+        // differ.
+        let tested = if best.finds.has_any() { best.digest(self.finder) } else { String::new() };
+        let facts = |files: &[&Untested]| {
+            let hashes: BTreeSet<String> = files.iter().map(|file| file.hash.to_string()).collect();
+            let content =
+                if hashes.is_empty() { upload.content() } else { Vec::from_iter(hashes).join(" ") };
+            format!("untested {tested} {content}")
+        };
+        let mut doubt = Doubt::new(Topic::Untested, &[&self.upload_name, &facts(&untested)], &text)
+            .with_problem_key(&stored_keys::untested(problem, &file_names));
+        if untested.len() < all_files.len() {
+            // Versions up to 1.1 also asked about unrelated files, so accept answers to that older
+            // question ID.
+            doubt =
+                doubt.formerly(&[&self.upload_name, &facts(&all_files.iter().collect::<Vec<_>>())]);
+        }
+        doubt.files = untested.iter().map(|file| absolute_path_string(&file.path)).collect();
+        let versions = versions::group_files(&untested);
+        let labels = answer_labels(versions.iter().map(|version| &version[0].0.name));
+        for (index, (version, label)) in versions.iter().zip(&labels).enumerate() {
+            doubt =
+                doubt.or(label, &format!("test {}", versions::describe(version)), Role::IfBetter);
+            doubt.choices[index].key = Some(stored_keys::version_choice(&versions::key(version)));
+            doubt.choices[index].may_be_incomplete =
+                versions::may_be_incomplete(version, all_files);
+        }
+        if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
+            doubt = doubt.or_else(Role::IfBetter);
+        }
+        let chosen = self.raise(doubt.or_accept("keep the current score"))?;
+        versions.into_iter().nth(chosen)
+    }
+
+    /// Reports a `Doubt` for each archive that could not be unpacked.
+    pub(crate) fn report_failures(&mut self, failures: &[Refusal], upload: &Upload) {
+        for (index, Refusal { key, problem, .. }) in failures.iter().enumerate() {
+            let text = format!(
+                "Some or all of the upload could not be read: {problem}. Should the upload keep \
+                 its current score? If not, run the command with `--repair` and the student's ID, \
+                 and unpack the student's files into the new repair folder yourself."
+            );
+            let content = upload.content();
+            let facts =
+                [&*self.upload_name, stored_keys::NOT_UNPACKED, &index.to_string(), &content];
+            let files = upload.parts.iter().filter_map(|part| part.path.metadata().ok());
+            let bytes: u64 = files.filter(Metadata::is_file).map(|file| file.len()).sum();
+            let oldest_facts = [&*self.upload_name, &format!("{key} {bytes}")];
+            let mut doubt = Doubt::new(Topic::Upload, &facts, &text)
+                .with_problem_key(&stored_keys::unreadable_upload(key))
+                .formerly(&[&id_of(&oldest_facts), &content])
+                .formerly(&oldest_facts);
+            doubt.files =
+                upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
+            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
+        }
+    }
+
+    /// Returns a `Doubt` that asks which of the packages `found` in `folder` should be graded.
+    /// Returns `None` unless at least two of the packages differ.
+    ///
+    /// If all packages except one look like backups, moves the remaining package to the front and
+    /// sets `have_row_each` to false. This step is skipped if the instructor has already answered
+    /// the question that version 1.1 asked about these packages.
+    pub(crate) fn ask_which_package(
+        &mut self,
+        folder: &Path,
+        found: &mut [Found<F::Package>],
+        have_row_each: &mut bool,
+    ) -> Option<Doubt> {
+        found.get(1)?;
+        let to_option = |package: &Found<F::Package>| {
+            let relative =
+                names::of_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
+            let name = if relative.is_empty() { ".".to_owned() } else { harmless::line(&relative) };
+            let hash = question_digest(package, self.finder);
+            GradingOption {
+                name,
+                hash,
+                path: package.path.clone(),
+                modified: 0,
+                role: Role::IfDifferent,
+            }
+        };
+        let mut options: Vec<_> = found.iter().map(to_option).collect();
+        options.iter().find(|option| option.hash != options[0].hash)?;
+        let non_backups: Vec<usize> =
+            (0..options.len()).filter(|index| !is_backup(&options[*index].name)).collect();
+        if let [only] = non_backups[..]
+            && !self.has_former_answer(&options)
+        {
+            found[..=only].rotate_right(1);
+            options[..=only].rotate_right(1);
+            for option in &mut options {
+                option.role = Role::IfBetter;
+            }
+            // Change the question ID, because the answer `accept` now means "grade the first
+            // package". In the other form of the question, `accept` gives each package its own
+            // summary row.
+            options[0].hash.push_str(" first");
+            *have_row_each = false;
+        }
+        let doubt = self
+            .choice_doubt(&format!("The upload contains {} packages", found.len()), &options)
+            .with_problem_key(&stored_keys::several_packages(found.len()));
+        Some(match have_row_each {
+            true => doubt.or(
+                ACCEPT,
+                "grade each package in its own row of the summary",
+                Role::EachItsOwn,
+            ),
+            false => doubt.or_accept(KEEP_FIRST_TEXT),
+        })
+    }
+}
+
+/// Returns the text of the question about the untested files `file_names`.
+fn untested_question(problem: UntestedProblem, file_names: &[&str]) -> String {
+    let quoted: Vec<String> = file_names.iter().map(|name| format!("`{name}`")).collect();
+    let files = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
+    let files = files.unwrap_or_default();
+    match problem {
+        UntestedProblem::OverwrittenFiles => format!(
+            "The student wrote code in {files}, but your test folder (--tests) overwrites that \
+             code. Should the upload keep its current score? If not, remove your copy of each such \
+             file from the test folder, and grade into a new --out folder."
+        ),
+        UntestedProblem::FilesBesideWork => format!(
+            "The upload contains files that may be part of the solution but were not tested: \
+             {files}. Should the upload keep its current score? If not, choose the files to test, \
+             or fix the upload with `--repair ID`."
+        ),
+        UntestedProblem::FilesWithoutWork => format!(
+            "No solution was found in the upload, but the upload contains files that were not \
+             tested: {files}. Should the upload get 0 points? If not, choose the files to test, or \
+             fix the upload with `--repair ID`."
+        ),
+        UntestedProblem::SkippedEntries => {
+            "No solution was found in the upload, but some entries of its archive were not \
+             unpacked. Should the upload get 0 points?"
+                .to_owned()
+        }
+        UntestedProblem::HiddenAttempts(platform) => format!(
+            "No solution was found in the upload, but {platform}'s download contains only the \
+             student's last attempt. Should the upload get 0 points? If an earlier attempt on \
+             {platform} contains a solution, add that attempt's files to the download."
+        ),
+    }
+}
+
+/// Returns one answer label for each of the `names`. The labels are distinct, and no label equals
+/// [`ACCEPT`].
+fn answer_labels<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
+    let mut labels: Vec<String> = Vec::new();
+    for (index, name) in names.map(|name| names::plain(name)).enumerate() {
+        let is_taken = name == ACCEPT || labels.contains(&name);
+        labels.push(if is_taken { format!("{name} ({})", index + 1) } else { name });
+    }
+    labels
+}
+
+fn is_backup(folder: &str) -> bool {
+    let mut words = folder.split(|letter: char| !letter.is_alphabetic());
+    words.any(|word| BACKUP_WORDS.iter().any(|backup| word.eq_ignore_ascii_case(backup)))
+}
+
+fn absolute_path_string(path: &Path) -> String {
+    crate::files::absolute(path).to_string_lossy().into_owned()
+}

@@ -1,0 +1,202 @@
+//! Unpacks one upload, finds its packages, and reports each uncertain fact as a `Doubt`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use class_ledger::doubt::Doubt;
+use class_ledger::hand_in::Assumptions;
+
+use super::doubts::DoubtCollector;
+use super::finder::{Finder, Found, NoPackage};
+use super::search::{Candidate, Location, Search};
+use super::untested::{self, SearchRoot};
+use super::versions;
+use crate::unpack::workspace::Workspace;
+use crate::upload::{Attempt, Part, Upload};
+use crate::{Result, names};
+
+/// Reads uploads, and uses a `Finder` to find the packages in them.
+#[derive(Debug)]
+pub struct Reader<'a, F> {
+    pub finder: &'a F,
+    /// The answers to assume when an upload is ambiguous, for example about which package to grade.
+    /// If a question has no assumed answer, the most likely answer is used.
+    pub assumptions: &'a Assumptions,
+    /// Whether an upload gets a single row in the summary, even if it contains several packages.
+    pub has_one_row: bool,
+}
+
+/// The packages and notes that were read from an upload. The packages come from the latest attempt
+/// that contains student work, if there is such an attempt.
+#[derive(Clone, Debug)]
+pub struct UploadContents<S> {
+    /// The folder in which the packages were found.
+    pub folder: PathBuf,
+    /// The folder that the student uploaded. It equals `folder`, unless `folder` is a copy in which
+    /// some files were replaced by alternative versions.
+    pub original_folder: PathBuf,
+    /// The packages in the upload, starting with the most likely package. If there are none,
+    /// contains one entry with the reason.
+    pub found: Vec<Found<S>>,
+    /// Whether the packages are the student's work, as opposed to an unchanged starter.
+    pub is_work: bool,
+    /// The upload attempt that contained the packages.
+    pub attempt: Attempt,
+    /// Notes that tell the user which files were added and which were skipped.
+    pub notes: Vec<String>,
+    pub doubts: Vec<Doubt>,
+    /// A question for the instructor about which package to grade. It is asked if the upload
+    /// contains packages that differ.
+    pub which_package: Option<Doubt>,
+    /// Whether each package gets a separate row in the summary, because there is no reason to
+    /// prefer the first package.
+    pub has_row_each: bool,
+}
+
+impl<F: Finder> Reader<'_, F> {
+    /// Reads `upload`, and unpacks archives into `workspace` as needed. Symlinks are followed only
+    /// if their target is inside `root`.
+    pub fn read(
+        &self,
+        upload: &Upload,
+        root: &Path,
+        workspace: &Workspace,
+    ) -> Result<UploadContents<F::Package>> {
+        let mut doubts =
+            DoubtCollector::new(self.finder, self.assumptions, names::of_path(&upload.name));
+        let mut search = Search::new(self.finder, workspace);
+        search.failures.extend(upload.rejection_reason.clone());
+        let attempts = upload.attempts();
+        let latest = attempts.keys().next_back().copied().unwrap_or_default();
+        for parts in attempts.values().rev().filter(|_| upload.rejection_reason.is_none()) {
+            search.search_attempt(&doubts.without_duplicates(parts), root)?;
+            if !search.with_work.is_empty() {
+                break;
+            }
+        }
+        let mut notes = std::mem::take(&mut search.notes);
+        // If single files were uploaded next to a package and match its files, treat them as part
+        // of that package. Do not grade them as a separate solution on top of the starter.
+        if search.with_work.first().is_some_and(|first| !first.location.has_single_files)
+            && search.with_work.iter().any(|candidate| candidate.location.has_single_files)
+            && !doubts.was_chosen_before(&search.with_work)
+        {
+            let first = search.with_work[0].clone();
+            search.with_work.retain(|candidate| {
+                !candidate.location.has_single_files
+                    || !versions::matches_tested_file(candidate, &first, self.finder)
+            });
+        }
+        // If no student work was found, use an unchanged starter. If there is no starter either,
+        // use the innermost folder. That folder's error message explains why no package was found.
+        let mut best =
+            doubts.choose_candidate(&search.with_work, latest, &mut notes).or_else(|| {
+                search
+                    .without_work
+                    .iter()
+                    .rfind(|candidate| candidate.finds.has_any())
+                    .or(search.without_work.last())
+                    .cloned()
+            });
+        let original = best.as_ref().map(|best| best.location.folder.clone());
+        if let Some(best) = &mut best {
+            let roots = remaining_roots(best, &search, &attempts);
+            let untested = untested::find_files(roots, best, &mut search)?;
+            if (!untested.is_empty() || search.failures.is_empty())
+                && let Some(version) =
+                    doubts.report_untested(&untested, best, upload, !notes.is_empty())
+            {
+                *best = versions::copy_with_version(best, &version, &search, workspace)?;
+            }
+        }
+        doubts.report_failures(&search.failures, upload);
+        let failures: Vec<String> = search.failures.iter().map(ToString::to_string).collect();
+        let attempt = best.as_ref().map_or(latest, |best| best.location.attempt);
+        let is_work = best.as_ref().is_some_and(|best| best.finds.is_work);
+        let (folder, mut found) = match best {
+            Some(Candidate { location, finds }) if finds.has_any() || failures.is_empty() => {
+                notes.extend(finds.notes.into_iter().chain(failures));
+                (location.folder, finds.found)
+            }
+            _ => {
+                let first = upload.parts.first().map(|part| part.path.clone());
+                let path = first.unwrap_or_else(|| root.join(&upload.name));
+                let package = Err(NoPackage(protocol::cut(&failures.join("; "))));
+                (path.clone(), vec![Found { path, package }])
+            }
+        };
+        let mut has_row_each = !self.has_one_row;
+        let which_package = doubts.ask_which_package(&folder, &mut found, &mut has_row_each);
+        Ok(UploadContents {
+            original_folder: original.unwrap_or_else(|| folder.clone()),
+            has_row_each: has_row_each && found.len() > 1,
+            folder,
+            found,
+            is_work,
+            attempt,
+            notes,
+            doubts: doubts.unresolved,
+            which_package,
+        })
+    }
+}
+
+impl<S> UploadContents<S> {
+    /// Finds the Git repository in `upload` that contains the package at `index`. Returns the root
+    /// of the repository and the path of the package in the original upload.
+    pub fn repository(&self, upload: &Upload, index: usize) -> Option<(PathBuf, PathBuf)> {
+        let is_top =
+            |part: &&Part| part.path == self.original_folder && upload.handed_in.platform.is_none();
+        let top = &upload.parts.iter().find(is_top)?.path;
+        let path = &self.found[index].path;
+        let original_path = path
+            .strip_prefix(&self.folder)
+            .map_or(path.clone(), |relative| self.original_folder.join(relative));
+        Some((crate::git::repository::find_enclosing(&original_path, top)?, original_path))
+    }
+}
+
+/// Returns the files and folders of an upload that may contain untested work. `best` is the
+/// candidate that is graded.
+///
+/// The result omits the other candidates with student work, because a separate question asks the
+/// instructor about them. If `best` contains student work, the result also omits earlier
+/// `attempts`. However, if `best` consists of single files, the result may include earlier files
+/// whose names no later file has.
+fn remaining_roots<F: Finder>(
+    best: &Candidate<F::Package>,
+    search: &Search<'_, F>,
+    attempts: &BTreeMap<Attempt, Vec<&Part>>,
+) -> Vec<SearchRoot> {
+    let Location { attempt, folder, has_single_files, .. } = &best.location;
+    let is_rival = |location: &Location| {
+        location.folder != *folder
+            && search.with_work.iter().any(|candidate| candidate.location.folder == location.folder)
+    };
+    let is_current = |location: &&Location| !best.finds.is_work || location.attempt >= *attempt;
+    let locations =
+        search.locations.iter().filter(is_current).filter(|location| !is_rival(location));
+    let root = |location: &Location| SearchRoot {
+        path: location.folder.clone(),
+        name: location.name.clone(),
+        replaced_names: BTreeSet::new(),
+    };
+    let mut roots: Vec<SearchRoot> = locations.map(root).collect();
+    // Include files from earlier attempts, unless the platform marks each attempt as late or on
+    // time, as Canvas does. On such a platform, each attempt is a complete upload.
+    if *has_single_files && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
+        let mut names = BTreeSet::new();
+        for (other, parts) in attempts.range(..=attempt).rev() {
+            let files: Vec<Part> = parts.iter().flat_map(|part| part.files()).collect();
+            let remaining =
+                files.iter().filter(|file| other != attempt && !names.contains(&file.name));
+            roots.extend(remaining.map(|file| SearchRoot {
+                path: file.path.clone(),
+                name: file.display_name(),
+                replaced_names: names.clone(),
+            }));
+            names.extend(files.into_iter().map(|file| file.name));
+        }
+    }
+    roots
+}

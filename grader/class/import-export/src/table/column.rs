@@ -1,0 +1,184 @@
+//! Recognizes the column headings of a table, and parses columns that contain times.
+
+use anyhow::{Result, anyhow, bail, ensure};
+use jiff::{Span, Zoned};
+
+use class_late_work::time::{Calendar, Meaning, Moment};
+
+/// The meaning of a column in a table of students.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Column {
+    /// The path of the submission's folder or archive.
+    Path,
+    /// An ID that the course chose, or the student's ID on Canvas.
+    Id,
+    /// A Moodle identifier such as "Participant 12", or an ID that the course chose.
+    Identifier,
+    /// The student number that the school assigned.
+    Number,
+    /// The student's login at the school or on GitHub.
+    Login,
+    /// The student's email address.
+    Email,
+    /// The student's full name.
+    Name,
+    /// The student's given name.
+    FirstName,
+    /// The student's family name.
+    LastName,
+    /// The group with which the student submits.
+    Group,
+    /// The time at which the work was submitted.
+    Submitted,
+    /// The deadline for this student.
+    Due,
+    /// A score that the instructor sets manually.
+    Points,
+    /// Points that the instructor adds manually.
+    Bonus,
+    /// The reason why the student was granted an exception.
+    Reason,
+}
+
+/// The recognized headings for each kind of column, separated by spaces. The headings are in
+/// lowercase, without spaces or punctuation. The first heading in each string is the standard
+/// heading.
+const HEADINGS: [(Column, &str); 15] = [
+    (Column::Path, "path folder directory dir repository repo studentrepositoryname"),
+    (Column::Id, "id canvasid canvasuserid userid"),
+    (Column::Identifier, "identifier rosteridentifier"),
+    (
+        Column::Number,
+        "sid studentid sisuserid sisid idnumber studentnumber studentno uin uid orgdefinedid \
+         matriculationnumber matrikelnummer",
+    ),
+    (
+        Column::Login,
+        "login loginid sisloginid username user netid kerberos githubusername githublogin github",
+    ),
+    (Column::Email, "email emailaddress mail studentemail emailadresse"),
+    (Column::Name, "name student fullname studentname"),
+    (Column::FirstName, "firstname givenname first vorname"),
+    (Column::LastName, "lastname surname familyname last nachname"),
+    (Column::Group, "group groupname team teamname"),
+    (
+        Column::Submitted,
+        "submitted submittedat submittedon submissiontime submissiondate submissiontimestamp \
+         datesubmitted timesubmitted handedin turnedin lastmodifiedsubmission",
+    ),
+    (
+        Column::Due,
+        "due duedate dueat duetime deadline extension extensionduedate extendedduedate \
+         extendeddeadline extendedto extendeduntil extensionuntil newdue newduedate newdeadline",
+    ),
+    (Column::Points, "points score grade mark marks override"),
+    (Column::Bonus, "bonus bonuspoints extracredit extrapoints adjustment"),
+    (Column::Reason, "reason why note notes comment comments"),
+];
+
+impl Column {
+    /// Returns the meaning of `heading`, or `None` if the heading is not recognized.
+    pub fn of(heading: &str) -> Option<Self> {
+        let letters = heading.chars().filter(|letter| letter.is_alphanumeric());
+        let normalized: String = letters.flat_map(char::to_lowercase).collect();
+        let has_heading =
+            |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == normalized);
+        HEADINGS.iter().find(has_heading).map(|(column, _)| *column)
+    }
+
+    /// Returns the standard heading for this kind of column.
+    pub fn heading(self) -> &'static str {
+        let names = HEADINGS.iter().find(|(column, _)| *column == self);
+        names.and_then(|(_, names)| names.split(' ').next()).unwrap_or_default()
+    }
+
+    /// Returns `true` if this kind of column identifies the student of a row.
+    pub fn identifies(self) -> bool {
+        use Column::{Bonus, Due, Group, Points, Reason, Submitted};
+        !matches!(self, Group | Submitted | Due | Points | Bonus | Reason)
+    }
+}
+
+/// Returns `true` if `cell` is empty or is a placeholder for a missing value, such as Moodle's
+/// dash.
+pub fn is_blank(cell: &str) -> bool {
+    matches!(&*cell.to_lowercase(), "" | "-" | "–" | "—" | "--" | "n/a" | "na" | "none" | "null")
+}
+
+/// Parses the times in the `cells` of one column. Each cell is a pair of its location, for error
+/// messages, and its text.
+///
+/// An unambiguous date such as `21/12/2026` determines the order of day and month for the other
+/// dates.
+pub fn times(
+    cells: &[(String, &str)],
+    calendar: &Calendar,
+    meaning: Meaning,
+) -> Result<Vec<Option<Zoned>>> {
+    let parse = |(place, text): &(String, &str)| {
+        let moment = (!is_blank(text)).then(|| text.parse::<Moment>()).transpose();
+        moment.map_err(|error| anyhow!("{place}: {error}, but found {text:?}"))
+    };
+    let moments = cells.iter().map(parse).collect::<Result<Vec<_>>>()?;
+    let mut calendar = calendar.clone();
+    for ((place, text), moment) in cells.iter().zip(&moments) {
+        let Some(order) = moment.as_ref().and_then(Moment::order) else { continue };
+        if *calendar.order.get_or_insert(order) != order {
+            bail!(
+                "{place}: the order of day and month in {text:?} conflicts with an earlier date in \
+                 the column or with the setting `date-order`. Write dates in the form `2026-03-01`"
+            );
+        }
+    }
+    let resolve = |((place, text), moment): (&(String, &str), &Option<Moment>)| {
+        let time = moment.as_ref().map(|moment| calendar.resolve(moment, meaning)).transpose();
+        time.map_err(|error| anyhow!("{place}, {text:?}: {error}"))
+    };
+    cells.iter().zip(&moments).map(resolve).collect()
+}
+
+/// Parses a column of deadlines like [`times`]. A cell may also be an extension such as `+2 days`,
+/// which is added to the deadline of the class (`due`).
+#[doc(hidden)]
+pub fn deadlines(
+    cells: &[(String, &str)],
+    calendar: &Calendar,
+    due: Option<&Zoned>,
+) -> Result<Vec<Option<Zoned>>> {
+    let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| parse_extension(text)).collect();
+    for ((place, text), span) in cells.iter().zip(&spans) {
+        ensure!(
+            span.is_some() || !text.starts_with('+'),
+            "{place}: expected an extension such as `+2 days` or `+36 hours`, but found {text:?}"
+        );
+    }
+    let dates = cells.iter().zip(&spans);
+    let dates = dates.map(|((place, text), span)| (place.clone(), span.map_or(*text, |_| "")));
+    let mut times = times(&dates.collect::<Vec<_>>(), calendar, Meaning::Due)?;
+    for (index, span) in spans.into_iter().enumerate() {
+        let (Some(span), (place, text)) = (span, &cells[index]) else { continue };
+        let Some(due) = due else {
+            bail!(
+                "{place}: the extension {text:?} is relative to the class's deadline, but no \
+                 deadline is set. Set `due` in the [late] section of grader.toml"
+            );
+        };
+        times[index] = Some(due.checked_add(span)?);
+    }
+    Ok(times)
+}
+
+/// Parses the length of a deadline extension, such as `+2 days` or `36h`. A bare number means days,
+/// because a spreadsheet turns `+2` into `2`.
+fn parse_extension(text: &str) -> Option<Span> {
+    let text = text.trim_start_matches(['\'', '=']).trim_start_matches('+').trim_start();
+    let (number, unit) =
+        text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
+    let number = number.parse::<i64>().ok().filter(|number| *number < 1000)?;
+    match unit.trim().to_lowercase().trim_end_matches('s') {
+        "" | "d" | "day" => Some(Span::new().days(number)),
+        "h" | "hr" | "hour" => Some(Span::new().hours(number)),
+        "w" | "week" => Some(Span::new().weeks(number)),
+        _ => None,
+    }
+}

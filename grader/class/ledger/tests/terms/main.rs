@@ -1,0 +1,102 @@
+//! Seeded terms of a course, with teams, merges, wrong clocks, late uploads, repairs, vanished
+//! uploads and changes of policy.
+//!
+//! A story first draws the work that is meant to count, and so its true grade. It then adds events
+//! that must not change that grade. `LAB_TERMS=N` tries N terms, and `LAB_TERM=SEED` only one. The
+//! crate `class-command` plays a sample of the same stories with real files.
+
+mod class;
+mod story;
+
+use std::collections::BTreeSet;
+use std::num::NonZero;
+use std::{env, panic, thread};
+
+use class::{Answer, Class};
+use class_ledger::grade::Grade;
+use class_ledger::policy::Counts;
+use story::{Term, is_about_settings};
+
+/// The points of a grade, as bits, and its grace days.
+type Outcome = (u64, u64);
+
+#[test]
+fn grades_are_true_or_held_in_a_few_terms() {
+    check_terms(200);
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_grade_is_true_or_held_and_every_question_matters() {
+    check_terms(testkit::campaign::sample_or_full(3000, 10_000));
+}
+
+fn check_terms(usual: u64) {
+    let number = |name| env::var(name).ok().map(|text| text.parse().expect("a number"));
+    let all = (0..number("LAB_TERMS").unwrap_or(usual)).collect();
+    let seeds: Vec<u64> = number("LAB_TERM").map_or(all, |seed| vec![seed]);
+    let check = |seed: &u64| panic::catch_unwind(|| check_term(*seed)).map_err(|_| *seed);
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    let results: Vec<_> = thread::scope(|scope| {
+        let shares = seeds.chunks(seeds.len().div_ceil(cores));
+        let threads: Vec<_> = shares
+            .map(|share| scope.spawn(|| share.iter().map(check).collect::<Vec<_>>()))
+            .collect();
+        threads.into_iter().flat_map(|thread| thread.join().expect("panics are caught")).collect()
+    });
+    let failed: Vec<_> = results.iter().filter_map(|result| result.as_ref().err()).collect();
+    assert!(failed.is_empty(), "set LAB_TERM to one of these seeds: {failed:?}");
+    // A class that holds every row gives no wrong grade, either.
+    let rows: Vec<bool> = results.into_iter().flatten().flatten().collect();
+    let held = rows.iter().filter(|is_held| **is_held).count();
+    assert!(seeds.len() < 100 || (held > 0 && held * 3 < rows.len()), "{held} of {}", rows.len());
+}
+
+/// Checks the term of `seed`, and returns for each student whether the grade is held.
+fn check_term(seed: u64) -> Vec<bool> {
+    let term = Term::draw(seed);
+    let class = Class::after(&term, false);
+    // With two calls or fewer, only the order of the students can differ.
+    let is_shuffled = term.calls.len() > 2 || seed.is_multiple_of(4);
+    let shuffled = is_shuffled.then(|| Class::after(&term, true).grades);
+    let shuffled = shuffled.unwrap_or_else(|| class.grades.iter().rev().cloned().collect());
+    let pairs = class.grades.iter().zip(shuffled.iter().rev());
+    for (truth, (grade, other)) in term.truths().iter().zip(pairs) {
+        for grade in [grade, other] {
+            let grace_days = grade.grace.map_or(0, |days| days.used);
+            truth.check(grade.points.expect("all is run"), grace_days, &grade.questions, &term);
+        }
+        let is_same =
+            grade.points == other.points && grade.questions.len() == other.questions.len();
+        assert!(is_same || truth.is_in_doubt, "the order matters: {grade:?}\n{other:?}\n{term:?}");
+        for question in grade.questions.iter().filter(|question| !is_about_settings(question)) {
+            let answers = class.answers(grade, question);
+            let matters_in = |class: &Class<'_>| {
+                // Most answers differ at once, and some only together with later ones.
+                (0..3).any(|more| {
+                    let mut all = answers.iter().map(|one| reachable(class, grade, one, more));
+                    all.next().is_some_and(|first| all.any(|other| other != first))
+                })
+            };
+            let others = grade.questions.iter().filter(|other| !is_about_settings(other));
+            let mut others = others.flat_map(|other| class.answers(grade, other));
+            let matters = matters_in(&class)
+                || others.any(|other| matters_in(&class.answered(grade, &other)));
+            assert!(matters, "no answer matters: {question:?}\n{grade:?}\n{term:?}");
+        }
+    }
+    class.grades.iter().map(|grade| !grade.questions.is_empty()).collect()
+}
+
+/// The outcomes that `grade` can have after `answer` and up to `more` answers.
+fn reachable(class: &Class<'_>, grade: &Grade, answer: &Answer, more: usize) -> BTreeSet<Outcome> {
+    let class = class.answered(grade, answer);
+    let grade = &class.grades[grade.student];
+    let points = grade.points.expect("all is run");
+    let mut all = BTreeSet::from([(points.to_bits(), grade.adjustment.cost.grace_days)]);
+    let next = grade.questions.iter().find(|question| more > 0 && !is_about_settings(question));
+    for answer in next.map(|question| class.answers(grade, question)).unwrap_or_default() {
+        all.extend(reachable(&class, grade, &answer, more - 1));
+    }
+    all
+}
