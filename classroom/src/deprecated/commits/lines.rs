@@ -14,7 +14,7 @@ use crate::entry::Entry;
 use crate::intake::finder::Finder;
 use crate::intake::repository::short;
 use class_import_export::git::merged;
-use class_ledger::doubt::Line as Chosen;
+use class_ledger::branch_answer::Line as Chosen;
 pub(super) use class_ledger::history::local;
 
 /// Other branches and tags that are looked at, the newest first.
@@ -66,7 +66,7 @@ impl<F: Finder> Chooser<'_, F> {
         let last = self.history.commits.iter().position(|commit| Some(&*commit.id) == last);
         for tip in tips.chain(last) {
             let id = &self.history.commits[tip].id;
-            if earlier.is_some_and(|it| it.decision.weighed.contains(id))
+            if earlier.is_some_and(|it| it.decision.offered.contains(id))
                 || self.history.ancestors(head)[tip]
             {
                 continue;
@@ -112,7 +112,7 @@ impl<F: Finder> Chooser<'_, F> {
             });
         // The student may have committed the files that were chosen, too late.
         let is_chosen = earlier.as_ref().is_some_and(|Earlier { decision, .. }| {
-            decision.chosen == Chosen::Files && decision.weighed.contains(&entry.digest)
+            decision.chosen == Chosen::Files && decision.offered.contains(&entry.digest)
         });
         if has_changes || (is_chosen && self.is_timed) {
             let (choice, keys) = (FILES.to_owned(), vec![entry.digest.clone()]);

@@ -84,7 +84,7 @@ pub(crate) fn of_entry<F: Finder>(
     let places = (folder.as_path(), inside.as_path());
     let last = graded.row(&entry.id).and_then(|row| row.handed_in.commit.as_deref());
     let chosen = asker.answers.decision(&name(intake, places)).and_then(|it| match &it.2.chosen {
-        class_ledger::doubt::Line::Branch { commit, .. } => Some(commit.as_str()),
+        class_ledger::branch_answer::Line::Branch { commit, .. } => Some(commit.as_str()),
         _ => None,
     });
     let known: Vec<&str> = last.into_iter().chain(chosen).collect();

@@ -16,7 +16,7 @@ use crate::intake::repository::short;
 use crate::review::{ACCEPT, answer, id_of, question};
 use crate::time;
 use class_import_export::upload::Attempt;
-use class_ledger::doubt::{BranchRuling as Decision, Line as Chosen};
+use class_ledger::branch_answer::{BranchAnswer as Decision, Line as Chosen};
 
 /// A decision that was made before this call, or by an answer to an earlier version's question.
 pub(super) struct Earlier {
@@ -53,7 +53,7 @@ impl<F: Finder> Chooser<'_, F> {
         let given = |id: &str| if only_typed { answers.typed(id) } else { answers.former(id) };
         let mut decision = Decision { repository: self.name(), ..Decision::default() };
         if let Some(choice) = given(&id_of(&[&entry.id, &entry.digest])) {
-            decision.weighed.insert(entry.digest.clone());
+            decision.offered.insert(entry.digest.clone());
             decision.chosen = if choice == FILES { Chosen::Files } else { Chosen::Head };
         }
         let branches = self.unmerged(head);
@@ -68,15 +68,15 @@ impl<F: Finder> Chooser<'_, F> {
             else {
                 continue;
             };
-            decision.weighed.extend(set().map(|(_, tip)| commits[*tip].id.clone()));
+            decision.offered.extend(set().map(|(_, tip)| commits[*tip].id.clone()));
             if let Some((name, tip)) = set().find(|(_, tip)| short(&commits[*tip].id) == choice) {
                 let commit = commits[*tip].id.clone();
                 decision.chosen = Chosen::Branch { name: name.clone(), commit };
-                decision.weighed.extend(branches.iter().map(|it| commits[it.1].id.clone()));
-                decision.weighed.insert(entry.digest.clone());
+                decision.offered.extend(branches.iter().map(|it| commits[it.1].id.clone()));
+                decision.offered.insert(entry.digest.clone());
             }
         }
-        (!decision.weighed.is_empty()).then_some(decision)
+        (!decision.offered.is_empty()).then_some(decision)
     }
 
     /// Asks which of `lines` counts, and returns its place. After an `earlier` decision, the line
@@ -89,7 +89,7 @@ impl<F: Finder> Chooser<'_, F> {
     ) -> usize {
         let (answers, commits) = (self.asker.answers, &self.history.commits);
         let earlier = earlier.map(|earlier| self.renewed(earlier, lines));
-        let (id, Decision { chosen, mut weighed, .. }) = earlier.unwrap_or_default();
+        let (id, Decision { chosen, offered: mut weighed, .. }) = earlier.unwrap_or_default();
         let kept = lines.iter().position(|line| match (&chosen, &line.which) {
             (Chosen::Files, Chosen::Files) => weighed.contains(&line.keys[0]),
             (Chosen::Branch { name, .. }, Chosen::Branch { name: own, .. }) => {
@@ -126,7 +126,7 @@ impl<F: Finder> Chooser<'_, F> {
                 weighed.extend(line.keys.iter().chain([&commits[line.tip].id]).cloned());
             }
             let (repository, chosen) = (self.name(), lines[at].which.clone());
-            answers.decide(&asked, &choice, Decision { repository, chosen, weighed });
+            answers.decide(&asked, &choice, Decision { repository, chosen, offered: weighed });
             return at;
         }
         for (at, line) in lines.iter().enumerate() {
@@ -167,8 +167,8 @@ impl<F: Finder> Chooser<'_, F> {
         } else {
             for line in lines.iter().filter(|line| line.which != Chosen::Files) {
                 let tip = &self.history.commits[line.tip].id;
-                if line.which == Chosen::Head || decision.weighed.contains(tip) {
-                    decision.weighed.extend(line.keys.iter().cloned());
+                if line.which == Chosen::Head || decision.offered.contains(tip) {
+                    decision.offered.extend(line.keys.iter().cloned());
                 }
             }
             asked.id = id_of(&[&decision.repository]);

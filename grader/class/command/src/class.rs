@@ -23,7 +23,7 @@ use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
 use crate::upgrade::{self, Conversion};
-use crate::{checks, export, policy, rulings, terminal};
+use crate::{answers, checks, export, policy, terminal};
 
 /// A class whose download has been read and recorded in the ledger.
 pub struct LoadedClass {
@@ -267,7 +267,7 @@ fn decide_until_stable(
             needs.filter(|need| !matches!(need, Need::Run { .. })).collect();
         if !unread_needs.is_empty() {
             recorder.record_needed(&unread_needs, &mut state.ledger)?;
-        } else if !rulings::record_answers(&decision, policy, &state.answers, &mut state.ledger) {
+        } else if !answers::record_answers(&decision, policy, &state.answers, &mut state.ledger) {
             return Ok(decision);
         }
     }

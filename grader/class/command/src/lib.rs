@@ -26,7 +26,7 @@
 //! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
 //! | [`record`] | records uploads and commits in the ledger |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
-//! | [`rulings`], [`upgrade`] | applies answers, and converts classes of earlier versions |
+//! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
 //! | [`class`] | a loaded class, and its computed grades |
@@ -51,6 +51,7 @@
     reason = "only the command uses this crate"
 )]
 
+mod answers;
 mod checks;
 pub mod class;
 mod copies;
@@ -75,7 +76,6 @@ mod redaction;
 mod repairs;
 mod results;
 mod row_lookup;
-mod rulings;
 mod runs;
 mod selection;
 mod state;

@@ -203,7 +203,7 @@ pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
              new folder with `--out`."
         );
         Doubt::new(Topic::Class, &["skeleton", &file, &content], &text)
-            .or_accept("use your file instead of each student's own version")
+            .with_accept("use your file instead of each student's own version")
     };
     labs.iter().flat_map(Course::skeletons).map(doubt).collect()
 }

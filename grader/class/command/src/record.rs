@@ -13,7 +13,8 @@ use class_import_export::roster::{Inbox, UNPACKED};
 use class_import_export::unpack::content;
 use class_import_export::unpack::workspace::Workspace;
 use class_import_export::upload::Upload;
-use class_ledger::doubt::{Doubt, Line, Role};
+use class_ledger::branch_answer::Line;
+use class_ledger::doubt::{Doubt, Role};
 use class_ledger::grade::Need;
 use class_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{History, short};
@@ -231,7 +232,7 @@ impl Recorder {
 
     fn read_history(&self, folder: &Path, ledger: &Ledger) -> std::io::Result<History> {
         let name = names::of_path(folder.strip_prefix(&self.folder).unwrap_or(folder));
-        let chosen_commit = ledger.branch_rulings.get(&format!("{name}/")).and_then(|ruling| {
+        let chosen_commit = ledger.branch_answers.get(&format!("{name}/")).and_then(|ruling| {
             if let Line::Branch { commit, .. } = &ruling.chosen {
                 Some(commit.as_str())
             } else {
@@ -276,8 +277,8 @@ impl Recorder {
             }],
             doubts: vec![
                 doubt
-                    .or_else(Role::IfBetter)
-                    .or_accept("keep the current score, without grading that commit"),
+                    .with_possibility(Role::IfBetter)
+                    .with_accept("keep the current score, without grading that commit"),
             ],
             ..Reading::default()
         })

@@ -210,7 +210,7 @@ impl JobRunner<'_> {
         journal: &mut Journal,
     ) -> Result<String> {
         let DecidedClass { state, policy, decision, .. } = class;
-        let team = policy.students.places_of(&job.account).iter();
+        let team = policy.students.indices_for(&job.account).iter();
         let grades: Vec<Grade> =
             team.flat_map(|student| decision.preview(&state.ledger, policy, *student)).collect();
         let uses_result = |grade: &&Grade| {

@@ -61,10 +61,10 @@ impl ClassState {
         }
         let facts = Facts::read(&plan.out_folder, &plan.merge)?;
         let answers = Answers::read(&plan.out_folder, &plan.merge, &plan.answers)?;
-        ledger.download += 1;
+        ledger.invocation += 1;
         ledger.statements.clone_from(&facts.contents.given);
-        ledger.rulings = answers.stored();
-        ledger.branch_rulings = answers.branch_rulings();
+        ledger.answers = answers.stored();
+        ledger.branch_answers = answers.branch_answers();
         Ok(Self { ledger, answers, facts, earlier_labs })
     }
 
@@ -109,7 +109,7 @@ fn read_ledger_file(out: &Path) -> Result<LedgerFile> {
         Ok(file) if file.schema != SCHEMA => {
             format!("the file does not have the expected format `{SCHEMA}`")
         }
-        Ok(file) if !file.ledger.is_whole() => {
+        Ok(file) if !file.ledger.is_valid() => {
             "the file contains a damaged entry for a submission".to_owned()
         }
         Ok(file) => return Ok(file),

@@ -1,5 +1,5 @@
 //! Pins the IDs of the questions about rosters, uploads, test runs and exports, and the hashes in
-//! the journal. The ledger's own questions are pinned in `grader/class/ledger/tests/question_ids.rs`.
+//! the journal. The ledger's own questions are pinned in `grader/class/ledger/tests/rules/question_ids.rs`.
 //!
 //! Graded classes contain these keys. If this test fails, their answers no longer apply. Fix the
 //! code, and do not update `fixtures/stored_keys.txt`. Only add lines for new keys.

@@ -19,8 +19,9 @@ use class_import_export::member::Member;
 use class_import_export::names;
 use class_import_export::roster::Roster;
 use class_import_export::unpack::archive;
+use class_ledger::branch_answer::Line;
 use class_ledger::decide::Decision;
-use class_ledger::doubt::{BranchOffer, Line};
+use class_ledger::doubt::Doubt;
 use class_ledger::grade::Grade;
 use class_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{History, short};
@@ -390,7 +391,7 @@ pub(crate) fn migrate_shared_answers(
         .iter()
         .filter(|grade| settled_ids.cover(&grade.row) && !state.answers.is_empty())
     {
-        let is_open = |id: &String| !state.ledger.rulings.contains_key(id);
+        let is_open = |id: &String| !state.ledger.answers.contains_key(id);
         let shared_doubts: Vec<_> = grade
             .doubts
             .iter()
@@ -401,24 +402,24 @@ pub(crate) fn migrate_shared_answers(
             .filter(|doubt| matches!(doubt.topic, Topic::Late | Topic::Class))
         {
             state.answers.accept(&doubt.question());
-            state.ledger.rulings.insert(doubt.id.clone(), ACCEPT.to_owned());
+            state.ledger.answers.insert(doubt.id.clone(), ACCEPT.to_owned());
         }
     }
 }
 
 /// Looks up the instructor's answer to a question that version 1.1 of the grader asked about the
-/// git branches in `offer`. Returns the answer and the selected branch.
+/// git branches in `doubt`. Returns the answer and the selected branch.
 ///
 /// That version asked about the working tree and about sets of branches. It derived the question's
 /// ID from the last commits of the branches.
 pub(crate) fn former_branch_answer(
     grade: &Grade,
-    offer: &BranchOffer,
+    doubt: &Doubt,
     policy: &Policy,
     answers: &Answers,
     ledger: &Ledger,
 ) -> Option<(String, Line)> {
-    let is_ruled = answers.decision(&offer.ruling.repository).is_some();
+    let is_ruled = answers.decision(&doubt.branch_answer.as_ref()?.repository).is_some();
     let answer_to = |id: &str| if is_ruled { answers.typed(id) } else { answers.former(id) };
     let mut accounts = ledger
         .accounts_of(&policy.students[grade.student])
@@ -450,5 +451,6 @@ pub(crate) fn former_branch_answer(
         Line::Branch { commit, .. } => short(commit) == *answer,
         line => **line == Line::Files && *answer == "files",
     };
-    Some(((*answer).to_owned(), offer.lines.iter().find(is_named).cloned().unwrap_or_default()))
+    let mut lines = doubt.choices.iter().filter_map(|choice| choice.line.as_ref());
+    Some(((*answer).to_owned(), lines.find(is_named).cloned().unwrap_or_default()))
 }

@@ -1,7 +1,7 @@
 //! Manages the instructor's answers to the review questions that the grader asks about a class. An
 //! answer is either stored from an earlier invocation or passed on the command line.
 
-mod rulings;
+mod doubts;
 mod shared;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,7 +91,7 @@ struct AnswerRecord {
     rests_on: Option<String>,
     /// The chosen branch, if the question is about the branches of a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    decision: Option<class_ledger::doubt::BranchRuling>,
+    decision: Option<class_ledger::branch_answer::BranchAnswer>,
 }
 
 /// The instructor's answers from this invocation of the command and from earlier invocations.

@@ -1,21 +1,24 @@
-//! An uncertain fact, with its possible values.
-
-use std::collections::BTreeSet;
+//! An uncertain fact, and the values that the fact may have.
+//!
+//! The readers of uploads create doubts too, and the ledger stores those. The doubts that arise
+//! while grades are computed are in the module `questions`.
 
 use protocol::{cut, harmless};
 use reports::class::{Answer, Question, Topic};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The answer that every question takes: the row counts as it is.
+use crate::branch_answer::{BranchAnswer, Line};
+
+/// The answer that confirms the provisional grade. Every question offers this answer.
 pub const ACCEPT: &str = "accept";
 
-/// The id of a question that rests on `facts`.
+/// Returns the ID of a question that is raised by `facts`.
 pub fn id_of(facts: &[&str]) -> String {
     format!("{:08x}", xxh3_64(facts.join("\0").as_bytes()) >> 32)
 }
 
-/// The id of the one question that stands for the doubts with these `ids`.
+/// Returns the ID of the question that combines the doubts with these `ids`.
 pub fn id_of_all<'a>(ids: impl Iterator<Item = &'a str>) -> String {
     let mut ids: Vec<&str> = ids.collect();
     ids.sort_unstable();
@@ -25,10 +28,10 @@ pub fn id_of_all<'a>(ids: impl Iterator<Item = &'a str>) -> String {
 /// An uncertain fact.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Doubt {
-    /// A hash of the facts that raise it, so that a ruling lapses with them. Stored answers rest on
-    /// these facts, so they stay as they are when the text is reworded.
+    /// A hash of the facts that raise the doubt. Answers are stored under this ID, so an answer
+    /// stops applying when those facts change.
     pub id: String,
-    /// The ids that earlier versions gave it.
+    /// The IDs that this doubt had in earlier releases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<String>,
     pub topic: Topic,
@@ -37,30 +40,30 @@ pub struct Doubt {
     /// different hand-ins. `None` in ledgers of versions up to 1.3, where `text` is the key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem_key: Option<String>,
-    /// Its possible values.
     pub choices: Vec<Choice>,
-    /// The files that a person should look at.
+    /// The files that the instructor should look at before answering.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
-    /// Whether it is never asked. A ruling on it still counts.
+    /// Whether the doubt never becomes a question. An existing answer still applies.
     #[serde(default)]
     pub is_silent: bool,
-    /// The wording of the question if several students have this doubt. Doubts with the same
-    /// `ForMany::key` are combined into one question.
+    /// The wording of the question if several students have this doubt.
     #[serde(skip)]
     pub for_many: Option<ForMany>,
-    /// What a ruling must remember, if the doubt is about the branches of a repository.
+    /// For a doubt about the branches of a repository, the answer to store if the instructor
+    /// accepts the provisional choice. Other choices replace `chosen` with their [`Choice::line`].
     #[serde(skip)]
-    pub branches: Option<BranchOffer>,
+    pub branch_answer: Option<Box<BranchAnswer>>,
 }
 
 /// One possible value of a [`Doubt`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Choice {
-    /// The word behind the `=` of `--answer`. It is empty if only a change of the files or the
-    /// exceptions gives this value.
+    /// The word that follows the `=` in `--answer`. Empty if the instructor cannot answer with this
+    /// choice, and must correct the files, the settings or the exceptions instead.
     pub answer: String,
-    /// A second word for it, which is the same for all students who share the question.
+    /// A second word that selects this choice. It is the same for all students who share the
+    /// question.
     #[serde(skip)]
     pub alias: Option<String>,
     pub meaning: String,
@@ -72,36 +75,48 @@ pub struct Choice {
     #[serde(skip)]
     pub states_points: bool,
     pub role: Role,
-    /// Whether its files may lack some that they came with, so that a failed build proves nothing.
+    /// Whether the choice's work may be missing some files. A failed build then proves nothing.
     #[serde(default)]
     pub may_be_incomplete: bool,
+    /// For a doubt about the branches of a repository, the line of work that this choice selects.
+    #[serde(skip)]
+    pub line: Option<Line>,
 }
 
 impl Choice {
+    /// Returns whether the grade with this choice is compared with the provisional grade.
+    pub(crate) fn is_alternative(&self) -> bool {
+        matches!(self.role, Role::IfBetter | Role::IfDifferent)
+    }
+
     /// Returns whether both choices select the same value, regardless of their wording.
     fn is_same_as(&self, other: &Self) -> bool {
-        let [key, other_key] =
-            [self, other].map(|choice| choice.key.as_ref().unwrap_or(&choice.meaning));
         self.answer == other.answer
             && self.role == other.role
             && self.may_be_incomplete == other.may_be_incomplete
-            && (self.answer == ACCEPT || key == other_key)
+            && (self.answer == ACCEPT || self.key() == other.key())
+    }
+
+    fn key(&self) -> &str {
+        self.key.as_ref().unwrap_or(&self.meaning)
     }
 }
 
-/// When a [`Choice`] is worth a question.
+/// Determines when a [`Choice`] causes a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// The value that counts until there is a ruling.
+    /// The choice that is used until the instructor answers.
     Provisional,
-    /// A less likely value, such as an older version. It is asked about if it earns more points.
+    /// A less likely choice, such as an older version. It causes a question only if it would give
+    /// a better grade.
     IfBetter,
-    /// A value that is as likely as the provisional one. It is asked about if the grades differ.
+    /// A choice that is as likely as the provisional one. It causes a question if it would give a
+    /// different grade.
     IfDifferent,
-    /// A value that the instructor has ruled out before.
+    /// A choice that the instructor has already rejected. It causes no question.
     RuledOut,
-    /// No value: each of the rows that share the question keeps its own.
+    /// Leaves each row that shares the question with its own provisional choice.
     EachItsOwn,
 }
 
@@ -113,39 +128,6 @@ pub struct ForMany {
     /// The question, in which `{}` stands for the number of students.
     pub text: String,
     pub answers: Vec<Answer>,
-}
-
-/// The lines of work among which a [`Doubt`] lets the instructor choose.
-#[derive(Clone, Debug, PartialEq)]
-pub struct BranchOffer {
-    /// The line of each choice that has one, in the order of the choices.
-    pub lines: Vec<Line>,
-    /// The ruling that accepts the provisional choice.
-    pub ruling: BranchRuling,
-}
-
-/// A choice among the lines of work in one repository. Unlike other rulings, it outlives the id of
-/// its question: it holds until there is work that was not weighed for it.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct BranchRuling {
-    /// The name of the repository.
-    pub repository: String,
-    pub chosen: Line,
-    /// The digests and the last commits of all that there was to choose from.
-    pub weighed: BTreeSet<String>,
-}
-
-/// A line of work in a repository.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Line {
-    /// The commits that are checked out.
-    #[default]
-    Head,
-    /// The working tree.
-    Files,
-    /// Another branch or a tag, and its last commit.
-    Branch { name: String, commit: String },
 }
 
 impl Doubt {
@@ -163,12 +145,12 @@ impl Doubt {
             files: Vec::new(),
             is_silent: false,
             for_many: None,
-            branches: None,
+            branch_answer: None,
         }
     }
 
-    /// Adds the value that `answer` gives.
-    pub fn or(mut self, answer: &str, meaning: &str, role: Role) -> Self {
+    /// Adds a choice that the instructor selects by typing `answer`.
+    pub fn with_answer(mut self, answer: &str, meaning: &str, role: Role) -> Self {
         self.choices.push(Choice {
             answer: answer.to_owned(),
             alias: None,
@@ -177,22 +159,23 @@ impl Doubt {
             states_points: false,
             role,
             may_be_incomplete: false,
+            line: None,
         });
         self
     }
 
-    /// Adds a value that no answer gives.
-    pub fn or_else(self, role: Role) -> Self {
-        self.or("", "", role)
+    /// Adds a choice that the instructor cannot answer with. It only decides whether to ask.
+    pub fn with_possibility(self, role: Role) -> Self {
+        self.with_answer("", "", role)
     }
 
-    /// Adds the provisional value, with the answer [`ACCEPT`].
-    pub fn or_accept(self, meaning: &str) -> Self {
-        self.or(ACCEPT, meaning, Role::Provisional)
+    /// Adds the provisional choice, which has the answer [`ACCEPT`].
+    pub fn with_accept(self, meaning: &str) -> Self {
+        self.with_answer(ACCEPT, meaning, Role::Provisional)
     }
 
-    /// Lets an answer count that an earlier version stored for a question with these `facts`.
-    pub fn formerly(mut self, facts: &[&str]) -> Self {
+    /// Adds the ID that an earlier release computed from `facts`, so that its answers still apply.
+    pub fn with_former_id(mut self, facts: &[&str]) -> Self {
         self.former_ids.push(id_of(facts));
         self
     }
@@ -204,11 +187,20 @@ impl Doubt {
         self
     }
 
+    /// Merges the doubts of all students that have this `key` into one question with this `text`.
+    /// Call this method after adding the choices.
+    pub fn shared_as(mut self, key: &[&str], text: &str) -> Self {
+        let key = key.iter().map(|part| (*part).to_owned()).collect();
+        let answers = self.question().answers;
+        self.for_many = Some(ForMany { key, text: harmless::line(text), answers });
+        self
+    }
+
     /// Returns whether both doubts are about the same problem, possibly in different hand-ins.
     pub(crate) fn has_same_problem(&self, other: &Self) -> bool {
-        let [key, other_key] =
-            [self, other].map(|doubt| doubt.problem_key.as_ref().unwrap_or(&doubt.text));
-        key == other_key
+        let own_key = self.problem_key.as_ref().unwrap_or(&self.text);
+        let other_key = other.problem_key.as_ref().unwrap_or(&other.text);
+        own_key == other_key
     }
 
     /// Returns whether both doubts offer the same choices, regardless of their wording.
@@ -217,31 +209,29 @@ impl Doubt {
             && self.choices.iter().zip(&other.choices).all(|(own, other)| own.is_same_as(other))
     }
 
-    /// Merges the doubts of all students that have this `key` into one question with this `text`.
-    pub fn shared_as(mut self, key: &[&str], text: &str) -> Self {
-        let key = key.iter().map(|part| (*part).to_owned()).collect();
-        let answers = self.question().answers;
-        self.for_many = Some(ForMany { key, text: harmless::line(text), answers });
-        self
-    }
-
-    /// The place of the choice that `answer` names.
+    /// Returns the index of the choice that `answer` selects.
     pub fn position(&self, answer: &str) -> Option<usize> {
-        let is_named = |choice: &Choice| {
-            !answer.is_empty()
-                && (choice.answer == answer || choice.alias.as_deref() == Some(answer))
-        };
-        self.choices.iter().position(is_named)
+        if answer.is_empty() {
+            return None;
+        }
+        self.choices
+            .iter()
+            .position(|choice| choice.answer == answer || choice.alias.as_deref() == Some(answer))
     }
 
-    /// The doubt as a person is asked about it.
+    /// Returns the line of work that `answer` selects, if this doubt is about branches.
+    pub fn line_for(&self, answer: &str) -> Option<Line> {
+        self.choices[self.position(answer)?].line.clone()
+    }
+
+    /// Converts the doubt to the question that the instructor sees.
     pub fn question(&self) -> Question {
-        let named = self.choices.iter().filter(|choice| !choice.answer.is_empty());
+        let answerable = self.choices.iter().filter(|choice| !choice.answer.is_empty());
         Question {
             id: self.id.clone(),
             topic: self.topic,
             text: self.text.clone(),
-            answers: named.map(|choice| answer(&choice.answer, &choice.meaning)).collect(),
+            answers: answerable.map(|choice| answer(&choice.answer, &choice.meaning)).collect(),
             files: self.files.clone(),
             is_tentative: false,
         }

@@ -1,36 +1,37 @@
-//! What [`decide`](crate::decide()) returns for one row.
+//! The output of [`decide`](crate::decide()) for one row of the class summary.
 
 use jiff::Timestamp;
 use reports::class::{GraceDays, HandedIn, Question};
 
-use crate::doubt::Doubt;
+use crate::doubt::{Doubt, id_of};
 use crate::hand_in::{Assumptions, HandInId, Work};
 use crate::penalty::{Adjustment, When};
 
-/// The grade of one row, or what is missing for it.
+/// The grade of one row, or the steps that are still needed to compute the grade.
 #[derive(Clone, Debug, Default)]
 pub struct Grade {
-    /// The student's id, with a package's folder behind it if the student has several.
+    /// The student's ID. If the student has one row per package, `/` and the package's folder
+    /// follow.
     pub row: String,
-    /// The student's place in the policy.
+    /// The index of the student in `Policy::students`.
     pub student: usize,
-    /// The points that count. There are none until `needs` are met.
+    /// The final points. `None` while the graded work still has to be read or tested.
     pub points: Option<f64>,
-    /// The work that counts so far; none if nothing was handed in.
+    /// The work that is graded. `None` if nothing was submitted.
     pub counted: Option<Box<Counted>>,
     pub adjustment: Adjustment,
     pub grace: Option<GraceDays>,
-    /// What must be read or run before the grade and its questions are final.
+    /// What must be read or tested before the grade and its questions are final.
     pub needs: Vec<Need>,
-    /// The open questions. The grade is provisional while there are any.
+    /// The unanswered questions. The grade is provisional while there are any.
     pub questions: Vec<Question>,
-    /// The doubts on which the grade rests, ruled on or not, in the order in which they arose.
+    /// All doubts that came up for this grade, answered or not, in the order in which they arose.
     pub doubts: Vec<Doubt>,
     pub basis: Basis,
 }
 
 impl Grade {
-    /// The work that counts, if it is a package.
+    /// Returns the graded work, unless the student submitted nothing that can be tested.
     pub fn package(&self) -> Option<&Counted> {
         self.counted.as_deref().filter(|counted| counted.work.is_package())
     }
@@ -40,7 +41,7 @@ impl Grade {
     }
 }
 
-/// The work that counts.
+/// The work that determines a grade.
 #[derive(Clone, Debug, Default)]
 pub struct Counted {
     pub hand_in: HandInId,
@@ -48,16 +49,17 @@ pub struct Counted {
     pub assumptions: Assumptions,
     pub work: Work,
     pub when: When,
-    /// The facts about the hand-in, with a note on each choice that was made.
+    /// The platform's metadata, with a note for each decision that the student should know about.
     pub handed_in: HandedIn,
     pub rule: Rule,
-    /// Why the download lacks it, if nothing has taken its place.
+    /// Explains why the current download has no testable upload from the student. `None` if the
+    /// download has such an upload.
     pub why_gone: Option<String>,
-    /// Whether the simulated runs count for tests that pass on the real clock.
+    /// Whether the simulated runs decide the tests that passed only on the real clock.
     pub overrules_real_clock: bool,
 }
 
-/// The reason why a hand-in is the one that counts.
+/// The reason why a hand-in was selected for the grade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rule {
     Latest,
@@ -72,28 +74,30 @@ pub enum Rule {
     Pinned,
 }
 
-/// Something that the ledger lacks.
+/// Data that the caller must add to the ledger before it calls `decide` again.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Need {
-    /// A commit of today's clone, as a hand-in.
+    /// Read a commit of the current clone, and record it as a hand-in.
     Commit { account: String, commit: String, folder: String, branch: Option<String> },
-    /// A further reading of a hand-in.
+    /// Read a hand-in again with other assumptions.
     Reading { hand_in: HandInId, assumptions: Assumptions },
-    /// The result of the work with this digest in that reading.
+    /// Test the work with this digest.
     Run { hand_in: HandInId, assumptions: Assumptions, digest: String },
 }
 
-/// The facts that a grade ties together for the first time. See
-/// [`Ledger::record_basis`](crate::ledger::Ledger::record_basis).
+/// The facts that a grade is based on. The ledger [records](crate::ledger::Ledger::record_basis)
+/// them, so that a later invocation can detect a change.
 #[derive(Clone, Debug, Default)]
 pub struct Basis {
-    /// Each statement of a table, with the digest of the work that it is taken to be about.
+    /// New entries for [`Ledger::statements`](crate::ledger::Ledger::statements).
     pub statements: Vec<(String, String)>,
+    /// New values for [`HandIn::stated_time`](crate::hand_in::HandIn::stated_time).
     pub stated_times: Vec<(HandInId, Option<Timestamp>)>,
+    /// The grace days used in earlier labs. `None` while the grade is not final.
     pub grace_spent: Option<u64>,
 }
 
-/// The name of the instructor's report on work with this `digest` that does not count.
+/// Returns the name of the instructor's report on the ungraded version with this `digest`.
 pub fn other_report(digest: &str) -> String {
-    format!("other-{}", crate::doubt::id_of(&[digest]))
+    format!("other-{}", id_of(&[digest]))
 }

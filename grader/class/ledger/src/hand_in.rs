@@ -1,4 +1,4 @@
-//! What a student handed in at one time, as a reader has reported it.
+//! One version of a student's work, as a reader found it in a download.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,68 +8,72 @@ use serde::{Deserialize, Serialize};
 
 use crate::doubt::Doubt;
 
-/// An upload, an attempt, a commit, a working tree or a repair.
+/// An upload, a commit, a working tree or a repair.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HandIn {
     pub source: Source,
-    /// The platform's facts, such as its time or its late mark.
+    /// The platform's metadata, such as the upload time or a late mark.
     #[serde(default, skip_serializing_if = "HandedIn::is_unknown")]
     pub handed_in: HandedIn,
-    /// The time that a table had for it while it was the newest. For a commit, it is the time that
-    /// counted when the clone last had it.
+    /// For an upload, the time that the student list or the exceptions gave while this was the
+    /// newest upload. For a commit, the time that was used when the clone last contained it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stated_time: Option<Timestamp>,
-    /// For a commit, git's id of its files.
+    /// For a commit, the ID of its git tree.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tree: Option<String>,
-    /// For an upload, a hash of all its files in each state that a download has had. The states
-    /// differ only in files that are not tested, such as a report.
+    /// For an upload, a hash of all its files for each variant that was seen. The variants differ
+    /// only in files that are not tested, such as a written report.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub states: BTreeSet<String>,
-    /// The numbers of the first and the last download that had it.
+    /// The number of the first invocation that saw this hand-in.
     pub first_seen: u64,
+    /// The number of the last invocation that saw this hand-in.
     pub last_seen: u64,
-    /// The number of the last download in which it was a commit that could count, or 0.
+    /// For a commit, the number of the last invocation in which it was on the graded branch.
+    /// Otherwise 0.
     #[serde(default)]
     pub last_eligible: u64,
-    /// Whether today's download has it.
+    /// Whether the current download contains this hand-in.
     #[serde(skip)]
     pub is_present: bool,
-    /// Whether the instructor has said that it does not count, with `--accept-missing`.
+    /// Whether `--accept-missing` excluded this hand-in after it disappeared from the download.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_withdrawn: bool,
-    /// The ways in which it was read. The first rests on no assumption.
+    /// What a reader found under different assumptions. The first reading has no assumptions.
     pub readings: Vec<Reading>,
 }
 
-/// The kind of a [`HandIn`].
+/// The origin of a [`HandIn`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Source {
     Upload {
-        /// The names of its files.
+        /// The names of the uploaded files.
         name: String,
-        /// The number of the attempt in its download, from 0.
+        /// The index of this attempt among the student's attempts in the download.
         attempt: u64,
-        /// A number that the platform raises with each upload of the class; 0 if it has none.
+        /// A number that the platform increases with every upload of the class, or 0 if the
+        /// platform has no such number.
         serial: u64,
     },
-    /// The commit that `handed_in` names.
+    /// A commit. Its ID is in `HandIn::handed_in`.
     Commit {
-        /// The folder in the repository to which it is confined.
+        /// The folder of the repository that is graded. Empty for the whole repository.
         folder: String,
-        /// The branch on which it was found; none for the one that is checked out.
+        /// The branch on which the commit was found. `None` for the checked-out branch.
         branch: Option<String>,
     },
-    /// The files of a repository as they lie.
+    /// The files of a clone as they are on disk, including uncommitted changes.
     WorkingTree,
-    /// The instructor's edited copy of other work.
+    /// A copy of a student's work that the instructor has edited.
     Repair {
-        /// The name of its folder.
+        /// The name of the repair's folder.
         name: String,
-        /// The digest of the work that was copied; empty if that is not known.
+        /// The digest of the work that was copied. Empty if unknown.
         original: String,
-        /// The ids of the doubts about files that were open when it was made.
+        /// The IDs of the unanswered doubts about files at the time of the repair. The repair
+        /// makes those questions unnecessary.
         settles: Vec<String>,
     },
 }
@@ -80,7 +84,16 @@ impl Default for Source {
     }
 }
 
-/// Answers that a reader is told to assume, by the ids of their doubts.
+/// The variant of a [`Source`], without its data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Upload,
+    Commit,
+    WorkingTree,
+    Repair,
+}
+
+/// The answers that a reader must assume, keyed by the IDs of their doubts.
 pub type Assumptions = BTreeMap<String, String>;
 
 /// What a reader found in a hand-in under some [`Assumptions`].
@@ -88,34 +101,35 @@ pub type Assumptions = BTreeMap<String, String>;
 pub struct Reading {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub assumptions: Assumptions,
-    /// The packages that lie side by side, the likeliest first. There is at least one entry.
+    /// The packages in the hand-in, the most likely first. Never empty.
     pub works: Vec<Work>,
-    /// The doubts about which files count. A choice without an answer stands for work that cannot
-    /// be tested, and any other for another reading.
+    /// The doubts about which files to use. A choice with an answer leads to another reading. A
+    /// choice without an answer stands for work that cannot be tested.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Doubt>,
-    /// The doubt about which of `works` counts. Its first choices stand for them, in order.
+    /// The doubt about which of `works` to grade. It starts with one choice per work, in the same
+    /// order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub which_work: Option<Box<Doubt>>,
-    /// Whether each of `works` has a row of its own until one is chosen.
+    /// Whether each of `works` has its own row until the instructor chooses one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_row_each: bool,
-    /// Sentences on what was supplied and what was left out.
+    /// Notes about files that were added from the starter or left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
 }
 
-/// A package, or the place where one should be.
+/// A package, or a folder in which a package was expected.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Work {
-    /// A hash of all that is tested. Without a package, it is a hash of all files.
+    /// A hash of the files that are tested, or of all files if there is no package.
     pub digest: String,
     pub kind: WorkKind,
     pub path: String,
-    /// Its folder within the upload, if its row is named after that.
+    /// The package's folder in the upload, if the folder is part of the row's ID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
-    /// The name under which the class keeps a copy of its files.
+    /// The name of the copy of the files that is stored in the grades folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copy: Option<String>,
 }
@@ -126,32 +140,42 @@ pub enum WorkKind {
     /// A package with the student's own code.
     #[default]
     Solution,
-    /// A starter in which no code was changed.
+    /// The starter, with no code changed.
     Starter,
-    /// No package, for this reason.
+    /// There is no package. The string is the reason.
     Missing(String),
 }
 
-/// The address of a hand-in in the ledger.
+/// Identifies a hand-in in the ledger.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HandInId {
     pub account: String,
+    /// See [`HandIn::key`].
     pub key: String,
 }
 
 impl HandIn {
-    /// The work that counts if nothing is assumed.
+    pub fn kind(&self) -> Kind {
+        match self.source {
+            Source::Upload { .. } => Kind::Upload,
+            Source::Commit { .. } => Kind::Commit,
+            Source::WorkingTree => Kind::WorkingTree,
+            Source::Repair { .. } => Kind::Repair,
+        }
+    }
+
+    /// Returns the work that is graded if nothing is assumed.
     pub fn work(&self) -> &Work {
         &self.readings[0].works[0]
     }
 
-    /// The works in all its readings.
+    /// Returns the works of all readings.
     pub fn works(&self) -> impl Iterator<Item = &Work> {
         self.readings.iter().flat_map(|reading| &reading.works)
     }
 
-    /// The digest on which a statement about it rests. That stays the same when the work is
-    /// repaired, or when a ruling lets other files of the hand-in count.
+    /// Returns the digest to which a manual grade is tied. This digest stays the same if the work
+    /// is repaired, or if an answer selects other files of the hand-in.
     pub fn subject(&self) -> &str {
         match &self.source {
             Source::Repair { original, .. } => original,
@@ -159,12 +183,13 @@ impl HandIn {
         }
     }
 
-    /// The reading under `assumptions`, if it was made.
+    /// Returns the reading under `assumptions`, if the hand-in has been read that way.
     pub fn reading(&self, assumptions: &Assumptions) -> Option<&Reading> {
         self.readings.iter().find(|reading| reading.assumptions == *assumptions)
     }
 
-    /// Its key within its account. The same files under the same name are the same hand-in.
+    /// Returns the key that identifies the hand-in within its account. An upload with the same
+    /// name and the same tested files is the same hand-in.
     pub fn key(&self) -> String {
         let digest = &self.work().digest;
         match &self.source {
@@ -176,9 +201,20 @@ impl HandIn {
             Source::Repair { name, .. } => format!("repair {name} {digest}"),
         }
     }
+
+    /// Returns the platform's serial number of an upload, or 0 if there is none.
+    pub(crate) fn serial(&self) -> u64 {
+        if let Source::Upload { serial, .. } = self.source { serial } else { 0 }
+    }
+
+    /// Returns the branch on which a commit was found. Returns `None` for the checked-out branch,
+    /// and for other kinds of hand-ins.
+    pub(crate) fn branch(&self) -> Option<&str> {
+        if let Source::Commit { branch, .. } = &self.source { branch.as_deref() } else { None }
+    }
 }
 
-/// The [key](HandIn::key) of the `folder` of a `commit`.
+/// Returns the [key](HandIn::key) of the hand-in for the `folder` of a `commit`.
 pub(crate) fn commit_key(commit: &str, folder: &str) -> String {
     format!("commit {commit} {folder}")
 }
@@ -188,13 +224,13 @@ impl Work {
         self.kind == WorkKind::Solution
     }
 
-    /// Whether there is anything to test.
+    /// Returns whether there is anything to test.
     pub fn is_package(&self) -> bool {
         self.why_missing().is_none()
     }
 
-    /// Why there is nothing to test, if there is nothing.
+    /// Returns the reason why there is nothing to test, or `None` if there is a package.
     pub fn why_missing(&self) -> Option<&str> {
-        if let WorkKind::Missing(why) = &self.kind { Some(why) } else { None }
+        if let WorkKind::Missing(reason) = &self.kind { Some(reason) } else { None }
     }
 }

@@ -1,4 +1,4 @@
-//! All hand-ins, results and rulings that a class has seen.
+//! The record of all hand-ins, test results and answers of a class.
 
 use std::collections::BTreeMap;
 
@@ -6,47 +6,53 @@ use reports::class::{HandedIn, Question, Status};
 use reports::counts::SuiteCounts;
 use serde::{Deserialize, Serialize};
 
-use crate::doubt::BranchRuling;
+use crate::branch_answer::BranchAnswer;
+use crate::doubt::id_of;
 use crate::grade::Grade;
-use crate::hand_in::{HandIn, HandInId, Reading, Source, Work};
+use crate::hand_in::{HandIn, HandInId, Kind, Reading, Source, Work};
 use crate::history::History;
 use crate::policy::Student;
 
-/// The facts of a class. The fields that are not serialized have files of their own.
+/// Everything that a class remembers. The fields that are not serialized are stored in other files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ledger {
-    /// The number of today's download. Each call reads one.
-    pub download: u64,
+    /// The number of the current invocation of `grader class`, starting at 1.
+    #[serde(rename = "download")]
+    pub invocation: u64,
     pub accounts: BTreeMap<String, Account>,
-    /// For each student, the grace days that earlier labs had used when the grade was settled.
+    /// For each student, the grace days that earlier labs had used when the grade became final.
     pub grace_spent: BTreeMap<String, u64>,
-    /// The work that another version of the grader has graded, by the row's id.
+    /// The work that another version of the grader has graded, keyed by row ID.
     pub pins: BTreeMap<String, Pin>,
-    /// For each student, the digest that first came with each stated time and each grade by hand.
-    /// A table says when work was handed in, but not which work.
+    /// Records which work each *statement* refers to. A statement is a submission time or a manual
+    /// grade from a table. The table does not identify the work, so the statement is tied to the
+    /// digest that the student's work had when the statement first appeared.
+    ///
+    /// The outer key is the student's ID. The inner keys are defined in [`crate::stored_keys`].
     #[serde(skip)]
     pub statements: BTreeMap<String, BTreeMap<String, String>>,
-    /// The answer to each doubt that has one, by its id.
+    /// The instructor's answers, keyed by the ID of the doubt.
     #[serde(skip)]
-    pub rulings: BTreeMap<String, String>,
-    /// The rulings on branches, by the name of the repository.
+    pub answers: BTreeMap<String, String>,
+    /// The instructor's answers about branches, keyed by the name of the repository.
     #[serde(skip)]
-    pub branch_rulings: BTreeMap<String, BranchRuling>,
+    pub branch_answers: BTreeMap<String, BranchAnswer>,
 }
 
-/// All that came under one name.
+/// The hand-ins that arrived under one name, and their test results.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Account {
-    /// The students to whom it belonged when it was last in a download.
+    /// The students who were graded on this account when it was last in a download.
     pub owners: Vec<Owner>,
-    /// By their [keys](HandIn::key). They are boxed, since even a small map has room for eleven.
+    /// The hand-ins, keyed by [`HandIn::key`]. They are boxed to save memory, because even the
+    /// smallest `BTreeMap` allocates space for eleven values.
     pub hand_ins: BTreeMap<String, Box<HandIn>>,
-    /// Its commits, if today's download has it as a repository.
+    /// The commits, if the account is a repository in the current download.
     #[serde(skip)]
     pub history: Option<Box<History>>,
-    /// By the digest of the work.
+    /// The test results, keyed by the digest of the work.
     #[serde(skip)]
     pub results: BTreeMap<String, TestResult>,
 }
@@ -54,60 +60,63 @@ pub struct Account {
 /// A student to whom an account belongs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Owner {
-    /// The id of the student's row.
+    /// The ID of the student's row.
     pub id: String,
-    /// The id that the student has by the list alone, which the row has without an upload.
+    /// The student's ID according to the student list. The row has this ID while the student has
+    /// no upload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed_as: Option<String>,
 }
 
-/// What the tests gave for one work.
+/// The outcome of the tests for one work.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TestResult {
     pub status: Status,
-    /// The results of its runs in numbers; empty if it was not run.
+    /// The pass and fail counts of each suite. Empty if no test was run.
     pub counts: Vec<SuiteCounts>,
-    /// The doubts that its runs raised.
+    /// The questions that the test runs raised.
     pub questions: Vec<Question>,
     /// The [stored key](crate::stored_keys) that version 1.0 hashed for the question about disputed
     /// tests. `None` in results of versions up to 1.3, where the question's stored text is the key.
     pub dispute_key: Option<String>,
 }
 
-/// The work that counts for a row of a class that takes no more runs. It spares such a class the
-/// runs by which today's rules would compare versions.
+/// Ties a row to the work that another version of the grader graded.
+///
+/// No tests can be run in such a class. Without the pin, the current rules might need test runs to
+/// compare the student's versions, and the row would lose its grade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Pin {
     pub hand_in: HandInId,
     pub work: Work,
-    /// The [fingerprint](Ledger::fingerprint) of the team's hand-ins, with which the pin lapses.
+    /// The team's [fingerprint](Ledger::fingerprint). The pin stops applying when it changes.
     pub fingerprint: String,
 }
 
 impl Ledger {
-    /// Records that today's download has `hand_in` in `account`. Earlier readings of a hand-in that
-    /// reads differently today are replaced, and all else is kept.
+    /// Records that the current download contains `hand_in` in `account`. If the hand-in is already
+    /// known, its readings are replaced and its history is kept.
     pub fn record(&mut self, account: &str, mut hand_in: HandIn) {
         let id = HandInId { account: account.to_owned(), key: hand_in.key() };
-        hand_in.first_seen = self.download;
+        hand_in.first_seen = self.invocation;
         if let Some(known) = self.hand_in(&id) {
             hand_in.first_seen = known.first_seen;
             hand_in.last_eligible = known.last_eligible;
             hand_in.states.extend(known.states.iter().cloned());
             hand_in.stated_time = hand_in.stated_time.or(known.stated_time);
         }
-        hand_in.last_seen = self.download;
+        hand_in.last_seen = self.invocation;
         hand_in.is_present = true;
         self.account_mut(account).hand_ins.insert(id.key, Box::new(hand_in));
     }
 
-    /// Records `hand_in`, which only an earlier download had, unless `account` has it already.
+    /// Records a `hand_in` from an earlier download, unless `account` already contains it.
     pub fn record_former(&mut self, account: &str, hand_in: HandIn) {
         self.account_mut(account).hand_ins.entry(hand_in.key()).or_insert(Box::new(hand_in));
     }
 
-    /// The `folder` of a `commit` in the repository of `account`, as a hand-in that is not read
-    /// yet. It has no time if its clock was wrong.
+    /// Creates the hand-in for the `folder` of a `commit` in the repository of `account`. The
+    /// hand-in has no readings yet. It has no time if the committer's clock was clearly wrong.
     pub fn unread_commit(
         &self,
         account: &str,
@@ -115,21 +124,24 @@ impl Ledger {
         folder: &str,
         branch: Option<String>,
     ) -> HandIn {
-        let history = self.history(account);
-        HandIn {
+        let mut hand_in = HandIn {
             handed_in: HandedIn {
                 commit: Some(commit.to_owned()),
-                time: history.and_then(|history| history.plausible_time(commit)),
                 branch: branch.clone(),
                 ..HandedIn::default()
             },
-            tree: history.and_then(|all| Some(all.commits[all.position(commit)?].tree.clone())),
             source: Source::Commit { folder: folder.to_owned(), branch },
             ..HandIn::default()
+        };
+        if let Some(history) = self.history(account) {
+            hand_in.handed_in.time = history.plausible_time(commit);
+            hand_in.tree =
+                history.position(commit).map(|index| history.commits[index].tree.clone());
         }
+        hand_in
     }
 
-    /// Adds a further `reading` of the hand-in `id`.
+    /// Adds another `reading` to the hand-in `id`.
     pub fn record_reading(&mut self, id: &HandInId, reading: Reading) {
         if let Some(hand_in) = self.hand_in_mut(id) {
             hand_in.readings.retain(|known| known.assumptions != reading.assumptions);
@@ -137,44 +149,44 @@ impl Ledger {
         }
     }
 
-    /// Adds what the ledger of an `other` grading of the same class has, and this one lacks.
+    /// Adds the entries of `other`, which comes from another grading of the same class. If both
+    /// ledgers have an entry, the entry of `self` is kept.
     pub fn absorb(&mut self, other: Self) {
-        self.download = self.download.max(other.download);
-        for (name, theirs) in other.accounts {
-            let own = self.accounts.entry(name).or_default();
-            own.hand_ins =
-                theirs.hand_ins.into_iter().chain(std::mem::take(&mut own.hand_ins)).collect();
-            if own.owners.is_empty() {
-                own.owners = theirs.owners;
+        self.invocation = self.invocation.max(other.invocation);
+        for (name, other_account) in other.accounts {
+            let account = self.accounts.entry(name).or_default();
+            for (key, hand_in) in other_account.hand_ins {
+                account.hand_ins.entry(key).or_insert(hand_in);
+            }
+            if account.owners.is_empty() {
+                account.owners = other_account.owners;
             }
         }
-        self.grace_spent =
-            other.grace_spent.into_iter().chain(std::mem::take(&mut self.grace_spent)).collect();
+        for (student, days) in other.grace_spent {
+            self.grace_spent.entry(student).or_insert(days);
+        }
     }
 
-    /// Whether each hand-in has a reading with a work, as it has unless somebody edits the file.
-    pub fn is_whole(&self) -> bool {
-        let is_whole = |reading: &Reading| {
-            let choices =
-                reading.which_work.as_ref().map_or(usize::MAX, |doubt| doubt.choices.len());
-            (1..=choices).contains(&reading.works.len())
-        };
-        self.hand_ins(self.accounts.keys())
-            .all(|hand_in| !hand_in.readings.is_empty() && hand_in.readings.iter().all(is_whole))
+    /// Returns whether the ledger has the structure that the code relies on. This is false only if
+    /// the file was damaged or edited.
+    pub fn is_valid(&self) -> bool {
+        self.hand_ins(self.accounts.keys()).all(|hand_in| {
+            !hand_in.readings.is_empty() && hand_in.readings.iter().all(is_valid_reading)
+        })
     }
 
-    /// Remembers the facts on which `grade` rests, so that a later call sees if they change.
+    /// Records the facts that `grade` is based on, so that a later invocation can detect a change.
     pub fn record_basis(&mut self, student: &Student, grade: &Grade) {
         for (statement, digest) in &grade.basis.statements {
             let statements = self.statements.entry(student.id.clone()).or_default();
             statements.entry(statement.clone()).or_insert_with(|| digest.clone());
         }
-        let download = self.download;
+        let invocation = self.invocation;
         for (id, time) in &grade.basis.stated_times {
             if let Some(hand_in) = self.hand_in_mut(id) {
                 hand_in.stated_time = *time;
-                if matches!(hand_in.source, Source::Commit { .. }) {
-                    hand_in.last_eligible = download;
+                if hand_in.kind() == Kind::Commit {
+                    hand_in.last_eligible = invocation;
                 }
             }
         }
@@ -183,12 +195,12 @@ impl Ledger {
         }
     }
 
-    /// The account `name`, which is opened if it is new.
+    /// Returns the account `name`, and creates it if it does not exist.
     pub fn account_mut(&mut self, name: &str) -> &mut Account {
         self.accounts.entry(name.to_owned()).or_default()
     }
 
-    /// All that has ever come in the `accounts` with these names.
+    /// Returns all hand-ins that were ever seen in the `accounts` with these names.
     pub fn hand_ins(
         &self,
         accounts: impl IntoIterator<Item: AsRef<str>, IntoIter: Clone>,
@@ -197,7 +209,7 @@ impl Ledger {
         accounts.flat_map(|account| account.hand_ins.values().map(Box::as_ref))
     }
 
-    /// The hand-ins that today's download has in these `accounts`.
+    /// Returns the hand-ins of these `accounts` that are in the current download.
     pub fn present(
         &self,
         accounts: impl IntoIterator<Item: AsRef<str>, IntoIter: Clone>,
@@ -205,7 +217,7 @@ impl Ledger {
         self.hand_ins(accounts).filter(|hand_in| hand_in.is_present)
     }
 
-    /// The commits in `account`, if today's download has it as a repository.
+    /// Returns the commits of `account`, if the account is a repository in the current download.
     pub fn history(&self, account: &str) -> Option<&History> {
         self.accounts.get(account)?.history.as_deref()
     }
@@ -218,7 +230,7 @@ impl Ledger {
         self.accounts.get_mut(&id.account)?.hand_ins.get_mut(&id.key).map(Box::as_mut)
     }
 
-    /// The accounts of `student` that have anything, each with its name.
+    /// Returns the name and the content of each account of `student` that the ledger contains.
     pub fn accounts_of<'a>(
         &'a self,
         student: &'a Student,
@@ -226,7 +238,8 @@ impl Ledger {
         student.accounts.iter().filter_map(|name| self.accounts.get_key_value(name))
     }
 
-    /// The result that the team of `student` has for the work with this `digest`, and its account.
+    /// Looks up the test result for `digest` in the accounts of `student`. Also returns the name of
+    /// the account that has the result.
     pub fn result<'a>(
         &'a self,
         student: &'a Student,
@@ -236,17 +249,27 @@ impl Ledger {
             .find_map(|(name, account)| Some((name, account.results.get(digest)?)))
     }
 
-    /// A hash of all that today's download has for the team of `student`.
+    /// Returns a hash of everything that the current download contains for the team of `student`.
     pub fn fingerprint(&self, student: &Student) -> String {
         let mut facts: Vec<&str> = Vec::new();
         for account in &student.accounts {
-            // A commit is read only when a decision needs it.
-            let present =
-                self.present([account]).filter(|one| !matches!(one.source, Source::Commit { .. }));
-            facts.extend(present.map(|hand_in| hand_in.work().digest.as_str()));
+            // Commits are recorded only when a grade needs them, so use the newest commit's ID
+            // instead of the recorded commits.
+            for hand_in in self.present([account]) {
+                if hand_in.kind() != Kind::Commit {
+                    facts.push(&hand_in.work().digest);
+                }
+            }
             let newest = self.history(account).and_then(|history| history.commits.first());
             facts.extend(newest.map(|commit| commit.id.as_str()));
         }
-        crate::doubt::id_of(&facts)
+        id_of(&facts)
     }
+}
+
+/// Returns whether `reading` has at least one work, and a choice for each work if there is a doubt
+/// about the works.
+fn is_valid_reading(reading: &Reading) -> bool {
+    let choices = reading.which_work.as_ref().map_or(usize::MAX, |doubt| doubt.choices.len());
+    (1..=choices).contains(&reading.works.len())
 }

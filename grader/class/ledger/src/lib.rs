@@ -1,5 +1,5 @@
-//! The model of a class: a ledger of what happened, a policy, and the function that computes
-//! grades from the two. Nothing here reads a file, a clock or the environment.
+//! Computes the grades of a class from its *ledger*, which records everything that was submitted,
+//! and its *policy*, which contains the course's settings and tables.
 //!
 //! ```text
 //! downloads, clones, lists ─► read ─► ledger ─► decide ─► reports, exports, feedback
@@ -7,18 +7,31 @@
 //!                                       └── run ◄─┘  work that has no result yet
 //! ```
 //!
+//! This crate never reads a file, the clock or the environment. It is internal to the `grader`
+//! command, and is not a public API.
+//!
 //! | term | meaning |
 //! | --- | --- |
-//! | account | a name under which work arrives: a platform's user, a folder, a repository |
-//! | team | students who share their accounts |
-//! | hand-in | an upload, an attempt, a commit, a working tree or a repair, with its time |
-//! | work | a package in a hand-in, known by the digest of its files |
-//! | result | what the tests gave for one work |
-//! | doubt | an uncertain fact, with its possible values |
-//! | ruling | the instructor's choice among those values |
-//! | question | a doubt without a ruling whose values give different grades |
+//! | account | a name under which work arrives: a platform's user, a folder or a repository |
+//! | team | students who are graded on the same accounts |
+//! | row | a line of the class summary, usually one student |
+//! | hand-in | one upload, commit, working tree or repair, with its time |
+//! | repair | a copy of a student's work that the instructor has edited |
+//! | work | a package in a hand-in, identified by the digest of its files |
+//! | result | the outcome of the tests for one work |
+//! | doubt | an uncertain fact, with the values that the fact may have |
+//! | choice | one of those values |
+//! | provisional choice | the choice that is used until the instructor answers |
+//! | question | an unanswered doubt whose choices give different grades |
 //!
-//! This crate is a part of the command `grader`, and no public interface.
+//! | module | purpose |
+//! | --- | --- |
+//! | [`hand_in`], [`history`], [`ledger`] | what was submitted |
+//! | [`policy`], [`penalty`] | the course's rules, and the cost of late work |
+//! | [`doubt`], [`branch_answer`] | uncertain facts, and answers to them |
+//! | `questions` | every kind of doubt: its named choices, its ID and its wording |
+//! | [`mod@decide`], [`grade`] | the function that computes the grades, and its output |
+//! | [`stored_keys`] | strings that graded classes contain, and that must never change |
 
 #![allow(
     missing_docs,
@@ -27,6 +40,7 @@
     reason = "only the command uses this crate, and facts about a hand-in are independent"
 )]
 
+pub mod branch_answer;
 pub mod decide;
 pub mod doubt;
 pub mod grade;
@@ -35,6 +49,7 @@ pub mod history;
 pub mod ledger;
 pub mod penalty;
 pub mod policy;
+mod questions;
 pub mod stored_keys;
 
 pub use decide::decide;

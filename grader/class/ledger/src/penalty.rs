@@ -1,4 +1,5 @@
-//! From the points that tests give to those that count: less for late work, others by hand.
+//! Converts the points from the tests to the final points. This applies the late penalty, grace
+//! days, manual grades and bonuses. The penalty per day is computed in `class-late-work`.
 
 use class_late_work::lateness::{Late, days_after};
 use class_late_work::time;
@@ -8,35 +9,41 @@ use reports::units::{percent, plural};
 use crate::policy::Exception;
 use crate::stored_keys;
 
-/// When something was handed in, as far as that is known.
+/// What is known about the submission time of a hand-in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum When {
     At(Timestamp),
-    /// So many days after the student's deadline; 0 is on time.
+    /// This many days after the student's deadline.
     DaysLate(u64),
-    /// After the class's deadline by the platform's mark, which comes without a time.
+    /// The platform marks the upload as late, but reports no time. The mark refers to the deadline
+    /// of the class, not to an extension.
     MarkedLate,
-    /// Nothing is known, so it counts as on time.
+    /// Nothing is known. The hand-in is treated as on time.
     #[default]
     Unknown,
-    /// So late that it gives no points, whatever the rules accept.
+    /// The hand-in gets no points, whatever the late rules are.
     Never,
 }
 
-/// The rules for the late work of one student.
+impl When {
+    pub const ON_TIME: Self = Self::DaysLate(0);
+}
+
+/// The late rules that apply to one student.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline<'a> {
+    /// The rules of the class. `None` if the class has no deadline.
     pub late: Option<&'a Late>,
-    /// The student's own due time.
+    /// The student's own deadline, if it differs from the deadline of the class.
     pub due: Option<&'a Zoned>,
-    /// The grace days that earlier labs have left.
+    /// The number of grace days that the student can use in this lab.
     pub grace_left: u64,
 }
 
-/// What a hand-in's time costs. A less costly one sorts first.
+/// The consequences of a submission time. A cheaper `Cost` compares as less.
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd)]
 pub struct Cost {
-    /// The part of the points that is taken off, from 0 to 1.
+    /// The fraction of the points that is deducted, from 0 to 1.
     pub off: f64,
     pub grace_days: u64,
     pub is_late: bool,
@@ -45,24 +52,31 @@ pub struct Cost {
 impl Cost {
     pub const TOO_LATE: Self = Self { off: 1.0, grace_days: 0, is_late: true };
 
-    /// Whether work can still get points.
+    /// Returns whether work with this cost can still get points.
     pub fn is_accepted(self) -> bool {
         self.off < 1.0
+    }
+
+    /// Compares two costs for sorting.
+    pub(crate) fn compare(self, other: Self) -> std::cmp::Ordering {
+        self.partial_cmp(&other).expect("a penalty is never NaN")
     }
 }
 
 impl Deadline<'_> {
-    /// The days that work is late, if anything is due and its time is known.
+    /// Returns the number of late days. Returns `None` if there is no deadline or the time is
+    /// unknown.
     pub fn days_late(&self, when: When) -> Option<u64> {
         let late = self.late?;
         let due = self.due.unwrap_or(&late.due);
         match when {
             When::At(time) if time <= due.timestamp() => Some(0),
             When::At(time) => {
-                // The calendar is slow, and matters only near the end of a day.
+                // Calendar arithmetic is slow. It is needed only near the end of a late day, where
+                // daylight saving time can change the result.
                 let hours = (time.as_second() - due.timestamp().as_second()).unsigned_abs() / 3600;
-                let is_clear = (2..22).contains(&(hours % 24));
-                Some(if is_clear { hours / 24 + 1 } else { days_after(time, due) })
+                let is_mid_day = (2..22).contains(&(hours % 24));
+                Some(if is_mid_day { hours / 24 + 1 } else { days_after(time, due) })
             }
             When::DaysLate(days) => Some(days),
             When::MarkedLate => Some(u64::from(*due <= late.due)),
@@ -70,19 +84,20 @@ impl Deadline<'_> {
         }
     }
 
-    /// The cost of work that came at `when`. It uses as few grace days as give the least penalty.
+    /// Returns the cost of work that was submitted at `when`. Uses the smallest number of grace
+    /// days that gives the lowest possible penalty.
     pub fn cost(&self, when: When) -> Cost {
         let (Some(late), Some(days @ 1..)) = (self.late, self.days_late(when)) else {
             return if when == When::Never { Cost::TOO_LATE } else { Cost::default() };
         };
-        let most = days.min(self.grace_left);
-        let off = late.off(days - most);
-        let grace_days = (0..most).find(|free| late.off(days - free) <= off).unwrap_or(most);
+        let usable = days.min(self.grace_left);
+        let off = late.off(days - usable);
+        let grace_days = (0..usable).find(|used| late.off(days - used) <= off).unwrap_or(usable);
         Cost { off, grace_days, is_late: true }
     }
 
-    /// The sentence that explains the cost of work that came at `when`, if there is anything to
-    /// say. `platform` is the name of the one that may have marked it as late.
+    /// Explains the cost of work that was submitted at `when`. Returns `None` if there is nothing
+    /// to explain. `platform` is the name of the platform that may have marked the work as late.
     pub fn explain(&self, when: When, platform: &str) -> Option<String> {
         let marked = format!("{platform} marks the upload as late");
         let Some(late) = self.late else { return (when == When::MarkedLate).then_some(marked) };
@@ -92,32 +107,38 @@ impl Deadline<'_> {
                     .to_owned(),
             );
         };
-        let Cost { off, grace_days, .. } = self.cost(when);
-        let mut why = late.cost(days).why;
-        if grace_days > 0 {
-            let rest = match off {
-                0.0 => String::new(),
-                off => format!(", and the penalty for the remaining late days is {}", percent(off)),
-            };
-            let used = plural(grace_days, "grace day");
-            why = Some(format!("submitted {} late, which uses {used}{rest}", plural(days, "day")));
-        }
+        let cost = self.cost(when);
+        let reason = if cost.grace_days > 0 {
+            Some(explain_grace_days(days, cost))
+        } else {
+            late.cost(days).why
+        };
         let due = self.due.unwrap_or(&late.due);
-        match (when, why) {
-            (When::At(time), Some(why)) => {
+        match (when, reason) {
+            (When::At(time), Some(reason)) => {
                 let time = time::shown(&time.to_zoned(due.time_zone().clone()));
-                Some(format!("{why} (submitted {time}, due {})", time::shown(due)))
+                Some(format!("{reason} (submitted {time}, due {})", time::shown(due)))
             }
-            (When::MarkedLate, Some(why)) => {
-                Some(format!("{marked} but reports no time. The upload is treated as {why}"))
+            (When::MarkedLate, Some(reason)) => {
+                Some(format!("{marked} but reports no time. The upload is treated as {reason}"))
             }
             (When::MarkedLate, None) => Some(format!(
                 "{marked} but reports no time; the student has an extension, so the upload is \
                  treated as on time"
             )),
-            (_, why) => why,
+            (_, reason) => reason,
         }
     }
+}
+
+fn explain_grace_days(days_late: u64, cost: Cost) -> String {
+    let remainder = if cost.off == 0.0 {
+        String::new()
+    } else {
+        format!(", and the penalty for the remaining late days is {}", percent(cost.off))
+    };
+    let used = plural(cost.grace_days, "grace day");
+    format!("submitted {} late, which uses {used}{remainder}", plural(days_late, "day"))
 }
 
 /// The facts about the time of a hand-in that explain its penalty.
@@ -144,23 +165,23 @@ impl Timing<'_> {
     }
 }
 
-/// The change from the points that the tests gave to those that count.
+/// The difference between the points from the tests and the final points.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
-    /// Days that the work was late, where that is known.
+    /// The number of late days, if known.
     pub days_late: Option<u64>,
     pub cost: Cost,
-    /// The points, where somebody set them by hand.
+    /// The points, if the instructor set them manually.
     pub by_hand: Option<f64>,
     pub bonus: Option<f64>,
-    /// Why, in one line, if anything is to be said.
+    /// A one-line explanation. `None` if there is nothing to explain.
     pub why: Option<String>,
     /// A [stored key](stored_keys) for the facts that `why` mentions.
     pub why_key: Option<String>,
 }
 
 impl Adjustment {
-    /// The adjustment of a package that came at `when`, without its explanation.
+    /// Creates the adjustment for a package that was submitted at `when`, without an explanation.
     pub fn new(deadline: &Deadline<'_>, when: When, exception: &Exception) -> Self {
         Self {
             days_late: deadline.days_late(when),
@@ -172,7 +193,8 @@ impl Adjustment {
         }
     }
 
-    /// The adjustment for a student without a package, who is not late and gets no bonus.
+    /// Creates the adjustment for a student without a package. There is no late penalty, and a
+    /// bonus applies only on top of a manual grade.
     pub fn without_package(exception: &Exception) -> Self {
         let bonus = exception.points.and(exception.bonus);
         Self { by_hand: exception.points, bonus, ..Self::default() }
@@ -181,31 +203,36 @@ impl Adjustment {
     /// Adds the explanation. `timing` is `None` if there is no package.
     pub fn explained(mut self, timing: Option<&Timing<'_>>, exception: &Exception) -> Self {
         self.why_key = stored_keys::adjustment_reason(&self, timing, exception);
-        let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
-        let by_exception = match (self.bonus, exception.bonus) {
-            _ if self.by_hand.is_some() => {
-                Some(format!("the instructor set the grade manually{reason}"))
-            }
-            (Some(bonus), _) => {
-                Some(format!("the instructor adjusted the grade by {bonus:+}{reason}"))
-            }
-            (None, Some(_)) => {
-                Some("the bonus applies only if the student has a submission".to_owned())
-            }
-            (None, None) => exception
-                .reason
-                .as_ref()
-                .map(|_| format!("the instructor made an exception{reason}")),
-        };
         let lateness = timing.filter(|_| self.by_hand.is_none()).and_then(Timing::explain);
-        self.why = lateness.into_iter().chain(by_exception).reduce(|all, next| all + "; " + &next);
+        let parts: Vec<String> =
+            lateness.into_iter().chain(self.explain_exception(exception)).collect();
+        self.why = (!parts.is_empty()).then(|| parts.join("; "));
         self
     }
 
-    /// The points that count, where they are not the `earned` ones.
+    fn explain_exception(&self, exception: &Exception) -> Option<String> {
+        let reason = exception.reason.as_ref().map_or_else(String::new, |text| format!(": {text}"));
+        if self.by_hand.is_some() {
+            Some(format!("the instructor set the grade manually{reason}"))
+        } else if let Some(bonus) = self.bonus {
+            Some(format!("the instructor adjusted the grade by {bonus:+}{reason}"))
+        } else if exception.bonus.is_some() {
+            Some("the bonus applies only if the student has a submission".to_owned())
+        } else if exception.reason.is_some() {
+            Some(format!("the instructor made an exception{reason}"))
+        } else {
+            None
+        }
+    }
+
+    /// Returns the final points for work that `earned` these points in the tests. Returns `None` if
+    /// the adjustment has no effect.
     pub fn apply(&self, earned: f64) -> Option<f64> {
         let off = self.cost.off;
-        let changed = self.by_hand.or((off > 0.0).then_some(earned * (1.0 - off)));
-        self.bonus.map(|bonus| (changed.unwrap_or(earned) + bonus).max(0.0)).or(changed)
+        let before_bonus = self.by_hand.or((off > 0.0).then_some(earned * (1.0 - off)));
+        match self.bonus {
+            Some(bonus) => Some((before_bonus.unwrap_or(earned) + bonus).max(0.0)),
+            None => before_bonus,
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! The course's settings, and what its tables say about each student.
+//! The course's settings, and the data about each student from the student list and the table of
+//! exceptions.
 
 use std::collections::BTreeMap;
 
@@ -11,83 +12,84 @@ use reports::score::{Scheme, Score};
 use crate::doubt::Doubt;
 use crate::history::Commit;
 
-/// All that a grade depends on besides the ledger.
+/// All inputs to the grades, except for the ledger.
 #[derive(Clone, Debug)]
 pub struct Policy {
     pub scheme: Scheme,
-    /// The points that there are.
+    /// The maximum score.
     pub full_score: f64,
     pub late: Option<Late>,
-    /// The free late days that each student has for the whole term.
+    /// The number of free late days that each student has for the whole term.
     pub grace_days: Option<u64>,
-    /// Which hand-in counts. Without a setting, that is the latest upload and the best commit.
+    /// Selects among several hand-ins. `None` selects the latest upload, or the best commit.
     pub counts: Option<Counts>,
-    /// The branch to grade.
+    /// The branch that the course grades.
     pub branch: Option<String>,
-    /// The names and addresses with which the course's staff make commits.
+    /// The names and e-mail addresses under which the course staff make commits.
     pub staff: Vec<String>,
     pub zone: TimeZone,
     pub now: Timestamp,
-    /// Whether further work can be run. A class that another version has graded takes no runs.
+    /// Whether more work can be tested. False if another version of the grader graded the class.
     pub takes_runs: bool,
-    /// Whether the instructor has said that those without work handed in nothing.
+    /// Whether the instructor confirmed that students without work have submitted nothing.
     pub accepts_missing: bool,
-    /// Doubts about the course's own files, which hold everybody who has work.
+    /// Doubts about the course's own files. They apply to every student who has work.
     pub doubts: Vec<Doubt>,
     pub students: Students,
 }
 
-/// The rule by which one of several hand-ins counts.
+/// The rule that selects one of several hand-ins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Counts {
-    /// The latest that is not too late for any points.
+    /// The latest hand-in that is early enough to get points.
     Latest,
-    /// The one with the most points after any penalty.
+    /// The hand-in with the most points after the late penalty.
     Best,
 }
 
-/// The students of a class, in the order of its list.
+/// The students of a class, in the order of the student list.
 #[derive(Clone, Debug, Default)]
 pub struct Students {
     all: Vec<Student>,
-    /// The places of the students of each account.
+    /// For each account, the indices of the students who are graded on it.
     by_account: BTreeMap<String, Vec<usize>>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Student {
-    /// The id of the student's row.
+    /// The ID of the student's row.
     pub id: String,
-    /// The accounts of the student's team, the student's own first.
+    /// The accounts of the student's team, starting with the student's own account.
     pub accounts: Vec<String>,
-    /// The group in the list, if it is the only reason why the student has others' accounts.
+    /// The student's group in the student list, if the group is the only reason why `accounts`
+    /// contains the accounts of other students.
     pub group: Option<Group>,
-    /// The student's addresses, logins and names in small letters; a name has only its letters.
-    /// They are needed only beside a repository.
+    /// The student's e-mail addresses, logins and names in lowercase. Names contain only letters
+    /// and digits. The aliases identify the student's commits, and are empty without a repository.
     pub aliases: Vec<String>,
     pub is_listed: bool,
     pub listing: Listing,
     pub exception: Exception,
-    /// Whether the exceptions have a line for the student, even an empty one.
+    /// Whether the table of exceptions has a line for the student, even an empty line.
     pub has_exception_line: bool,
-    /// The exceptions for single packages of a student who has a row for each, by their folders.
+    /// If the student has one row per package, the exceptions for these rows, keyed by folder.
     pub exceptions_by_folder: BTreeMap<String, Exception>,
     pub grace: GraceSpent,
-    /// The student's grade in the grading that was taken over, if there was work to grade.
+    /// The student's score in the `--take-over` folder, if the student had work there.
     pub earlier_score: Option<Score>,
-    /// The open questions about whose work an upload is.
+    /// The unanswered questions about which student an upload belongs to.
     pub questions: Vec<Question>,
 }
 
-/// A group in the list, which is a team or a tutorial.
+/// A group in the student list. It may be a team, or a tutorial whose members work alone.
 #[derive(Clone, Debug, Default)]
 pub struct Group {
     pub name: String,
-    /// How many of [`Student::accounts`] the student has if it is a tutorial.
+    /// The number of entries at the start of [`Student::accounts`] that are the student's own.
     pub own_accounts: usize,
 }
 
-/// What the list says about a student.
+/// The student's cells in the student list that affect lateness.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Listing {
     pub submitted: Option<Zoned>,
@@ -95,33 +97,33 @@ pub struct Listing {
     pub status: Option<SubmissionStatus>,
 }
 
-/// The state of a submission according to a platform's own list.
+/// The status of a submission in a list that a platform exported.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SubmissionStatus {
-    /// The platform's name.
+    /// The name of the platform.
     pub platform: &'static str,
     pub is_submitted: bool,
-    /// Whether the student never submitted it. The download has such files, too.
+    /// Whether the student uploaded files without submitting them. Downloads include such files.
     pub is_draft: bool,
-    /// Whether a new attempt was granted. The download lacks the earlier attempts.
+    /// Whether the student was granted a new attempt. Downloads omit the earlier attempts.
     pub is_reopened: bool,
     pub is_late: bool,
-    /// The remarks that are not understood.
+    /// The parts of the status that could not be parsed.
     pub unknown: Vec<String>,
 }
 
 /// The exception for one submission.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Exception {
-    /// When it was handed in.
+    /// The submission time. It overrides every other source.
     pub submitted: Option<Zoned>,
-    /// When it was due, instead of when all others were.
+    /// The student's own deadline.
     pub due: Option<Zoned>,
-    /// The points, whatever the tests gave.
+    /// The final points, regardless of the tests.
     pub points: Option<f64>,
-    /// Points that are added, or taken off.
+    /// Points that are added, or subtracted if negative.
     pub bonus: Option<f64>,
-    /// Why, in the course's words.
+    /// The instructor's explanation, which the student sees.
     pub reason: Option<String>,
 }
 
@@ -152,37 +154,41 @@ pub enum GraceProblem {
 }
 
 impl Student {
-    /// Whether the author of `commit` has the student's address, login or name.
-    pub(crate) fn has_made(&self, commit: &Commit) -> bool {
+    /// Returns whether `account` is the student's own account, and not a partner's.
+    pub(crate) fn owns(&self, account: &str) -> bool {
+        self.accounts.first().is_some_and(|own| own == account)
+    }
+
+    /// Returns whether the author of `commit` has the student's e-mail address, login or name.
+    pub(crate) fn is_author_of(&self, commit: &Commit) -> bool {
         let email = commit.email.to_lowercase();
-        // GitHub's addresses look like `1234+login@users.noreply.github.com`.
-        let login = email.split('@').next().and_then(|mailbox| mailbox.rsplit('+').next());
+        // GitHub's private addresses look like `1234+login@users.noreply.github.com`.
+        let mailbox = email.split('@').next().unwrap_or_default();
+        let login = mailbox.rsplit('+').next().unwrap_or_default();
         let name = commit.author.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-        self.aliases
-            .iter()
-            .any(|alias| [&*email, &name, login.unwrap_or_default()].contains(&&**alias))
+        self.aliases.iter().any(|alias| *alias == email || *alias == name || alias == login)
     }
 }
 
 impl Students {
     pub fn new(all: Vec<Student>) -> Self {
         let mut by_account = BTreeMap::<String, Vec<usize>>::new();
-        for (at, student) in all.iter().enumerate() {
+        for (index, student) in all.iter().enumerate() {
             for account in &student.accounts {
-                by_account.entry(account.clone()).or_default().push(at);
+                by_account.entry(account.clone()).or_default().push(index);
             }
         }
         Self { all, by_account }
     }
 
-    /// The places of the students who have `account`.
-    pub fn places_of(&self, account: &str) -> &[usize] {
+    /// Returns the indices of the students who are graded on `account`.
+    pub fn indices_for(&self, account: &str) -> &[usize] {
         self.by_account.get(account).map_or(&[], Vec::as_slice)
     }
 
-    /// The students who have `account`.
+    /// Returns the students who are graded on `account`.
     pub fn of_account(&self, account: &str) -> impl Iterator<Item = &Student> + Clone {
-        self.places_of(account).iter().map(|at| &self.all[*at])
+        self.indices_for(account).iter().map(|index| &self.all[*index])
     }
 }
 

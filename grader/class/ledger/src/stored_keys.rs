@@ -3,7 +3,7 @@
 //! Graded classes contain these strings, or hashes of them, in their answers, journals and ledgers.
 //! Many look like messages, because earlier releases used a message as the key. If a string
 //! changes, saved answers stop applying. The text that people read is generated elsewhere, and can
-//! be reworded freely. `tests/question_ids.rs` pins the keys.
+//! be reworded freely. `tests/rules/question_ids.rs` pins the keys.
 
 use jiff::civil::DateTime;
 use jiff::{Timestamp, Zoned};

@@ -75,7 +75,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 Timestamp::from_second(option.modified).ok().filter(|_| option.modified > 0);
             let date =
                 newest.map(|time| time.strftime(", last modified %Y-%m-%d %H:%M").to_string());
-            doubt = doubt.or(
+            doubt = doubt.with_answer(
                 &label,
                 &format!("grade `{label}`{}", date.unwrap_or_default()),
                 option.role,
@@ -91,7 +91,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let mut doubt = self
             .choice_doubt(reason, options)
             .with_problem_key(problem_key)
-            .or_accept(KEEP_FIRST_TEXT);
+            .with_accept(KEEP_FIRST_TEXT);
         doubt.choices[0].role = Role::Provisional;
         self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
@@ -109,7 +109,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     /// Returns `true` if the instructor has already answered the question that version 1.1 of the
     /// toolkit asked about `options`. The current version does not show that question.
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
-        let mut doubt = self.choice_doubt("", options).or_accept("");
+        let mut doubt = self.choice_doubt("", options).with_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
         self.raise(Doubt { is_silent: true, ..doubt }).is_some()
     }
@@ -206,7 +206,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 ),
             )
             .with_problem_key(&stored_keys::guess(guess));
-            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
+            self.raise(
+                doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
+            );
         }
         Some(best.clone())
     }
@@ -257,23 +259,28 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         if untested.len() < all_files.len() {
             // Versions up to 1.1 also asked about unrelated files, so accept answers to that older
             // question ID.
-            doubt =
-                doubt.formerly(&[&self.upload_name, &facts(&all_files.iter().collect::<Vec<_>>())]);
+            doubt = doubt.with_former_id(&[
+                &self.upload_name,
+                &facts(&all_files.iter().collect::<Vec<_>>()),
+            ]);
         }
         doubt.files = untested.iter().map(|file| absolute_path_string(&file.path)).collect();
         let versions = versions::group_files(&untested);
         let labels = answer_labels(versions.iter().map(|version| &version[0].0.name));
         for (index, (version, label)) in versions.iter().zip(&labels).enumerate() {
-            doubt =
-                doubt.or(label, &format!("test {}", versions::describe(version)), Role::IfBetter);
+            doubt = doubt.with_answer(
+                label,
+                &format!("test {}", versions::describe(version)),
+                Role::IfBetter,
+            );
             doubt.choices[index].key = Some(stored_keys::version_choice(&versions::key(version)));
             doubt.choices[index].may_be_incomplete =
                 versions::may_be_incomplete(version, all_files);
         }
         if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
-            doubt = doubt.or_else(Role::IfBetter);
+            doubt = doubt.with_possibility(Role::IfBetter);
         }
-        let chosen = self.raise(doubt.or_accept("keep the current score"))?;
+        let chosen = self.raise(doubt.with_accept("keep the current score"))?;
         versions.into_iter().nth(chosen)
     }
 
@@ -293,11 +300,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             let oldest_facts = [&*self.upload_name, &format!("{key} {bytes}")];
             let mut doubt = Doubt::new(Topic::Upload, &facts, &text)
                 .with_problem_key(&stored_keys::unreadable_upload(key))
-                .formerly(&[&id_of(&oldest_facts), &content])
-                .formerly(&oldest_facts);
+                .with_former_id(&[&id_of(&oldest_facts), &content])
+                .with_former_id(&oldest_facts);
             doubt.files =
                 upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
-            self.raise(doubt.or_else(Role::IfBetter).or_accept("keep the current score"));
+            self.raise(
+                doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
+            );
         }
     }
 
@@ -349,12 +358,12 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             .choice_doubt(&format!("The upload contains {} packages", found.len()), &options)
             .with_problem_key(&stored_keys::several_packages(found.len()));
         Some(match have_row_each {
-            true => doubt.or(
+            true => doubt.with_answer(
                 ACCEPT,
                 "grade each package in its own row of the summary",
                 Role::EachItsOwn,
             ),
-            false => doubt.or_accept(KEEP_FIRST_TEXT),
+            false => doubt.with_accept(KEEP_FIRST_TEXT),
         })
     }
 }

@@ -1,179 +1,171 @@
-//! Doubts about a class as a whole, and the questions that students share.
+//! Checks the class as a whole, and combines equal questions of several students.
 //!
-//! One slip of the instructor, such as last year's due time, must not become thirty zeros.
+//! One mistake by the instructor, such as last year's deadline, must not become thirty zeros.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use reports::TestVerdict;
 use reports::class::{Question, Status, Topic};
 
-use crate::doubt::{Doubt, id_of_all};
+use crate::doubt::{Doubt, ForMany, id_of_all};
 use crate::grade::Grade;
 use crate::ledger::{Ledger, TestResult};
 use crate::policy::Policy;
-use crate::stored_keys;
+use crate::questions::class::{CommonLoss, Loss};
 
-/// A way in which most of a class can get nothing.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Loss {
-    Absent,
-    Late,
-    OutOfTime,
-    Unbuilt,
-    Untested,
+/// The rows that get 0 points for one reason.
+struct Zeros {
+    loss: Loss,
+    /// Indices into the grades of the class.
+    rows: Vec<usize>,
+    /// The number of rows that could have had this loss.
+    total: usize,
 }
 
-impl Loss {
-    fn key(self) -> &'static str {
-        match self {
-            Self::Absent => stored_keys::MOST_ARE_ABSENT,
-            Self::Late => stored_keys::MOST_ARE_LATE,
-            Self::OutOfTime => stored_keys::MOST_ARE_OUT_OF_TIME,
-            Self::Unbuilt => stored_keys::MOST_DO_NOT_BUILD,
-            Self::Untested => stored_keys::MOST_ARE_UNTESTED,
-        }
-    }
-
-    /// Returns the question for a class in which `affected` of `total` students have this loss.
-    fn text(self, affected: usize, total: usize) -> String {
-        match self {
-            Self::Absent => format!(
-                "{affected} of {total} students have no submission. Should these students get 0 \
-                 points? If not, check that the download is complete and belongs to this \
-                 assignment."
-            ),
-            Self::Late => format!(
-                "{affected} of {total} students submitted too late to get any points. Should these \
-                 students get 0 points? If not, correct `due` in the `[late]` table of \
-                 `grader.toml`."
-            ),
-            Self::OutOfTime => format!(
-                "The submissions of {affected} of {total} students ran out of time before earning \
-                 any points. Should these students get 0 points? If not, increase \
-                 `--submission-time`."
-            ),
-            Self::Unbuilt => format!(
-                "The submissions of {affected} of {total} students do not build. Should these \
-                 students get 0 points? If not, check that the starter code (`--starter`) and the \
-                 `[build]` table in `grader.toml` are correct for this lab."
-            ),
-            Self::Untested => format!(
-                "The submissions of {affected} of {total} students implement nothing that the \
-                 selected suites test. Should these students get 0 points? If not, check that you \
-                 selected the suites of this lab."
-            ),
-        }
-    }
-
-    /// Why `result` gives nothing although no test failed, if it does.
-    fn of(result: &TestResult, policy: &Policy) -> Option<Self> {
-        let mut tests = result.counts.iter().flat_map(|suite| &suite.tests);
-        let has_points = policy.scheme.score(&result.counts).points > 0.0;
-        match result.status {
-            _ if has_points || tests.clone().any(|test| test.failed > 0) => None,
-            Status::DoesNotBuild => Some(Self::Unbuilt),
-            Status::OutOfTime => Some(Self::OutOfTime),
-            _ if tests.any(|test| test.verdict == reports::TestVerdict::Undetermined) => None,
-            _ => Some(Self::Untested),
-        }
-    }
-}
-
-/// Raises a doubt for each of the rows if most get nothing for the same reason.
-pub(super) fn check_plausibility(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
-    let digest_of =
-        |grade: &Grade| grade.counted.as_ref().map(|counted| counted.work.digest.clone());
-    let has_package = |at: &usize| grades[*at].has_package();
-    let (present, absent): (Vec<usize>, Vec<usize>) = (0..grades.len()).partition(has_package);
-    let result = |at: &usize| {
-        let student = &policy.students[grades[*at].student];
-        Some((*at, Loss::of(ledger.result(student, &digest_of(&grades[*at])?)?.1, policy)))
-    };
-    let graded: Vec<(usize, Option<Loss>)> = present.iter().filter_map(result).collect();
-    let too_late = present.iter().filter(|at| !grades[**at].adjustment.cost.is_accepted());
-    let mut losses = vec![(Loss::Late, too_late.copied().collect(), present.len())];
-    // While an upload has no student, no 0 for a missing one is exported.
-    let mut asked = grades.iter().flat_map(|grade| &grade.questions);
-    let is_read = grades.iter().all(|grade| grade.counted.is_some() || grade.needs.is_empty());
-    if is_read && !policy.accepts_missing && asked.all(|question| question.topic != Topic::Student)
-    {
-        losses.insert(0, (Loss::Absent, absent, grades.len()));
-    }
-    for loss in [Loss::OutOfTime, Loss::Unbuilt, Loss::Untested] {
-        let losers = graded.iter().filter(|(_, own)| *own == Some(loss)).map(|(at, _)| *at);
-        losses.push((loss, losers.collect(), graded.len()));
-    }
-    let due = policy.late.as_ref().map(|late| late.due.timestamp().to_string());
-    for (loss, mut losers, among) in losses {
-        losers.retain(|at| grades[*at].adjustment.by_hand.is_none());
-        if losers.len() < 2 || losers.len() * 2 <= among {
+/// Adds the doubts that concern the whole class to `grades`.
+pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
+    for Zeros { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
+        rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
+        if rows.len() < 2 || rows.len() * 2 <= total {
             continue;
         }
-        let text = loss.text(losers.len(), among);
-        let time = due.as_deref().filter(|_| matches!(loss, Loss::Absent | Loss::Late));
-        for at in losers {
-            let fact = format!("{} {}", grades[at].row, digest_of(&grades[at]).unwrap_or_default());
-            let doubt =
-                Doubt::new(Topic::Class, &[loss.key(), &fact, time.unwrap_or_default()], &text);
-            let doubt = doubt
-                .or_accept("yes, give 0 points to all of these students")
-                .shared_as(&[loss.key()], &text);
-            raise(ledger, &mut grades[at], doubt);
+        let due = policy.late.as_ref().map(|late| late.due.timestamp());
+        let common = CommonLoss { loss, affected: rows.len(), total, due };
+        for index in rows {
+            let grade = &mut grades[index];
+            let digest = grade.counted.as_ref().map_or("", |counted| &counted.work.digest);
+            let doubt = common.doubt(&grade.row, digest);
+            raise(ledger, grade, doubt);
         }
     }
     for doubt in &policy.doubts {
-        for at in &present {
-            raise(ledger, &mut grades[*at], doubt.clone());
+        for grade in grades.iter_mut().filter(|grade| grade.has_package()) {
+            raise(ledger, grade, doubt.clone());
         }
     }
 }
 
+fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<Zeros> {
+    let (with_package, absent): (Vec<usize>, Vec<usize>) =
+        (0..grades.len()).partition(|index| grades[*index].has_package());
+    let mut zeros = Vec::new();
+    if can_count_absences(policy, grades) {
+        zeros.push(Zeros { loss: Loss::Absent, rows: absent, total: grades.len() });
+    }
+    let mut too_late = with_package.clone();
+    too_late.retain(|index| !grades[*index].adjustment.cost.is_accepted());
+    zeros.push(Zeros { loss: Loss::Late, rows: too_late, total: with_package.len() });
+
+    let mut tested = Vec::new();
+    for index in with_package {
+        let grade = &grades[index];
+        let digest = grade.package().map_or("", |counted| &counted.work.digest);
+        if let Some((_, result)) = ledger.result(&policy.students[grade.student], digest) {
+            tested.push((index, loss_without_failed_test(result, policy)));
+        }
+    }
+    for loss in [Loss::OutOfTime, Loss::Unbuilt, Loss::Untested] {
+        let affected = tested.iter().filter(|(_, row_loss)| *row_loss == Some(loss));
+        let rows = affected.map(|(index, _)| *index).collect();
+        zeros.push(Zeros { loss, rows, total: tested.len() });
+    }
+    zeros
+}
+
+/// Returns whether the number of students without a submission is known and unconfirmed.
+///
+/// The number is unknown while an upload is unread or belongs to no student. An export gives no 0
+/// for a missing submission in that state.
+fn can_count_absences(policy: &Policy, grades: &[Grade]) -> bool {
+    let is_all_read = grades.iter().all(|grade| grade.counted.is_some() || grade.needs.is_empty());
+    let mut questions = grades.iter().flat_map(|grade| &grade.questions);
+    let has_unowned_upload = questions.any(|question| question.topic == Topic::Student);
+    is_all_read && !has_unowned_upload && !policy.accepts_missing
+}
+
+/// Returns the reason why `result` has no points although no test failed. Returns `None` if it has
+/// points, a failed test or a test without a verdict.
+fn loss_without_failed_test(result: &TestResult, policy: &Policy) -> Option<Loss> {
+    let mut tests = result.counts.iter().flat_map(|suite| &suite.tests);
+    let has_points = policy.scheme.score(&result.counts).points > 0.0;
+    if has_points || tests.clone().any(|test| test.failed > 0) {
+        return None;
+    }
+    match result.status {
+        Status::DoesNotBuild => Some(Loss::Unbuilt),
+        Status::OutOfTime => Some(Loss::OutOfTime),
+        _ if tests.any(|test| test.verdict == TestVerdict::Undetermined) => None,
+        _ => Some(Loss::Untested),
+    }
+}
+
+/// Adds `doubt` to `grade`. It becomes a question unless it is answered or the grade is manual.
 fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
-    if !ledger.rulings.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
+    if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
         grade.questions.push(doubt.question());
     }
     grade.doubts.push(doubt);
 }
 
-/// Makes one question of the open doubts that have the same `ForMany::key`. Returns the ids of
-/// the doubts for which each such question stands.
+/// A question that several rows may share.
+struct SharedQuestion {
+    question: Question,
+    /// The IDs of the doubts that the question stands for.
+    doubt_ids: BTreeSet<String>,
+    /// The indices of the grades that have one of these doubts.
+    rows: BTreeSet<usize>,
+}
+
+impl SharedQuestion {
+    fn new(first: &Question, wording: &ForMany) -> Self {
+        let question = Question {
+            text: wording.text.clone(),
+            answers: wording.answers.clone(),
+            files: Vec::new(),
+            ..first.clone()
+        };
+        Self { question, doubt_ids: BTreeSet::new(), rows: BTreeSet::new() }
+    }
+}
+
+/// Replaces the questions whose doubts have the same `ForMany::key` with one shared question.
+/// Returns the IDs of the doubts that each shared question stands for.
 pub(super) fn share_questions(grades: &mut [Grade]) -> BTreeMap<String, BTreeSet<String>> {
-    /// The places of a grade and of a question in it.
-    struct Place {
-        grade: usize,
-        question: usize,
-    }
-    let mut by_key = BTreeMap::<Vec<String>, (Question, Vec<Place>)>::new();
-    for (at, grade) in grades.iter().enumerate() {
-        for (place, question) in grade.questions.iter().enumerate() {
-            let doubt = grade.doubts.iter().find(|doubt| doubt.id == question.id);
-            let Some(for_many) = doubt.and_then(|doubt| doubt.for_many.as_ref()) else { continue };
-            let (shared, places) = by_key.entry(for_many.key.clone()).or_insert_with(|| {
-                let answers = for_many.answers.clone();
-                let text = for_many.text.clone();
-                (Question { text, answers, files: Vec::new(), ..question.clone() }, Vec::new())
-            });
-            shared.is_tentative &= question.is_tentative;
-            places.push(Place { grade: at, question: place });
-        }
-    }
-    let mut all = BTreeMap::new();
-    for (mut shared, places) in by_key.into_values() {
-        let id = |place: &Place| grades[place.grade].questions[place.question].id.clone();
-        let parts: BTreeSet<String> = places.iter().map(id).collect();
-        if parts.len() < 2 {
+    let mut doubts_by_question = BTreeMap::new();
+    for SharedQuestion { mut question, doubt_ids, rows } in group_questions(grades) {
+        if doubt_ids.len() < 2 {
             continue;
         }
-        let rows: BTreeSet<usize> = places.iter().map(|place| place.grade).collect();
-        shared.id = id_of_all(parts.iter().map(String::as_str));
-        shared.text = shared.text.replace("{}", &rows.len().to_string());
-        for place in places {
-            grades[place.grade].questions[place.question] = shared.clone();
+        question.id = id_of_all(doubt_ids.iter().map(String::as_str));
+        question.text = question.text.replace("{}", &rows.len().to_string());
+        for index in rows {
+            for own in grades[index].questions.iter_mut().filter(|own| doubt_ids.contains(&own.id))
+            {
+                own.clone_from(&question);
+            }
         }
-        all.insert(shared.id, parts);
+        doubts_by_question.insert(question.id, doubt_ids);
     }
     for grade in grades {
         let mut seen = BTreeSet::new();
         grade.questions.retain(|question| seen.insert(question.id.clone()));
     }
-    all
+    doubts_by_question
+}
+
+fn group_questions(grades: &[Grade]) -> Vec<SharedQuestion> {
+    let mut by_key = BTreeMap::<&[String], SharedQuestion>::new();
+    for (index, grade) in grades.iter().enumerate() {
+        for question in &grade.questions {
+            let doubt = grade.doubts.iter().find(|doubt| doubt.id == question.id);
+            let Some(wording) = doubt.and_then(|doubt| doubt.for_many.as_ref()) else { continue };
+            let shared = by_key
+                .entry(&wording.key)
+                .or_insert_with(|| SharedQuestion::new(question, wording));
+            shared.question.is_tentative &= question.is_tentative;
+            shared.doubt_ids.insert(question.id.clone());
+            shared.rows.insert(index);
+        }
+    }
+    by_key.into_values().collect()
 }

@@ -1,4 +1,4 @@
-//! Every hand-in of a row, and why it counts or not.
+//! Lists every hand-in of a row, with the reason why it is or is not graded.
 
 use std::collections::BTreeSet;
 
@@ -6,109 +6,188 @@ use class_late_work::time;
 use jiff::Timestamp;
 use reports::class::ListedHandIn;
 
+use super::candidate::Candidate;
 use super::outcome::rounded;
-use super::scenario::{Candidate, RowContext};
+use super::row::RowContext;
 use crate::grade::{Counted, Grade, Rule, other_report};
-use crate::hand_in::{Source, Work, WorkKind};
+use crate::hand_in::{Kind, Source, Work, WorkKind};
 use crate::history::{local, short};
 use crate::penalty::When;
 
-/// The hand-ins of `row`, which has this `grade`, the oldest first.
+/// Lists the hand-ins of `row`, oldest first. `grade` is the row's grade.
 pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
-    let counted = grade.counted.as_deref();
-    let accounts = row.student.accounts.iter();
-    let mut all: Vec<Candidate<'_>> =
-        accounts.flat_map(|name| row.hand_ins(name, |_| true)).collect();
-    let is_counted =
-        |one: &Candidate<'_>| counted.is_some_and(|counted| counted.hand_in == one.id());
-    // A working tree that is a commit's, and a withdrawn repair, are nothing of their own.
-    let has_commits = all.iter().any(|one| matches!(one.hand_in.source, Source::Commit { .. }));
-    let commits: Vec<&str> = all
-        .iter()
-        .filter(|one| one.hand_in.handed_in.commit.is_some())
-        .map(Candidate::digest)
-        .collect();
-    all.retain(|one| match one.hand_in.source {
-        _ if is_counted(one) => true,
-        Source::WorkingTree if has_commits => {
-            let is_asked = row.ledger.result(row.student, one.digest()).is_some();
-            is_asked && !commits.contains(&one.digest())
+    let explainer = Explainer { row, counted: grade.counted.as_deref() };
+    let hand_ins = explainer.hand_ins_to_list();
+    hand_ins.iter().map(|candidate| explainer.entry(candidate, hand_ins.len())).collect()
+}
+
+struct Explainer<'r, 'a> {
+    row: &'r RowContext<'a>,
+    counted: Option<&'r Counted>,
+}
+
+impl<'r, 'a> Explainer<'r, 'a> {
+    /// Returns the graded work if it comes from `candidate`.
+    fn counted_from(&self, candidate: &Candidate<'_>) -> Option<&'r Counted> {
+        self.counted.filter(|counted| candidate.has_id(&counted.hand_in))
+    }
+
+    /// Returns the distinct hand-ins of the row with their times, oldest first and repairs last.
+    fn hand_ins_to_list(&self) -> Vec<Candidate<'a>> {
+        let mut recorded = Vec::new();
+        for account in &self.row.student.accounts {
+            recorded.extend(self.row.recorded_hand_ins(account));
         }
-        Source::Repair { .. } => one.hand_in.is_present,
-        _ => true,
-    });
-    // A class of an earlier version may have a commit twice: as it was graded, and as it is read.
-    all.sort_by_key(|one| (!is_counted(one), !one.hand_in.is_present));
-    let mut seen = BTreeSet::new();
-    all.retain(|one| {
-        !matches!(one.hand_in.source, Source::Commit { .. })
-            || seen.insert((one.account, &one.hand_in.handed_in.commit, one.digest()))
-    });
-    for one in &mut all {
-        one.when = match (counted, one.hand_in.stated_time) {
-            (Some(counted), _) if is_counted(one) => counted.when,
-            (_, Some(time)) => When::At(time),
-            _ => one.when,
+        let mut listed = recorded.clone();
+        listed.retain(|candidate| self.is_worth_listing(candidate, &recorded));
+        // A class from an earlier release may contain a commit twice: as it was graded, and as it
+        // is read now. Keep the graded entry, or else the current one.
+        listed.sort_by_key(|candidate| {
+            (self.counted_from(candidate).is_none(), !candidate.hand_in.is_present)
+        });
+        let mut seen_commits = BTreeSet::new();
+        listed.retain(|candidate| {
+            candidate.kind() != Kind::Commit
+                || seen_commits.insert((candidate.account, candidate.commit(), candidate.digest()))
+        });
+        for candidate in &mut listed {
+            if let Some(counted) = self.counted_from(candidate) {
+                candidate.when = counted.when;
+            } else if let Some(time) = candidate.hand_in.stated_time {
+                candidate.when = When::At(time);
+            }
+        }
+        listed.sort_by_key(|candidate| (candidate.kind() == Kind::Repair, candidate.recency()));
+        listed
+    }
+
+    /// Returns `false` for a deleted repair, and for a working tree that was never tested or that
+    /// equals a commit.
+    fn is_worth_listing(&self, candidate: &Candidate<'_>, all: &[Candidate<'_>]) -> bool {
+        if self.counted_from(candidate).is_some() {
+            return true;
+        }
+        let digest = candidate.digest();
+        match candidate.kind() {
+            Kind::WorkingTree if all.iter().any(|other| other.kind() == Kind::Commit) => {
+                let is_committed =
+                    all.iter().any(|other| other.commit().is_some() && other.digest() == digest);
+                self.row.result(digest).is_some() && !is_committed
+            }
+            Kind::Repair => candidate.hand_in.is_present,
+            _ => true,
+        }
+    }
+
+    /// Creates the entry for `candidate` in a list of `count` hand-ins.
+    fn entry(&self, candidate: &Candidate<'_>, count: usize) -> ListedHandIn {
+        let Some(counted) = self.counted_from(candidate) else {
+            return self.describe(candidate, candidate.hand_in.work(), self.why_not(candidate));
         };
+        let reason = match count {
+            1 => "this is the student's only submission",
+            _ => why_counted(counted.rule),
+        };
+        let mut entry = self.describe(candidate, &counted.work, reason);
+        entry.counts = true;
+        entry.report = Some("report".to_owned());
+        entry
     }
-    all.sort_by_key(|one| (matches!(one.hand_in.source, Source::Repair { .. }), one.order()));
-    let listed = |one: &Candidate<'_>| match counted.filter(|_| is_counted(one)) {
-        Some(counted) => {
-            let why = if all.len() == 1 {
-                "this is the student's only submission"
-            } else {
-                why(counted.rule)
-            };
-            let mut listed = describe(row, one, &counted.work, why);
-            listed.counts = true;
-            listed.report = Some("report".to_owned());
-            listed
+
+    fn describe(&self, candidate: &Candidate<'_>, work: &Work, reason: &str) -> ListedHandIn {
+        let deadline = self.row.deadline();
+        let mut entry = ListedHandIn::new(&self.label(candidate), reason);
+        entry.time = self.describe_time(candidate);
+        entry.days_late = deadline.days_late(candidate.when);
+        if let Some(earned) = self.row.earned(&work.digest) {
+            entry.earned = Some(earned.points);
+            entry.points = Some(rounded(earned.points * (1.0 - deadline.cost(candidate.when).off)));
+            entry.report = Some(other_report(&work.digest));
         }
-        None => describe(row, one, one.hand_in.work(), why_not(row, one, counted)),
-    };
-    all.iter().map(listed).collect()
-}
-
-fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -> ListedHandIn {
-    let hand_in = one.hand_in;
-    let commit = hand_in.handed_in.commit.as_deref().map_or("", short);
-    let mut what = match &hand_in.source {
-        Source::Upload { name, .. } => format!("upload {name}"),
-        Source::Commit { branch: None, .. } => format!("commit {commit}"),
-        Source::Commit { branch: Some(name), .. } => format!("commit {commit} on {}", local(name)),
-        Source::WorkingTree => "the repository's working tree".to_owned(),
-        Source::Repair { name, .. } => format!("repair {name}"),
-    };
-    let history = row.ledger.history(one.account);
-    let is_in_clone = history.zip(hand_in.handed_in.commit.as_ref());
-    let is_in_clone = is_in_clone.is_some_and(|(history, id)| history.position(id).is_some());
-    if !hand_in.is_present && !is_in_clone {
-        what += " (missing from the latest download)";
+        entry
     }
-    let deadline = row.deadline();
-    let mut listed = ListedHandIn::new(&what, why);
-    let shown = |at: Timestamp| time::shown(&at.to_zoned(row.policy.zone.clone()));
-    let own_time = hand_in.handed_in.time.filter(|own| Some(*own) != one.time());
-    listed.time = match one.when {
-        When::At(at) => Some(match own_time {
-            Some(own) => format!("{}, but treated as submitted at {}", shown(own), shown(at)),
-            None => shown(at),
-        }),
-        When::MarkedLate => Some("marked as late by the course platform".to_owned()),
-        _ => None,
-    };
-    listed.days_late = deadline.days_late(one.when);
-    let result = row.ledger.result(row.student, &work.digest);
-    listed.earned =
-        result.map(|(_, result)| row.policy.scheme.score(&result.counts).rounded().points);
-    listed.points =
-        listed.earned.map(|earned| rounded(earned * (1.0 - deadline.cost(one.when).off)));
-    listed.report = result.map(|_| other_report(&work.digest));
-    listed
+
+    fn label(&self, candidate: &Candidate<'_>) -> String {
+        let commit = candidate.commit().map_or("", short);
+        let mut label = match &candidate.hand_in.source {
+            Source::Upload { name, .. } => format!("upload {name}"),
+            Source::Commit { branch: None, .. } => format!("commit {commit}"),
+            Source::Commit { branch: Some(name), .. } => {
+                format!("commit {commit} on {}", local(name))
+            }
+            Source::WorkingTree => "the repository's working tree".to_owned(),
+            Source::Repair { name, .. } => format!("repair {name}"),
+        };
+        let history = self.row.ledger.history(candidate.account);
+        let is_in_clone = history
+            .zip(candidate.commit())
+            .is_some_and(|(history, id)| history.position(id).is_some());
+        if !candidate.hand_in.is_present && !is_in_clone {
+            label += " (missing from the latest download)";
+        }
+        label
+    }
+
+    fn describe_time(&self, candidate: &Candidate<'_>) -> Option<String> {
+        match (candidate.when, candidate.hand_in.handed_in.time) {
+            (When::At(time), Some(own)) if own != time => Some(format!(
+                "{}, but treated as submitted at {}",
+                self.format_time(own),
+                self.format_time(time)
+            )),
+            (When::At(time), _) => Some(self.format_time(time)),
+            (When::MarkedLate, _) => Some("marked as late by the course platform".to_owned()),
+            _ => None,
+        }
+    }
+
+    fn format_time(&self, time: Timestamp) -> String {
+        time::shown(&time.to_zoned(self.row.policy.zone.clone()))
+    }
+
+    /// Returns a clause that explains why `candidate` is not graded.
+    fn why_not(&self, candidate: &Candidate<'_>) -> &'static str {
+        let graded = self.counted.and_then(|counted| self.row.ledger.hand_in(&counted.hand_in));
+        let Some((counted, graded)) = self.counted.zip(graded) else {
+            return "no submission of this student has been graded yet";
+        };
+        let work = candidate.hand_in.work();
+        let deadline = self.row.deadline();
+        let cost = deadline.cost(candidate.when);
+        let are_commits = candidate.kind() == Kind::Commit && graded.kind() == Kind::Commit;
+        // Of several commits with the same penalty, only the last one is tested.
+        let was_compared = counted.rule == Rule::Best
+            && (candidate.kind() != Kind::Commit || cost != deadline.cost(counted.when));
+        let is_earlier = counted.rule == Rule::Latest
+            || candidate.recency() < Candidate::new("", "", graded).recency();
+        if graded.kind() == Kind::Repair && graded.subject() == work.digest {
+            "the staff's repaired copy of this submission is graded instead"
+        } else if work.kind == WorkKind::Starter {
+            "this submission is the unchanged starter code"
+        } else if !work.is_package() {
+            "this submission contains no code that can be tested"
+        } else if work.digest == counted.work.digest {
+            "another submission with identical files is graded instead"
+        } else if !cost.is_accepted() {
+            "this submission is too late to get any points"
+        } else if candidate.kind() == Kind::Repair {
+            "this repaired copy is not based on the submission that is graded"
+        } else if graded.kind() == Kind::Repair {
+            "a copy that the course staff repaired is graded instead"
+        } else if candidate.kind() == Kind::WorkingTree {
+            "only committed work is graded"
+        } else if are_commits && candidate.hand_in.branch() != graded.branch() {
+            "a different branch is graded instead"
+        } else if is_earlier && !was_compared {
+            "a later submission is graded instead"
+        } else {
+            "this submission does not get more points than the graded submission"
+        }
+    }
 }
 
-/// Returns a clause that explains why a hand-in counts.
-fn why(rule: Rule) -> &'static str {
+/// Returns a clause that explains why a hand-in is graded.
+fn why_counted(rule: Rule) -> &'static str {
     match rule {
         Rule::Latest => "this is the latest submission that can get points",
         Rule::Best => "this submission gets the most points",
@@ -116,45 +195,5 @@ fn why(rule: Rule) -> &'static str {
         Rule::NoSolution => "none of the student's submissions contains a solution",
         Rule::Repair => "this is the copy that the course staff repaired",
         Rule::Pinned => "a different version of `grader` selected this submission",
-    }
-}
-
-/// Why `one` does not count, as a clause.
-fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>) -> &'static str {
-    let counting = counted.and_then(|counted| row.ledger.hand_in(&counted.hand_in));
-    let Some((counted, counting)) = counted.zip(counting) else {
-        return "no submission of this student has been graded yet";
-    };
-    let work = one.hand_in.work();
-    let is_last_of_its_day = !matches!(one.hand_in.source, Source::Commit { .. })
-        || row.deadline().cost(one.when) != row.deadline().cost(counted.when);
-    let is_outdone = counted.rule == Rule::Best && is_last_of_its_day;
-    let is_earlier =
-        counted.rule == Rule::Latest || one.order() < Candidate::new("", "", counting).order();
-    match (&one.hand_in.source, &counting.source) {
-        (_, Source::Repair { original, .. }) if *original == work.digest => {
-            "the staff's repaired copy of this submission is graded instead"
-        }
-        _ if work.kind == WorkKind::Starter => "this submission is the unchanged starter code",
-        _ if work.why_missing().is_some() => "this submission contains no code that can be tested",
-        _ if work.digest == counted.work.digest => {
-            "another submission with identical files is graded instead"
-        }
-        _ if !row.deadline().cost(one.when).is_accepted() => {
-            "this submission is too late to get any points"
-        }
-        (Source::Repair { .. }, _) => {
-            "this repaired copy is not based on the submission that is graded"
-        }
-        (_, Source::Repair { .. }) => "a copy that the course staff repaired is graded instead",
-        (Source::WorkingTree, _) => "only committed work is graded",
-        (Source::Commit { branch, .. }, Source::Commit { branch: other, .. })
-            if branch != other =>
-        {
-            "a different branch is graded instead"
-        }
-        _ if is_outdone => "this submission does not get more points than the graded submission",
-        _ if is_earlier => "a later submission is graded instead",
-        _ => "this submission does not get more points than the graded submission",
     }
 }

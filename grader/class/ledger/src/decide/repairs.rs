@@ -1,131 +1,106 @@
-//! A repair counts in place of the work that it repairs, and has the time of that work.
+//! Replaces the selected work with the instructor's repair. A repair has the submission time of the
+//! work that it is based on.
 
 use protocol::harmless;
-use reports::class::Topic;
 use reports::remarks;
 
-use super::scenario::{Candidate, Scenario};
+use super::candidate::Candidate;
+use super::scenario::{OrNeeds, Scenario};
 use super::selection::Selected;
 use super::times::Stated;
-use crate::doubt::{Doubt, Role};
-use crate::grade::{Need, Rule};
-use crate::hand_in::Source;
-
-/// The answer by which a repair counts although the student has handed in again.
-const REPAIR: &str = "repair";
+use crate::grade::Rule;
+use crate::hand_in::{Kind, Source};
+use crate::penalty::When;
+use crate::questions::work::{RepairFacts, RepairOrCurrent};
 
 impl<'a> Scenario<'_, 'a> {
-    /// Puts a repair in the `accounts` of the team in place of the `selected` work, if it counts.
+    /// Replaces `selected` with a repair from one of the team's `accounts`, if a repair applies.
     pub(super) fn apply_repair(
         &mut self,
         selected: &mut Selected<'a>,
         accounts: &[String],
-    ) -> Result<(), Vec<Need>> {
-        let row = self.row;
-        let is_repair = |source: &Source| matches!(source, Source::Repair { .. });
-        let repairs = accounts.iter().flat_map(|account| row.hand_ins(account, is_repair));
-        let repairs: Vec<Candidate<'a>> = repairs.filter(|one| one.hand_in.is_present).collect();
-        let is_current = |repair: &Candidate<'_>| is_repair_of(repair, selected);
-        let Some(repair) = repairs.iter().find(|one| is_current(one)).or(repairs.first()) else {
-            return Ok(());
-        };
+    ) -> OrNeeds<()> {
+        let Some(mut repair) = self.find_repair(selected, accounts) else { return Ok(()) };
         let Source::Repair { name, original, settles } = &repair.hand_in.source else {
             return Ok(());
         };
-        let is_current = is_current(repair);
-        let today = &selected.read.work.digest;
-        if !is_current && self.choose(self.which_counts(repair, name, original, today)).is_none() {
+        let is_current = is_repair_of(&repair, selected);
+        let mut facts = RepairFacts {
+            name,
+            folder: &repair.hand_in.work().path,
+            original,
+            current: &selected.read.work.digest,
+        };
+        if !is_current && self.choose_repair_or_current(&repair, &facts) == RepairOrCurrent::Current
+        {
             return Ok(());
         }
-        let read = self.read(repair)?;
-        if let Some(why) = read.work.why_missing() {
-            let folder = &read.work.path;
-            let text = format!(
-                "Your repaired copy of the submission contains nothing to grade ({why}). Should \
-                 the student's upload be graded instead? If not, fix the files in `{folder}`. To \
-                 withdraw the repair, delete that folder."
-            );
-            let doubt =
-                Doubt::new(Topic::Upload, &[&row.id, today, REPAIR, &read.work.digest], &text);
-            let doubt = Doubt { files: vec![folder.clone()], ..doubt.or_else(Role::IfBetter) };
-            self.doubt_completeness(
-                doubt.or_accept("yes, grade the student's upload without the repair"),
-                selected.candidate.when,
-            );
+        let read = self.read(&repair)?;
+        if let Some(reason) = read.work.why_missing() {
+            facts.folder = &read.work.path;
+            let doubt = facts.is_empty(&self.row.id, &read.work.digest, reason);
+            self.doubt_completeness(doubt, selected.candidate.when);
             return Ok(());
         }
-        for raised in self.raised.iter_mut().filter(|one| settles.contains(&one.doubt.id)) {
-            raised.is_open &= !is_current;
+        if is_current {
+            for raised in self.raised.iter_mut().filter(|raised| settles.contains(&raised.doubt.id))
+            {
+                raised.is_open = false;
+            }
         }
-        let mut candidate = Candidate { when: selected.candidate.when, ..repair.clone() };
-        if !is_current && !selected.candidate.is_excepted {
-            candidate.when = self.time_of_original(repair, original);
-        }
-        let changed: Vec<&str> =
-            repair.hand_in.handed_in.repaired.iter().map(|file| &**file).collect();
-        let changed = harmless::line(&remarks::listed(&changed).unwrap_or_default());
-        let which =
-            if is_current || original.is_empty() { "" } else { "an earlier upload is graded; " };
-        *selected = Selected::new(candidate, read, Rule::Repair);
-        selected.notes.push(format!("{which}the course staff repaired these files: {changed}"));
+        repair.when = if is_current || selected.candidate.is_excepted {
+            selected.candidate.when
+        } else {
+            self.time_of_original(&repair, original)
+        };
+        *selected = Selected::new(repair, read, Rule::Repair);
+        selected.notes.push(note_on_repair(&repair, !is_current && !original.is_empty()));
         Ok(())
     }
 
-    /// The doubt whether `repair`, of the work `original`, counts in place of the work `today`.
-    fn which_counts(
-        &self,
-        repair: &Candidate<'a>,
-        name: &str,
-        original: &str,
-        today: &str,
-    ) -> Doubt {
-        let text = if original.is_empty() {
-            "The unpacked copy of the submission was edited, which counts as a repair. The student \
-             may have submitted new work since that edit. Which version should be graded?"
-        } else {
-            "You repaired a copy of the submission, but the student has submitted different work \
-             since then. Which version should be graded?"
-        };
-        let scheme = &self.row.policy.scheme;
-        let result = self.row.ledger.result(self.row.student, repair.digest());
-        let earned = result.filter(|(_, result)| !result.counts.is_empty()).map(|(_, result)| {
-            let score = scheme.score(&result.counts).rounded();
-            format!(
-                " (the repaired copy earned {} of {} points in the tests)",
-                score.points, score.of
-            )
-        });
-        let states_points = earned.is_some();
-        let meaning = format!(
-            "grade the repaired copy, with its original submission time{}",
-            earned.unwrap_or_default()
-        );
-        let mut doubt = Doubt::new(Topic::Upload, &[REPAIR, name, original, today], text)
-            .or(REPAIR, &meaning, Role::IfDifferent)
-            .or_accept("grade the student's current submission");
-        doubt.choices[0].states_points = states_points;
-        Doubt { files: vec![repair.hand_in.work().path.clone()], ..doubt }
+    /// Returns the repair of `selected`, or else any other repair in `accounts`.
+    fn find_repair(&self, selected: &Selected<'a>, accounts: &[String]) -> Option<Candidate<'a>> {
+        let mut repairs = Vec::new();
+        for account in accounts {
+            repairs.extend(self.hand_ins(account, Kind::Repair));
+        }
+        repairs.retain(|repair| repair.hand_in.is_present);
+        repairs.iter().find(|repair| is_repair_of(repair, selected)).or(repairs.first()).copied()
     }
 
-    /// The time of the work with the digest `original`, which `repair` repairs.
-    fn time_of_original(&mut self, repair: &Candidate<'a>, original: &str) -> crate::penalty::When {
-        let is_original = |one: &Candidate<'_>| one.digest() == original;
-        let mut known = self.row.hand_ins(repair.account, |_| true);
-        let mut upload = known.find(is_original).unwrap_or_else(|| {
-            let stated = repair.hand_in.stated_time.map(crate::penalty::When::At);
-            Candidate { when: stated.unwrap_or(repair.when), ..repair.clone() }
-        });
+    fn choose_repair_or_current(
+        &mut self,
+        repair: &Candidate<'a>,
+        facts: &RepairFacts<'_>,
+    ) -> RepairOrCurrent {
+        let has_run = self.row.result(repair.digest()).is_some_and(|run| !run.counts.is_empty());
+        let score = self.row.earned(repair.digest()).filter(|_| has_run);
+        self.choose(facts.is_outdated(score))
+    }
+
+    /// Returns the submission time of the work with the digest `original`. If the ledger does not
+    /// contain that work, uses the time that was stored with the `repair`.
+    fn time_of_original(&mut self, repair: &Candidate<'a>, original: &str) -> When {
+        let hand_ins = self.all_hand_ins(repair.account);
+        let known = hand_ins.into_iter().find(|candidate| candidate.digest() == original);
+        let stored_time = repair.hand_in.stated_time.map_or(repair.when, When::At);
+        let mut upload = known.unwrap_or(Candidate { when: stored_time, ..*repair });
         self.settle_time(&mut upload, Stated::default());
         upload.when
     }
 }
 
+/// Returns whether `repair` is an edited copy of the `selected` work.
 fn is_repair_of(repair: &Candidate<'_>, selected: &Selected<'_>) -> bool {
-    let commit = &repair.hand_in.handed_in.commit;
-    let is_same_commit = commit.is_some()
-        && *commit == selected.candidate.hand_in.handed_in.commit
+    let is_same_commit = repair.commit().is_some()
+        && repair.commit() == selected.candidate.commit()
         && selected.read.reading.assumptions.is_empty();
-    let digest = &selected.read.work.digest;
-    is_same_commit
-        || matches!(&repair.hand_in.source, Source::Repair { original, .. } if original == digest)
+    is_same_commit || repair.hand_in.subject() == selected.read.work.digest
+}
+
+fn note_on_repair(repair: &Candidate<'_>, is_of_earlier_upload: bool) -> String {
+    let files: Vec<&str> = repair.hand_in.handed_in.repaired.iter().map(String::as_str).collect();
+    let files = harmless::line(&remarks::listed(&files).unwrap_or_default());
+    let prefix = if is_of_earlier_upload { "an earlier upload is graded; " } else { "" };
+    format!("{prefix}the course staff repaired these files: {files}")
 }

@@ -1,31 +1,33 @@
-//! The hand-in that counts among those that may.
+//! Selects one of a row's hand-ins, either the latest or the best.
 //!
-//! - Files that were seen twice have the earlier time.
-//! - Work that is too late for any points counts only if no other work does.
-//! - The starter, or an upload without a package, counts only if there is nothing else.
+//! - If the same files were submitted twice, the earlier time applies.
+//! - Work that is too late for any points is selected only if there is no other solution.
+//! - The starter, or an upload without a package, is selected only if there is nothing else.
 
 use std::cmp::Reverse;
 
-use reports::class::Topic;
+use jiff::Timestamp;
 use reports::units::plural;
 
-use super::scenario::{Candidate, Read, Scenario};
-use crate::doubt::{Doubt, Role};
-use crate::grade::{Need, Rule};
-use crate::hand_in::{Source, WorkKind};
+use super::candidate::Candidate;
+use super::reading::Read;
+use super::scenario::{OrNeeds, Scenario};
+use crate::grade::Rule;
+use crate::hand_in::WorkKind;
 use crate::history::short;
 use crate::penalty::When;
 use crate::policy::Counts;
+use crate::questions::work::{self, TiedUpload};
 
-/// The hand-in that counts.
+/// The hand-in that was selected for the grade.
 #[derive(Clone, Debug)]
 pub(super) struct Selected<'a> {
     pub(super) candidate: Candidate<'a>,
     pub(super) read: Read<'a>,
     pub(super) rule: Rule,
-    /// Sentences on the choice.
+    /// Notes about the selection, for the student's report.
     pub(super) notes: Vec<String>,
-    /// The work that has to be run before it is certain that this counts.
+    /// Untested work that could get more points. The selection is not final while there is a rival.
     pub(super) rival: Option<(Candidate<'a>, Read<'a>)>,
 }
 
@@ -36,170 +38,210 @@ impl<'a> Selected<'a> {
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Gives each of `candidates` the earliest time at which any of `sightings` had its files.
+    /// Gives each of `candidates` the earliest time at which one of `sightings` had the same files.
     pub(super) fn take_earliest_times(
         &self,
         candidates: &mut [Candidate<'a>],
         sightings: &[Candidate<'a>],
     ) {
-        for candidate in candidates.iter_mut().filter(|one| one.when != When::Never) {
-            let digest = candidate.digest();
-            let twins = sightings.iter().filter(|one| one.digest() == digest);
-            for twin in twins.filter(|twin| twin.when != When::Unknown) {
-                if self.cost(twin.when) < self.cost(candidate.when) {
-                    candidate.when = twin.when;
+        for candidate in candidates.iter_mut().filter(|candidate| candidate.when != When::Never) {
+            for sighting in sightings {
+                if sighting.digest() == candidate.digest()
+                    && sighting.when != When::Unknown
+                    && self.cost(sighting.when) < self.cost(candidate.when)
+                {
+                    candidate.when = sighting.when;
                 }
             }
         }
     }
 
-    /// Sorts the `candidates` of a team so that the latest comes first.
+    /// Sorts the `candidates` of a team so that the latest comes first. Raises a doubt if it is
+    /// unknown which member uploaded last.
     pub(super) fn sort_latest_first(&mut self, candidates: &mut [Candidate<'a>]) {
-        candidates.sort_by_key(|one| Reverse(one.order()));
-        if candidates.iter().all(|one| one.account == candidates[0].account) {
+        candidates.sort_by_key(|candidate| Reverse(candidate.recency()));
+        if candidates.iter().all(|candidate| candidate.account == candidates[0].account) {
             return;
         }
-        let serial = |one: &Candidate<'_>| match one.hand_in.source {
-            Source::Upload { serial, .. } => serial,
-            _ => 0,
-        };
-        let time = |one: &Candidate<'_>| one.hand_in.handed_in.time.or(one.time());
-        candidates.sort_by_key(|one| Reverse((serial(one), time(one), one.hand_in.last_seen)));
-        let may_count = |at: &usize| {
-            let one = &candidates[*at];
-            one.hand_in.work().is_solution() && self.cost(one.when).is_accepted()
-        };
-        let mut places = (0..candidates.len()).filter(may_count);
-        let Some(first) = places.next() else { return };
-        let top = &candidates[first];
-        let is_tied = |at: &usize| {
-            let other = &candidates[*at];
-            other.account != top.account
-                && other.hand_in.is_present
-                && serial(other) == serial(top)
-                && time(other).zip(time(top)).is_none_or(|(one, other)| one == other)
-        };
-        let mut tied: Vec<usize> = [first].into_iter().chain(places.filter(is_tied)).collect();
-        if tied.len() == 1 {
-            return;
+        candidates.sort_by_key(|candidate| {
+            let hand_in = candidate.hand_in;
+            Reverse((hand_in.serial(), upload_time(candidate), hand_in.last_seen))
+        });
+        let mut tied = self.tied_for_latest(candidates);
+        let [first, _, ..] = tied[..] else { return };
+        // Sort by account, so that all partners get the same question.
+        tied.sort_by_key(|index| candidates[*index].account);
+        let mut uploads = Vec::new();
+        for &index in &tied {
+            let candidate = candidates[index];
+            uploads.push(TiedUpload { account: candidate.account, digest: candidate.digest() });
         }
-        // Partners must get the same question, whoever's account comes first.
-        tied.sort_by_key(|at| candidates[*at].account);
-        let facts: Vec<&str> = tied
-            .iter()
-            .flat_map(|at| [candidates[*at].account, candidates[*at].digest()])
-            .collect();
-        let text = "Several members of the team uploaded work, and `grader` cannot tell which \
-                    upload is the latest. Which upload should be graded?";
-        let mut doubt = Doubt::new(Topic::Upload, &facts, text);
-        for at in &tied {
-            let role = if *at == tied[0] { Role::Provisional } else { Role::IfDifferent };
-            let account = candidates[*at].account;
-            doubt = doubt.or(account, &format!("grade the upload from `{account}`"), role);
+        let account = self.choose(work::latest_of_team(&uploads));
+        if let Some(latest) = tied.into_iter().find(|index| candidates[*index].account == account) {
+            candidates[first..=latest].rotate_right(1);
         }
-        let chosen =
-            self.choose(doubt.or_accept("keep grading the first upload listed above")).unwrap_or(0);
-        candidates[first..=tied[chosen]].rotate_right(1);
     }
 
-    /// The one of `candidates`, which are sorted with the latest first, that `counts`.
+    /// Returns the index of the first of the sorted `candidates` that can get points, followed by
+    /// the indices of the partners' uploads that could be just as recent.
+    fn tied_for_latest(&self, candidates: &[Candidate<'a>]) -> Vec<usize> {
+        let mut tied: Vec<usize> = Vec::new();
+        for (index, candidate) in candidates.iter().enumerate() {
+            if candidate.is_solution()
+                && self.cost(candidate.when).is_accepted()
+                && tied.first().is_none_or(|first| is_tied(candidate, &candidates[*first]))
+            {
+                tied.push(index);
+            }
+        }
+        tied
+    }
+
+    /// Selects one of `candidates`, which must be sorted with the latest first.
     pub(super) fn select(
         &mut self,
         mut candidates: Vec<Candidate<'a>>,
         counts: Counts,
-    ) -> Result<Option<Selected<'a>>, Vec<Need>> {
+    ) -> OrNeeds<Option<Selected<'a>>> {
         if counts == Counts::Best {
-            let cost = |one: &Candidate<'_>| self.cost(one.when);
-            candidates.sort_by(|a, b| cost(a).partial_cmp(&cost(b)).expect("costs are numbers"));
+            candidates.sort_by(|a, b| self.cost(a.when).compare(self.cost(b.when)));
         }
-        let is_accepted = |one: &Candidate<'_>| self.cost(one.when).is_accepted();
-        let (accepted, too_late): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_accepted);
-
-        let rule = match counts {
-            Counts::Latest => Rule::Latest,
-            Counts::Best => Rule::Best,
+        let (accepted, too_late): (Vec<_>, Vec<_>) =
+            candidates.into_iter().partition(|candidate| self.cost(candidate.when).is_accepted());
+        let mut without_solution = Vec::new();
+        let solution = match counts {
+            Counts::Latest => self.first_solution(accepted, Rule::Latest, &mut without_solution)?,
+            Counts::Best => self.best_solution(accepted, &mut without_solution)?,
         };
-        let mut others = Vec::new();
+        if solution.is_some() {
+            return Ok(solution);
+        }
+        let solution = self.first_solution(too_late, Rule::OnlyLateWork, &mut without_solution)?;
+        if solution.is_some() {
+            return Ok(solution);
+        }
+        let starter =
+            without_solution.iter().position(|other| other.read.work.kind == WorkKind::Starter);
+        Ok(without_solution.into_iter().nth(starter.unwrap_or(0)))
+    }
+
+    /// Returns the first of `candidates` that contains a solution. Adds the candidates before it to
+    /// `without_solution`.
+    fn first_solution(
+        &mut self,
+        candidates: Vec<Candidate<'a>>,
+        rule: Rule,
+        without_solution: &mut Vec<Selected<'a>>,
+    ) -> OrNeeds<Option<Selected<'a>>> {
+        for candidate in candidates {
+            let read = self.read(&candidate)?;
+            if read.work.is_solution() {
+                return Ok(Some(Selected::new(candidate, read, rule)));
+            }
+            without_solution.push(Selected::new(candidate, read, Rule::NoSolution));
+        }
+        Ok(None)
+    }
+
+    /// Returns the solution with the most points after the late penalty. `candidates` must be
+    /// sorted with the lowest penalty first, so that later work is tested only if it could win.
+    fn best_solution(
+        &mut self,
+        candidates: Vec<Candidate<'a>>,
+        without_solution: &mut Vec<Selected<'a>>,
+    ) -> OrNeeds<Option<Selected<'a>>> {
         let mut best: Option<Selected<'a>> = None;
-        for candidate in accepted {
-            if let Some(best) = &best
-                && self.worth_at_most(&candidate) <= self.worth(best).unwrap_or(f64::INFINITY)
-            {
+        for candidate in candidates {
+            if best.as_ref().is_some_and(|best| !self.could_beat(&candidate, best)) {
                 break;
             }
             let read = self.read(&candidate)?;
-            let next = Selected::new(candidate, read, rule);
-            match (&mut best, self.worth(&next)) {
-                _ if !read.work.is_solution() => others.push(next),
-                (None, _) if counts == Counts::Latest => return Ok(Some(next)),
-                (None, _) => best = Some(next),
-                (Some(best), None) => {
-                    best.rival = Some((next.candidate, read));
-                    break;
-                }
-                (Some(best), worth) if worth > self.worth(best) => *best = next,
-                (Some(best), _) if read.work.digest == best.read.work.digest => {}
-                (Some(best), _) => best.notes.extend(self.note_on_loser(&next.candidate)),
+            if !read.work.is_solution() {
+                without_solution.push(Selected::new(candidate, read, Rule::NoSolution));
+                continue;
+            }
+            let next = Selected::new(candidate, read, Rule::Best);
+            let Some(leader) = &mut best else {
+                best = Some(next);
+                continue;
+            };
+            let Some(points) = self.points_after_penalty(&next) else {
+                leader.rival = Some((candidate, read));
+                break;
+            };
+            if Some(points) > self.points_after_penalty(leader) {
+                *leader = next;
+            } else if read.work.digest != leader.read.work.digest {
+                leader.notes.extend(self.note_on_worse_commit(&candidate));
             }
         }
-        if best.is_some() {
-            return Ok(best);
-        }
-        for candidate in too_late {
-            let read = self.read(&candidate)?;
-            if read.work.is_solution() {
-                return Ok(Some(Selected::new(candidate, read, Rule::OnlyLateWork)));
-            }
-            others.push(Selected::new(candidate, read, Rule::NoSolution));
-        }
-        let starter = others.iter().position(|one| one.read.work.kind == WorkKind::Starter);
-        Ok(others.into_iter().nth(starter.unwrap_or(0)))
+        Ok(best)
     }
 
-    /// The points of `selected` after the penalty, if it has a result.
-    fn worth(&self, selected: &Selected<'a>) -> Option<f64> {
-        let (_, result) = self.row.ledger.result(self.row.student, &selected.read.work.digest)?;
-        let earned = self.row.policy.scheme.score(&result.counts).rounded().points;
+    /// Returns whether `candidate` would get more points than `best` if it passed every test.
+    /// Returns `false` while `best` is untested.
+    fn could_beat(&self, candidate: &Candidate<'a>, best: &Selected<'a>) -> bool {
+        let max_points = self.row.policy.full_score * (1.0 - self.cost(candidate.when).off);
+        self.points_after_penalty(best).is_some_and(|points| max_points > points)
+    }
+
+    /// Returns `None` if `selected` has not been tested.
+    fn points_after_penalty(&self, selected: &Selected<'a>) -> Option<f64> {
+        let earned = self.row.earned(&selected.read.work.digest)?.points;
         Some(earned * (1.0 - self.cost(selected.candidate.when).off))
     }
 
-    fn worth_at_most(&self, candidate: &Candidate<'a>) -> f64 {
-        self.row.policy.full_score * (1.0 - self.cost(candidate.when).off)
+    fn note_on_worse_commit(&self, candidate: &Candidate<'a>) -> Option<String> {
+        let commit = short(candidate.commit()?);
+        let adjective = if self.cost(candidate.when).is_late { "late" } else { "other" };
+        Some(format!("the {adjective} commit {commit} would not get more points"))
     }
 
-    fn note_on_loser(&self, loser: &Candidate<'a>) -> Option<String> {
-        let commit = short(loser.hand_in.handed_in.commit.as_ref()?);
-        let late = if self.cost(loser.when).is_late { "late" } else { "other" };
-        Some(format!("the {late} commit {commit} would not get more points"))
-    }
-
-    /// The sentence that says which of several `uploads` is `selected`, the latest being first.
+    /// Returns a note that explains which of several `uploads` was `selected`. `uploads` must be
+    /// sorted with the latest first.
     pub(super) fn note_on_attempts(
         &self,
         uploads: &[Candidate<'a>],
         selected: &Candidate<'a>,
         counts: Counts,
     ) -> Option<String> {
-        let is_latest = uploads.first()?.digest() == selected.digest();
-        let is_shown = |one: &&Candidate<'_>| one.hand_in.is_present || !is_latest;
+        let latest = uploads.first()?;
+        let is_latest = latest.digest() == selected.digest();
+        let mut mentioned = uploads.to_vec();
+        mentioned.retain(|upload| upload.hand_in.is_present || !is_latest);
         // A platform may list a team's upload once for each member.
-        let mut shown: Vec<_> = uploads.iter().filter(is_shown).collect();
-        shown.dedup_by(|a, b| a.account != b.account && a.digest() == b.digest());
-        let count = shown.len() as u64;
-        let which = match counts {
-            _ if count < 2 => return None,
+        mentioned.dedup_by(|a, b| a.account != b.account && a.digest() == b.digest());
+        let count = mentioned.len() as u64;
+        if count < 2 {
+            return None;
+        }
+        let graded = match counts {
             Counts::Best => "best",
             Counts::Latest if is_latest => "latest",
-            Counts::Latest if self.cost(uploads[0].when).is_accepted() => {
+            Counts::Latest if self.cost(latest.when).is_accepted() => {
                 "latest upload that contains a solution"
             }
             Counts::Latest => "latest upload that is early enough to get points",
         };
-        let is_team = uploads.iter().any(|one| one.account != selected.account);
-        let all = plural(count, if is_team { "upload" } else { "attempt" });
-        Some(format!(
-            "{all}{} were found, and the {which} is graded",
-            if is_team { " from the team" } else { "" }
-        ))
+        let found = if uploads.iter().any(|upload| upload.account != selected.account) {
+            format!("{} from the team", plural(count, "upload"))
+        } else {
+            plural(count, "attempt")
+        };
+        Some(format!("{found} were found, and the {graded} is graded"))
     }
+}
+
+/// Returns the platform's time for `candidate`, or else the time from a table.
+fn upload_time(candidate: &Candidate<'_>) -> Option<Timestamp> {
+    candidate.hand_in.handed_in.time.or(candidate.time())
+}
+
+/// Returns whether `other` is a partner's current upload that may be as recent as `latest`.
+fn is_tied(other: &Candidate<'_>, latest: &Candidate<'_>) -> bool {
+    let times = upload_time(other).zip(upload_time(latest));
+    other.account != latest.account
+        && other.hand_in.is_present
+        && other.hand_in.serial() == latest.hand_in.serial()
+        && times.is_none_or(|(other_time, latest_time)| other_time == latest_time)
 }

@@ -1,286 +1,368 @@
-//! Finds the doubts of a row whose values give different grades.
+//! Grades a row with each choice of each doubt, and turns the doubts that matter into questions.
 //!
-//! Other work is run only if it could change the grade. So a row with all the points that its time
-//! allows needs no further run. Work that could change the grade and is not run holds the row.
+//! Another version of the work is tested only if it could change the grade. For example, a row
+//! with full marks needs no more test runs. If a version could change the grade but cannot be
+//! tested, the instructor is asked.
 
 use std::collections::BTreeSet;
 
-use reports::class::{GraceDays, Question, Status, Topic};
+use reports::class::{Answer, GraceDays, Question, Status, Topic};
 use reports::units::plural;
 
-use super::outcome::{Outcome, at_most, evaluate};
-use super::scenario::{RowContext, Supposition};
+use super::outcome::{Outcome, evaluate, max_points};
+use super::row::RowContext;
+use super::scenario::Supposition;
 use crate::doubt::{Choice, Doubt, Role};
 use crate::grade::{Grade, Need, other_report};
-use crate::penalty::Timing;
+use crate::penalty::{Adjustment, Timing};
 
-/// Works that are run for one row, besides those that may count without a ruling.
+/// Maximum number of versions per row that are tested only to decide whether to ask a question.
 const MAX_OTHER_RUNS: usize = 10;
 
-/// Scenarios with several supposed values that are tried for one row.
+/// Maximum number of scenarios per row that combine the alternatives of several doubts.
 const MAX_COMBINATIONS: usize = 100;
 
-/// The grade of `row`, with its questions.
+/// Computes the grade of `row`, with its questions.
 pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     let base = evaluate(row, &[]);
     let mut weighing = Weighing::new(row, &base, &[]);
-    let open = || base.raised.iter().filter(|raised| raised.is_open).map(|raised| &raised.doubt);
-    let mut questions: Vec<Question> =
-        open().filter_map(|doubt| weighing.ask(doubt, false)).collect();
-    // Two doubts may matter only together.
-    if questions.is_empty() && base.points.is_some() {
-        questions.extend(open().find_map(|doubt| weighing.ask(doubt, true)));
-    }
-    let asked: Vec<&Doubt> =
-        open().filter(|doubt| questions.iter().any(|one| one.id == doubt.id)).collect();
-    let shared = open().filter(|doubt| doubt.for_many.is_some() && !asked.contains(doubt));
-    questions.extend(shared.filter(|doubt| will_matter(row, doubt, &asked)).map(Doubt::question));
-    let is_settled = questions.is_empty() && base.needs.is_empty();
-    let has_points_by_hand = base.adjustment.by_hand.is_some();
-    let of_roster = row.student.questions.iter();
-    let of_roster = of_roster.filter(|asked| asked.topic == Topic::Student || !has_points_by_hand);
-    questions.splice(0..0, of_roster.cloned());
+    let own_questions = weighing.questions();
     let other_needs = weighing.needs;
-    let package = base.counted.as_ref().filter(|_| base.has_package());
-    let platform = package.and_then(|counted| counted.handed_in.platform);
-    let platform = platform.map(|platform| platform.to_string()).unwrap_or_default();
-    let timing = package.map(|counted| Timing {
-        deadline: base.deadline,
-        when: counted.when,
-        platform: &platform,
-        saves_grace_days: base.deadline.cost(counted.when).grace_days
-            > base.adjustment.cost.grace_days,
-    });
-    let used = if has_points_by_hand { 0 } else { base.adjustment.cost.grace_days };
+
+    let is_manual = base.adjustment.by_hand.is_some();
+    let is_final = own_questions.is_empty() && base.needs.is_empty();
+    let mut questions = row.student.questions.clone();
+    questions.retain(|question| question.topic == Topic::Student || !is_manual);
+    questions.extend(own_questions);
+
+    let used = if is_manual { 0 } else { base.grace_days() };
+    let grace =
+        row.policy.grace_days.map(|_| GraceDays::new(used, base.deadline.grace_left - used));
+    let adjustment = explained_adjustment(row, &base);
     let mut basis = base.basis;
-    basis.grace_spent.take_if(|_| !is_settled);
+    if !is_final {
+        basis.grace_spent = None;
+    }
     Grade {
         row: row.id.clone(),
         student: 0,
         points: base.points.filter(|_| base.needs.is_empty()),
-        grace: row.policy.grace_days.map(|_| GraceDays::new(used, base.deadline.grace_left - used)),
+        grace,
         counted: base.counted.map(Box::new),
-        adjustment: base.adjustment.explained(timing.as_ref(), row.exception),
-        needs: base.needs.into_iter().chain(other_needs).collect(),
+        adjustment,
+        needs: [base.needs, other_needs].concat(),
         questions,
         doubts: base.raised.into_iter().map(|raised| raised.doubt).collect(),
         basis,
     }
 }
 
-/// Whether `doubt` matters after another answer to one of those that are `asked`. A row is then
-/// named in the question that it shares with others, and needs no second one later.
-fn will_matter(row: &RowContext<'_>, doubt: &Doubt, asked: &[&Doubt]) -> bool {
-    let matters_with = |given: Supposition| {
-        let given = [given];
-        let outcome = evaluate(row, &given);
-        let question =
-            outcome.points.and_then(|_| Weighing::new(row, &outcome, &given).ask(doubt, false));
-        question.is_some_and(|question| !question.is_tentative)
+fn explained_adjustment(row: &RowContext<'_>, outcome: &Outcome<'_>) -> Adjustment {
+    let adjustment = outcome.adjustment.clone();
+    let Some(counted) = outcome.package() else { return adjustment.explained(None, row.exception) };
+    let platform = counted.handed_in.platform.map(|name| name.to_string()).unwrap_or_default();
+    let timing = Timing {
+        deadline: outcome.deadline,
+        when: counted.when,
+        platform: &platform,
+        saves_grace_days: outcome.deadline.cost(counted.when).grace_days > outcome.grace_days(),
     };
-    asked.iter().any(|other| {
-        let choices = other
-            .choices
-            .iter()
-            .enumerate()
-            .filter(|(_, choice)| is_weighed(choice) && !choice.answer.is_empty());
-        choices.map(|(choice, _)| Supposition { doubt: other.id.clone(), choice }).any(matters_with)
-    })
+    adjustment.explained(Some(&timing), row.exception)
 }
 
-/// How the grade with another value stands to the provisional one. A greater verdict weighs more.
+/// How an alternative choice affects the grade. The greatest effect of its choices decides whether
+/// a doubt becomes a question.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Verdict {
+enum Effect {
     Same,
-    /// Runs that are still to come will tell.
+    /// The effect depends on test runs that have not happened yet.
     Pending,
     Different,
 }
 
+/// Which scenarios are tried for an alternative choice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Search {
+    /// Only the choice itself.
+    Alone,
+    /// Also the choice together with the alternatives of other doubts.
+    Combined,
+}
+
+/// Compares the outcome of one scenario with the outcomes of its alternatives.
 struct Weighing<'r, 'a> {
     row: &'r RowContext<'a>,
-    /// The values that are supposed in any case, and the outcome with no others.
+    /// The choices that all compared scenarios share.
     given: &'r [Supposition],
+    /// The outcome with only the `given` choices.
     base: &'r Outcome<'a>,
+    /// The test runs and readings that the alternatives need.
     needs: Vec<Need>,
-    /// The digests of the other works that were run or are to be run.
-    others: BTreeSet<String>,
+    /// The digests of the versions that count towards `MAX_OTHER_RUNS`.
+    other_versions: BTreeSet<String>,
     combinations: usize,
 }
 
 impl<'r, 'a> Weighing<'r, 'a> {
     fn new(row: &'r RowContext<'a>, base: &'r Outcome<'a>, given: &'r [Supposition]) -> Self {
-        Self { row, given, base, needs: Vec::new(), others: BTreeSet::new(), combinations: 0 }
+        Self {
+            row,
+            given,
+            base,
+            needs: Vec::new(),
+            other_versions: BTreeSet::new(),
+            combinations: 0,
+        }
     }
 
-    /// The question about `doubt`, if any of its values changes the grade; with `is_combined`,
-    /// together with other values of other doubts.
-    fn ask(&mut self, doubt: &Doubt, is_combined: bool) -> Option<Question> {
-        let mut question = doubt.question();
-        let mut answers = question.answers.iter_mut();
-        let mut verdict = Verdict::Same;
-        let shows_points = self.base.points.is_some()
-            && self.base.status.is_some()
-            && self.base.has_package()
-            && (matches!(doubt.topic, Topic::Upload | Topic::Untested | Topic::Commit)
-                || (doubt.topic == Topic::Late && answers.len() > 1));
-        for (at, choice) in doubt.choices.iter().enumerate() {
-            let answer = (!choice.answer.is_empty()).then(|| answers.next()).flatten();
-            let supposed =
-                [self.given, &[Supposition { doubt: doubt.id.clone(), choice: at }]].concat();
-            let other = is_weighed(choice).then(|| self.suppose(&supposed, choice));
-            let mut own =
-                other.as_ref().map_or(Verdict::Same, |other| self.compare(other, choice.role));
-            if let Some(other) = other.as_ref().filter(|_| is_combined) {
-                own = own.max(self.combine(&supposed, other, choice.role));
-            }
-            verdict = verdict.max(own);
-            let Some(answer) = answer.filter(|_| shows_points) else { continue };
-            let outcome = other.as_ref().unwrap_or(self.base);
-            let words = match choice.role {
-                Role::EachItsOwn => continue,
-                Role::RuledOut => "you rejected this choice earlier".to_owned(),
-                _ => self.words(outcome, own != Verdict::Same, is_combined),
-            };
-            if !choice.states_points {
-                answer.meaning = format!("{} ({words})", answer.meaning);
-            }
-            let is_graded = choice.role != Role::RuledOut && outcome.status.is_some();
-            if let Some(counted) = outcome.counted.as_ref().filter(|_| is_graded) {
-                answer.path = Some(counted.work.path.clone());
-                let is_base = outcome.digest() == self.base.digest();
-                let report =
-                    if is_base { "report".to_owned() } else { other_report(&counted.work.digest) };
-                answer.report = Some(report);
+    /// Returns a question for each open doubt that can change the grade.
+    fn questions(&mut self) -> Vec<Question> {
+        let open = open_doubts(self.base);
+        let mut questions: Vec<Question> =
+            open.iter().filter_map(|doubt| self.ask(doubt, Search::Alone)).collect();
+        // Two doubts may change the grade only together.
+        if questions.is_empty() && self.base.points.is_some() {
+            questions.extend(open.iter().find_map(|doubt| self.ask(doubt, Search::Combined)));
+        }
+        // If a shared doubt starts to matter after another answer, include the row in the shared
+        // question now. Otherwise the instructor would get the same question a second time.
+        let (asked, unasked): (Vec<&Doubt>, Vec<&Doubt>) =
+            open.iter().partition(|doubt| questions.iter().any(|asked| asked.id == doubt.id));
+        for doubt in unasked {
+            if doubt.for_many.is_some() && self.matters_after_any(doubt, &asked) {
+                questions.push(doubt.question());
             }
         }
-        question.is_tentative = verdict == Verdict::Pending;
-        (verdict != Verdict::Same).then_some(question)
+        questions
     }
 
-    /// The outcome with the `supposed` values, of which `choice` is the last.
+    /// Returns whether `doubt` changes the grade after some answer to one of the `asked` doubts.
+    fn matters_after_any(&self, doubt: &Doubt, asked: &[&Doubt]) -> bool {
+        for other in asked {
+            for (index, choice) in other.choices.iter().enumerate() {
+                if !choice.is_alternative() || choice.answer.is_empty() {
+                    continue;
+                }
+                let given = extended(&[], other, index);
+                let outcome = evaluate(self.row, &given);
+                if outcome.points.is_none() {
+                    continue;
+                }
+                let question = Weighing::new(self.row, &outcome, &given).ask(doubt, Search::Alone);
+                if question.is_some_and(|question| !question.is_tentative) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Returns the question about `doubt`, or `None` if none of its choices changes the grade.
+    fn ask(&mut self, doubt: &Doubt, search: Search) -> Option<Question> {
+        let mut question = doubt.question();
+        let shows_points = self.shows_points(&question);
+        let mut answers = question.answers.iter_mut();
+        let mut greatest_effect = Effect::Same;
+        for (index, choice) in doubt.choices.iter().enumerate() {
+            let mut effect = Effect::Same;
+            let mut alternative = None;
+            if choice.is_alternative() {
+                let supposed = extended(self.given, doubt, index);
+                let outcome = self.suppose(&supposed, choice);
+                effect = self.compare(&outcome, choice.role);
+                if search == Search::Combined {
+                    effect = effect.max(self.combine(&supposed, &outcome, choice.role));
+                }
+                alternative = Some(outcome);
+            }
+            greatest_effect = greatest_effect.max(effect);
+            if shows_points
+                && !choice.answer.is_empty()
+                && let Some(answer) = answers.next()
+            {
+                let outcome = alternative.as_ref().unwrap_or(self.base);
+                self.add_grade_to_answer(answer, choice, outcome, effect, search);
+            }
+        }
+        question.is_tentative = greatest_effect == Effect::Pending;
+        (greatest_effect != Effect::Same).then_some(question)
+    }
+
+    /// Returns whether each answer to `question` should state the grade that it gives.
+    fn shows_points(&self, question: &Question) -> bool {
+        let base = self.base;
+        let is_tested = base.points.is_some() && base.status.is_some() && base.package().is_some();
+        let is_about_work = match question.topic {
+            Topic::Upload | Topic::Untested | Topic::Commit => true,
+            Topic::Late => question.answers.len() > 1,
+            _ => false,
+        };
+        is_tested && is_about_work
+    }
+
+    /// Grades the row with the `supposed` choices, the last of which is `choice`.
     fn suppose(&self, supposed: &[Supposition], choice: &Choice) -> Outcome<'a> {
         let mut outcome = evaluate(self.row, supposed);
-        let has_failed_early = outcome.status.is_some_and(|status| !status.has_report());
-        if has_failed_early && choice.may_be_incomplete {
+        let has_failed_before_tests = outcome.status.is_some_and(|status| !status.has_report());
+        if has_failed_before_tests && choice.may_be_incomplete {
             let cost = outcome.counted.as_ref().map(|counted| outcome.deadline.cost(counted.when));
-            outcome.at_most = at_most(self.row, cost.unwrap_or_default(), self.row.exception);
+            outcome.at_most = max_points(self.row, cost.unwrap_or_default(), self.row.exception);
             outcome.has_untested = true;
         }
         outcome
     }
 
-    /// The verdict on `supposed`, which gave `outcome`, together with any further value.
-    fn combine(&mut self, supposed: &[Supposition], outcome: &Outcome<'_>, role: Role) -> Verdict {
-        let mut verdict = Verdict::Same;
-        for raised in outcome.raised.iter().filter(|raised| raised.is_open) {
-            for (at, choice) in raised.doubt.choices.iter().enumerate() {
-                if !is_weighed(choice) || self.combinations == MAX_COMBINATIONS {
+    /// Adds one more alternative to `supposed`, recursively, and returns the first effect on the
+    /// grade that is found. `outcome` is the outcome with only the `supposed` choices.
+    fn combine(&mut self, supposed: &[Supposition], outcome: &Outcome<'_>, role: Role) -> Effect {
+        for doubt in open_doubts(outcome) {
+            for (index, choice) in doubt.choices.iter().enumerate() {
+                if !choice.is_alternative() || self.combinations == MAX_COMBINATIONS {
                     continue;
                 }
                 self.combinations += 1;
-                let next = Supposition { doubt: raised.doubt.id.clone(), choice: at };
-                let supposed = [supposed, &[next]].concat();
+                let combined = extended(supposed, doubt, index);
                 let role = if choice.role == role { role } else { Role::IfBetter };
-                let other = self.suppose(&supposed, choice);
-                verdict = self.compare(&other, role);
-                if verdict == Verdict::Same {
-                    verdict = self.combine(&supposed, &other, role);
-                } else if self.compare(&self.suppose(&supposed[1..], choice), role) == verdict {
-                    // The further values do it alone, so the question must be about them.
-                    verdict = Verdict::Same;
+                let other = self.suppose(&combined, choice);
+                let mut effect = self.compare(&other, role);
+                if effect == Effect::Same {
+                    effect = self.combine(&combined, &other, role);
+                } else if self.compare(&self.suppose(&combined[1..], choice), role) == effect {
+                    // The effect does not need the first choice, so another doubt must be asked.
+                    effect = Effect::Same;
                 }
-                if verdict != Verdict::Same {
-                    return verdict;
+                if effect != Effect::Same {
+                    return effect;
                 }
             }
         }
-        verdict
+        Effect::Same
     }
 
-    /// Compares `other` with the provisional outcome, and notes what must be run for that.
-    fn compare(&mut self, other: &Outcome<'_>, role: Role) -> Verdict {
+    /// Compares `other` with the base outcome. Records the test runs that the comparison needs.
+    fn compare(&mut self, other: &Outcome<'_>, role: Role) -> Effect {
         let base = self.base;
         let Some(points) = base.points else { return self.compare_before_runs(other) };
-        let has_room = self.has_room_for(other);
-        let Some(others) = other.points else {
+        let may_run = self.reserve_run(other);
+        let Some(other_points) = other.points else {
+            let could_be_better =
+                other.at_most > points || (other.at_most >= points && base.grace_days() > 0);
             let could_differ = role == Role::IfDifferent && points.max(other.at_most) > 0.0;
-            let could_save_days = base.adjustment.cost.grace_days > 0 && other.at_most >= points;
-            if other.at_most <= points && !could_differ && !could_save_days {
-                return Verdict::Same;
-            } else if !has_room {
-                return Verdict::Different;
+            if !could_be_better && !could_differ {
+                return Effect::Same;
+            }
+            if !may_run {
+                return Effect::Different;
             }
             self.needs.extend(other.needs.iter().cloned());
-            return Verdict::Pending;
+            return Effect::Pending;
         };
-        let grace_days = |outcome: &Outcome<'_>| outcome.adjustment.cost.grace_days;
-        let is_better =
-            other.at_most > points || (others >= points && grace_days(other) < grace_days(base));
-        let is_worse = others < points || grace_days(other) > grace_days(base);
+        let saves_grace_days = other_points >= points && other.grace_days() < base.grace_days();
+        let is_better = other.at_most > points || saves_grace_days;
+        let is_worse = other_points < points || other.grace_days() > base.grace_days();
         if is_better || (is_worse && role == Role::IfDifferent) {
-            Verdict::Different
+            Effect::Different
         } else {
-            Verdict::Same
+            Effect::Same
         }
     }
 
-    /// Compares `other` with a provisional outcome whose own work has no result yet.
-    fn compare_before_runs(&self, other: &Outcome<'_>) -> Verdict {
+    /// Compares `other` with a base outcome whose work has not been tested yet.
+    fn compare_before_runs(&self, other: &Outcome<'_>) -> Effect {
         let base = self.base;
-        let terms = |outcome: &Outcome<'_>| {
-            let cost = outcome.adjustment.cost;
-            [cost.off, cost.grace_days as f64, outcome.adjustment.by_hand.unwrap_or(-1.0)]
-                .map(f64::to_bits)
-        };
-        match other.digest() == base.digest() && base.digest().is_some() {
-            true if terms(other) != terms(base) => Verdict::Different,
-            true if !other.has_untested && other.needs == base.needs => Verdict::Same,
-            _ => Verdict::Pending,
+        if base.digest().is_none() || other.digest() != base.digest() {
+            return Effect::Pending;
+        }
+        let has_same_adjustment =
+            other.adjustment.cost.off.total_cmp(&base.adjustment.cost.off).is_eq()
+                && other.grace_days() == base.grace_days()
+                && other.adjustment.by_hand == base.adjustment.by_hand;
+        if !has_same_adjustment {
+            Effect::Different
+        } else if other.has_untested || other.needs != base.needs {
+            Effect::Pending
+        } else {
+            Effect::Same
         }
     }
 
-    /// Counts the work of `other` against the limit on runs, and returns whether it is within that.
-    fn has_room_for(&mut self, other: &Outcome<'_>) -> bool {
+    /// Counts the work of `other` towards `MAX_OTHER_RUNS`. Returns whether it may be tested.
+    fn reserve_run(&mut self, other: &Outcome<'_>) -> bool {
         let digest = match other.needs.first() {
             Some(Need::Run { digest, .. }) => Some(digest.as_str()),
             Some(_) => None,
             None => other.digest().filter(|digest| Some(*digest) != self.base.digest()),
         };
         let Some(digest) = digest else { return true };
-        let has_room = self.others.len() < MAX_OTHER_RUNS && self.row.policy.takes_runs;
+        let has_room = self.other_versions.len() < MAX_OTHER_RUNS && self.row.policy.takes_runs;
         if has_room && (other.status.is_some() || other.at_most > 0.0) {
-            self.others.insert(digest.to_owned());
+            self.other_versions.insert(digest.to_owned());
         }
-        has_room || self.others.contains(digest)
+        has_room || self.other_versions.contains(digest)
     }
 
-    /// "3 of 4 points", for an `outcome` that `matters` or not.
-    fn words(&self, outcome: &Outcome<'_>, matters: bool, is_combined: bool) -> String {
-        let Some(points) = outcome.points else {
-            return if matters {
-                "not graded".to_owned()
+    /// Adds the points, the folder and the report of `outcome` to the `answer` for `choice`.
+    fn add_grade_to_answer(
+        &self,
+        answer: &mut Answer,
+        choice: &Choice,
+        outcome: &Outcome<'_>,
+        effect: Effect,
+        search: Search,
+    ) {
+        let grade = match choice.role {
+            Role::EachItsOwn => return,
+            Role::RuledOut => "you rejected this choice earlier".to_owned(),
+            _ => self.describe_grade(outcome, effect, search),
+        };
+        if !choice.states_points {
+            answer.meaning = format!("{} ({grade})", answer.meaning);
+        }
+        if let Some(counted) = &outcome.counted
+            && choice.role != Role::RuledOut
+            && outcome.status.is_some()
+        {
+            answer.path = Some(counted.work.path.clone());
+            answer.report = Some(if outcome.digest() == self.base.digest() {
+                "report".to_owned()
             } else {
-                format!("at most {} points", outcome.at_most)
+                other_report(&counted.work.digest)
+            });
+        }
+    }
+
+    /// Describes the grade of `outcome`, as in "3 of 4 points after the late penalty".
+    fn describe_grade(&self, outcome: &Outcome<'_>, effect: Effect, search: Search) -> String {
+        let Some(points) = outcome.points else {
+            return match effect {
+                Effect::Same => format!("at most {} points", outcome.at_most),
+                _ => "not graded".to_owned(),
             };
         };
-        let mut words = format!("{points} of {} points", self.row.policy.full_score);
-        let earned = self.row.ledger.result(self.row.student, outcome.digest().unwrap_or_default());
-        let earned = earned.map(|(_, result)| self.row.policy.scheme.score(&result.counts).points);
-        if outcome.adjustment.cost.off * earned.unwrap_or(0.0) > 0.0 {
-            words += " after the late penalty";
+        let mut text = format!("{points} of {} points", self.row.policy.full_score);
+        let earned = self.row.earned(outcome.digest().unwrap_or_default());
+        if outcome.adjustment.cost.off > 0.0 && earned.is_some_and(|score| score.points > 0.0) {
+            text += " after the late penalty";
         }
-        if let days @ 1.. = outcome.adjustment.cost.grace_days {
-            words = format!("{words}, using {}", plural(days, "grace day"));
+        if outcome.grace_days() > 0 {
+            text = format!("{text}, using {}", plural(outcome.grace_days(), "grace day"));
         }
+        let depends_on_other_doubts = effect != Effect::Same && search == Search::Combined;
         match outcome.status {
-            _ if outcome.at_most > points || (matters && is_combined) => words + ", or more",
-            None | Some(Status::Graded) => words,
-            Some(status) => format!("{words}: {status}"),
+            _ if outcome.at_most > points || depends_on_other_doubts => text + ", or more",
+            None | Some(Status::Graded) => text,
+            Some(status) => format!("{text}: {status}"),
         }
     }
 }
 
-fn is_weighed(choice: &Choice) -> bool {
-    matches!(choice.role, Role::IfBetter | Role::IfDifferent)
+fn open_doubts<'o>(outcome: &'o Outcome<'_>) -> Vec<&'o Doubt> {
+    outcome.raised.iter().filter(|raised| raised.is_open).map(|raised| &raised.doubt).collect()
+}
+
+/// Returns `supposed` with the choice at index `choice` of `doubt` added.
+fn extended(supposed: &[Supposition], doubt: &Doubt, choice: usize) -> Vec<Supposition> {
+    let mut all = supposed.to_vec();
+    all.push(Supposition { doubt_id: doubt.id.clone(), choice });
+    all
 }

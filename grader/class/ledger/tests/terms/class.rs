@@ -1,8 +1,9 @@
 //! A class that sees a story through a ledger. Its readers and its tests are simulated.
 
 use class_late_work::lateness::Late;
+use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::decide;
-use class_ledger::doubt::{ACCEPT, BranchRuling};
+use class_ledger::doubt::ACCEPT;
 use class_ledger::grade::{Grade, Need};
 use class_ledger::hand_in::{HandIn, Reading, Source, Work, WorkKind};
 use class_ledger::history::{Branch, Commit, History};
@@ -151,7 +152,7 @@ impl<'a> Class<'a> {
     /// Records the download at `hour`, and returns the students as the tables have them then.
     fn read(&mut self, hour: i64) -> Vec<Student> {
         let platform = self.term.platform;
-        self.ledger.download += 1;
+        self.ledger.invocation += 1;
         for account in self.ledger.accounts.values_mut() {
             account.history = None;
             account.hand_ins.values_mut().for_each(|hand_in| hand_in.is_present = false);
@@ -288,7 +289,7 @@ impl<'a> Class<'a> {
         let is_asked = |doubt: &&class_ledger::doubt::Doubt| {
             let is_shared =
                 |text: &str| question.text.ends_with(text.rsplit("{}").next().unwrap_or(text));
-            let is_open = !self.ledger.rulings.contains_key(&doubt.id);
+            let is_open = !self.ledger.answers.contains_key(&doubt.id);
             doubt.id == question.id
                 || (is_open && doubt.for_many.as_ref().is_some_and(|many| is_shared(&many.text)))
         };
@@ -323,14 +324,12 @@ impl<'a> Class<'a> {
         match answer {
             Answer::Paste(id, choice) => {
                 let doubt = grade.doubts.iter().find(|doubt| doubt.id == *id).expect("a doubt");
-                if let Some(offer) = &doubt.branches {
-                    let chosen = offer.lines
-                        [doubt.position(choice).or(doubt.position(ACCEPT)).expect("a choice")]
-                    .clone();
-                    let ruling = BranchRuling { chosen, ..offer.ruling.clone() };
-                    this.ledger.branch_rulings.insert(ruling.repository.clone(), ruling);
+                if let Some(offer) = doubt.branch_answer.as_deref() {
+                    let chosen = doubt.line_for(choice).or(doubt.line_for(ACCEPT)).expect("a line");
+                    let ruling = BranchAnswer { chosen, ..offer.clone() };
+                    this.ledger.branch_answers.insert(ruling.repository.clone(), ruling);
                 } else {
-                    this.ledger.rulings.insert(id.clone(), choice.clone());
+                    this.ledger.answers.insert(id.clone(), choice.clone());
                 }
             }
             Answer::StateTime(hour) => student.exception.submitted = Some(zoned(*hour)),

@@ -1,64 +1,85 @@
-//! The time that counts for each commit.
+//! Determines the time of each commit for the late penalty.
 //!
-//! That is the committer's time, or a parent's if that is later: nothing is older than its parent.
-//! Rebases, squashes, wrong clocks and the staff's own commits each make it uncertain.
+//! A commit has its committer date, or the date of an ancestor if that is later. Rebases, squash
+//! merges, wrong clocks and commits by the course staff make this time uncertain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use reports::class::Topic;
 
-use crate::decide::scenario::{Candidate, RowContext, Scenario};
-use crate::doubt::{Doubt, Role};
-use crate::hand_in::Source;
-use crate::history::{CLOCK_ERROR, Commit, History, short};
+use crate::decide::candidate::Candidate;
+use crate::decide::scenario::Scenario;
+use crate::hand_in::Kind;
+use crate::history::{CLOCK_ERROR, Commit, History};
 use crate::penalty::{Cost, When};
-use crate::stored_keys;
+use crate::questions::commits::{
+    self, Author, CommitDate, DateField, InvertedDate, RewrittenDates,
+};
 
-/// The answer by which commits have the times that are written in them.
-const WRITTEN: &str = "written";
-/// The answer by which a commit has the time of its parent.
-const EARLIER: &str = "earlier";
-
-/// The answer by which a commit has the latest time that is possible.
-const LATER: &str = "later";
-
-/// Late squashes in one repository about which there is a doubt, the oldest first.
+/// Maximum number of late squash merges per repository that raise a doubt. The oldest have
+/// priority.
 const MAX_SQUASHES: usize = 10;
 
-/// The commits of a repository with their own times so far. None stands for the parents' time.
+/// The dates of a repository's commits, while the doubts about them are being resolved.
 struct Dates<'a> {
     history: &'a History,
+    /// The date of each commit. `None` means that the commit takes the time of its ancestors.
     own: Vec<Option<Timestamp>>,
-    /// A later time cannot be true, and no child inherits it.
-    latest: Timestamp,
+    /// A date after this time is certainly wrong, so the commit's descendants do not inherit it.
+    latest_possible: Timestamp,
+    /// Whether a commit that is older than an ancestor takes the ancestor's date.
     inherits: bool,
 }
 
 impl Dates<'_> {
-    /// The latest possible time among the ancestors of each commit.
-    fn floors(&self) -> Vec<Timestamp> {
-        let mut floors = vec![Timestamp::UNIX_EPOCH; self.own.len()];
-        for (at, commit) in self.history.commits.iter().enumerate().rev() {
+    /// Returns the latest plausible date among the ancestors of each commit.
+    fn ancestor_times(&self) -> Vec<Timestamp> {
+        let mut times = vec![Timestamp::UNIX_EPOCH; self.own.len()];
+        for (index, commit) in self.history.commits.iter().enumerate().rev() {
             for &parent in &commit.parents {
-                let own = self.own[parent].filter(|time| *time <= self.latest);
-                floors[at] = floors[at].max(floors[parent]).max(own.unwrap_or(floors[parent]));
+                times[index] = times[index].max(times[parent]);
+                if let Some(date) = self.own[parent].filter(|_| !self.is_in_future(parent)) {
+                    times[index] = times[index].max(date);
+                }
             }
         }
-        floors
+        times
     }
 
-    fn times(&self) -> Vec<Timestamp> {
-        let time = |(own, floor): (&Option<Timestamp>, Timestamp)| match own {
-            Some(own) if self.inherits => floor.max(*own),
-            own => own.unwrap_or(floor),
-        };
-        self.own.iter().zip(self.floors()).map(time).collect()
+    fn final_times(&self) -> Vec<Timestamp> {
+        let mut times = self.ancestor_times();
+        for (time, own) in times.iter_mut().zip(&self.own) {
+            match own {
+                Some(date) if self.inherits => *time = (*time).max(*date),
+                Some(date) => *time = *date,
+                None => {}
+            }
+        }
+        times
+    }
+
+    fn is_in_future(&self, index: usize) -> bool {
+        self.own[index] > Some(self.latest_possible)
+    }
+
+    /// Gives the commits at `indices` the time of their ancestors.
+    fn use_parent_dates(&mut self, indices: &[usize]) {
+        for index in indices {
+            self.own[*index] = None;
+        }
+    }
+
+    /// Returns the earliest date among the children of the commit at `index`.
+    fn next_date(&self, index: usize) -> Option<Timestamp> {
+        let commits = &self.history.commits;
+        let children = (0..index).filter(|child| commits[*child].parents.contains(&index));
+        children.filter_map(|child| self.own[child]).min()
     }
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// The time of each commit in the `history` of `account`, which has lost the commits `gone`.
+    /// Returns the time of each commit in the `history` of `account`. `gone` contains the recorded
+    /// commits that have disappeared from the clone. May add a note for the student to `notes`.
     pub(super) fn date_commits(
         &mut self,
         account: &str,
@@ -66,15 +87,19 @@ impl<'a> Scenario<'_, 'a> {
         gone: &[Candidate<'a>],
         notes: &mut Vec<String>,
     ) -> Vec<Timestamp> {
-        let own = history.commits.iter().map(|commit| Some(commit.time)).collect();
-        let latest = self.row.policy.now + CLOCK_ERROR;
-        let mut dates = Dates { history, own, latest, inherits: true };
+        let mut dates = Dates {
+            history,
+            own: history.commits.iter().map(|commit| Some(commit.time)).collect(),
+            latest_possible: self.row.policy.now + CLOCK_ERROR,
+            inherits: true,
+        };
         self.doubt_rebase(&mut dates);
-        self.doubt_future(&mut dates);
-        self.doubt_clocks(&mut dates);
+        self.doubt_future_dates(&mut dates);
+        self.doubt_inverted_dates(&mut dates);
         self.doubt_squashes(&mut dates, gone);
-        self.doubt_authors(&mut dates, gone);
-        let mut times = dates.times();
+        self.backdate_staff_commits(&mut dates, gone);
+        self.doubt_unknown_authors(&mut dates, gone);
+        let mut times = dates.final_times();
         notes.extend(self.doubt_rewrite(account, history, gone, &mut times));
         times
     }
@@ -83,223 +108,155 @@ impl<'a> Scenario<'_, 'a> {
         self.cost(When::At(time))
     }
 
-    /// A rebase or an amendment changes the committer's time, and keeps the author's.
+    /// A rebase or an amendment changes the committer date, but keeps the author date.
     fn doubt_rebase(&mut self, dates: &mut Dates<'_>) {
         let history = dates.history;
-        let is_rebased = |commit: &&Commit| {
-            let cost = self.cost_at(commit.time);
-            let is_future = commit.authored > dates.latest && commit.time <= dates.latest;
-            (is_future && cost.is_late) || self.cost_at(commit.authored) < cost
-        };
-        let is_own = history.ancestors(history.head.unwrap_or(0));
-        let own = history.commits.iter().zip(is_own).filter(|(_, is_own)| *is_own);
-        let mut commits = own.map(|(commit, _)| commit).chain(&history.commits);
-        let Some(commit) = commits.find(is_rebased) else { return };
-        let id = short(&commit.id);
-        let when = if self.cost_at(commit.authored).is_late {
-            "also after the deadline"
-        } else {
-            "before the deadline"
-        };
-        let text = format!(
-            "Commit {id} was rebased or amended after the deadline. The commit's author date is \
-             {when}. Which dates should be used for the late penalty?"
-        );
-        let key = stored_keys::rebased_commit(id);
-        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &key], &text)
-            .or(
-                WRITTEN,
-                "use the author dates, which show when the commits were first written",
-                Role::IfBetter,
-            )
-            .or_accept("use the committer dates, which show when the commits were last changed")
-            .shared_as(
-                &["rebased"],
-                "{} students have commits that were rebased or amended after the deadline. Which \
-                 dates should be used for the late penalty?",
-            );
-        if self.choose(doubt).is_some() {
+        let mut rebased: Vec<usize> = (0..history.commits.len()).collect();
+        rebased.retain(|index| self.was_rebased_late(&history.commits[*index], dates));
+        if rebased.is_empty() {
+            return;
+        }
+        // The question names a commit of the checked-out branch if possible.
+        let is_checked_out = history.ancestors(history.head.unwrap_or(0));
+        let named = rebased.iter().find(|index| is_checked_out[**index]).unwrap_or(&rebased[0]);
+        let commit = &history.commits[*named];
+        let doubt = commits::rebased(&self.row.id, commit, self.cost_at(commit.authored).is_late);
+        if self.choose(doubt) == DateField::Author {
             dates.own = history.commits.iter().map(|commit| Some(commit.authored)).collect();
         }
     }
 
-    /// A commit from the future was made at some time after its parent.
-    fn doubt_future(&mut self, dates: &mut Dates<'_>) {
-        let is_future = |at: &usize| dates.own[*at] > Some(dates.latest);
-        let future: Vec<usize> = (0..dates.own.len()).filter(is_future).collect();
+    fn was_rebased_late(&self, commit: &Commit, dates: &Dates<'_>) -> bool {
+        let cost = self.cost_at(commit.time);
+        // A rebase also replaces a wrong future date, which may have hidden on-time work.
+        let had_future_date =
+            commit.authored > dates.latest_possible && commit.time <= dates.latest_possible;
+        (had_future_date && cost.is_late) || self.cost_at(commit.authored) < cost
+    }
+
+    /// A commit with a future date was really made at some time after its parent.
+    fn doubt_future_dates(&mut self, dates: &mut Dates<'_>) {
+        let history = dates.history;
+        let future: Vec<usize> =
+            (0..dates.own.len()).filter(|index| dates.is_in_future(*index)).collect();
         let Some(&newest) = future.first() else { return };
-        let id = short(&dates.history.commits[newest].id);
-        let text = format!(
-            "Commit {id} is dated in the future, so the committer's clock was wrong. Which date \
-             should be used for the late penalty? To use a date that is not offered, set \
-             `submitted` in the `--exceptions` file."
-        );
-        let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "future", id], &text)
-            .or(EARLIER, "use the date of the parent commit", Role::IfDifferent)
-            .or_accept("use the commit's own date, although that date is in the future");
-        if self.choose(doubt).is_some() {
-            for at in future {
-                dates.own[at] = None;
-            }
+        let doubt = commits::dated_in_future(&history.name, &history.commits[newest]);
+        if self.choose(doubt) == CommitDate::Parent {
+            dates.use_parent_dates(&future);
         }
     }
 
-    /// If a commit with changes is older than its parent, one of their clocks was wrong.
-    fn doubt_clocks(&mut self, dates: &mut Dates<'_>) {
-        let commits = &dates.history.commits;
-        let floors = dates.floors();
-        let has_changes = |at: &usize| {
-            commits[*at].parents.iter().all(|parent| commits[*parent].tree != commits[*at].tree)
-        };
-        let is_far_off =
-            |at: &usize| dates.own[*at].is_some_and(|own| own + CLOCK_ERROR < floors[*at]);
-        let is_inverted = |at: &usize| {
-            let is_cheaper =
-                |own| own < floors[*at] && self.cost_at(own) < self.cost_at(floors[*at]);
-            is_far_off(at) || dates.own[*at].is_some_and(is_cheaper)
-        };
-        let inverted: Vec<usize> =
-            (0..commits.len()).filter(is_inverted).filter(has_changes).collect();
-        let Some(&newest) = inverted.first() else { return };
-        let far_off: Vec<usize> = inverted.iter().copied().filter(is_far_off).collect();
-        let id = short(&commits[newest].id);
-        let text = format!(
-            "Commit {id} has an earlier date than a commit that precedes it, so a computer's clock \
-             was wrong. Which date should be used for the late penalty? To use a date that is not \
-             offered, set `submitted` in the `--exceptions` file."
-        );
-        let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "clock", id], &text)
-            .or(WRITTEN, "use each commit's own date", Role::IfBetter)
-            .or(
-                LATER,
-                "use the date of the next commit, or the current time if there is no next commit",
-                Role::IfDifferent,
-            )
-            .or_accept("use the latest date among the preceding commits");
-        match self.choose(doubt) {
-            Some(0) => dates.inherits = false,
-
-            Some(_) => {
-                for at in far_off {
-                    let children = (0..at).filter(|child| commits[*child].parents.contains(&at));
-                    let next = children.filter_map(|child| dates.own[child]).min();
-                    dates.own[at] = Some(next.unwrap_or(self.row.policy.now).min(dates.latest));
+    /// If a commit with changes is older than an ancestor, one of the two clocks was wrong.
+    fn doubt_inverted_dates(&mut self, dates: &mut Dates<'_>) {
+        let history = dates.history;
+        let mut newest = None;
+        let mut far_off = Vec::new();
+        for (index, ancestor_time) in dates.ancestor_times().into_iter().enumerate() {
+            let Some(date) = dates.own[index].filter(|date| *date < ancestor_time) else {
+                continue;
+            };
+            let is_far_off = date + CLOCK_ERROR < ancestor_time;
+            let is_cheaper = self.cost_at(date) < self.cost_at(ancestor_time);
+            if (is_far_off || is_cheaper) && changes_files(history, index) {
+                newest.get_or_insert(index);
+                far_off.extend(is_far_off.then_some(index));
+            }
+        }
+        let Some(newest) = newest else { return };
+        match self.choose(commits::older_than_parent(&history.name, &history.commits[newest])) {
+            InvertedDate::LatestAncestor => {}
+            InvertedDate::Own => dates.inherits = false,
+            InvertedDate::NextCommit => {
+                for index in far_off {
+                    let next = dates.next_date(index).unwrap_or(self.row.policy.now);
+                    dates.own[index] = Some(next.min(dates.latest_possible));
                 }
             }
-            None => {}
         }
     }
 
-    /// A squashed pull request has the time of its merge, and its work may be much older. Its own
-    /// commits show how old, even if they are `gone`.
+    /// A squash merge has the date of the merge, but its work may be much older.
     fn doubt_squashes(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
-        let History { commits, branches, name, .. } = dates.history;
-        let is_open = |at: &usize| {
-            commits[*at].is_squash
-                && self.cost_at(commits[*at].time).is_late
-                && branches.iter().all(|branch| branch.copied_by != Some(*at))
-                && gone.iter().all(|one| {
-                    one.hand_in.tree.as_ref() != Some(&commits[*at].tree)
-                        || one.time() >= Some(commits[*at].time)
-                })
-        };
-        let late: Vec<usize> =
-            (0..commits.len()).rev().filter(is_open).take(MAX_SQUASHES).collect();
-        let advice = "Was the work finished on time? To let `grader` check the original commits, \
-                      run `git fetch origin '+refs/pull/*/head:refs/remotes/pull/*'` in each \
-                      clone. You can also set `submitted` in the `--exceptions` file.";
-        for at in late {
-            let id = short(&commits[at].id);
-            let text = format!(
-                "Commit {id} is a pull request that was squash-merged after the deadline. The \
-                 clone does not contain the original commits. {advice}"
-            );
-            let for_many = format!(
-                "Pull requests of {{}} students were squash-merged after the deadline. The clones \
-                 do not contain the original commits. {advice}"
-            );
-            let doubt = Doubt::new(Topic::Commit, &[name, "squashed", id], &text)
-                .or(
-                    EARLIER,
-                    "yes, use the date of the last commit before the merge",
-                    Role::IfBetter,
-                )
-                .or_accept("no, use the date of the merge")
-                .shared_as(&["squashed"], &for_many);
-            if self.choose(doubt).is_some() {
-                dates.own[at] = None;
+        let history = dates.history;
+        let mut squashes: Vec<usize> = (0..history.commits.len()).rev().collect();
+        squashes.retain(|index| {
+            let commit = &history.commits[*index];
+            commit.is_squash
+                && self.cost_at(commit.time).is_late
+                && !has_known_original(history, *index, gone)
+        });
+        for index in squashes.into_iter().take(MAX_SQUASHES) {
+            let doubt = commits::squashed(&history.name, &history.commits[index]);
+            if self.choose(doubt) == CommitDate::Parent {
+                dates.use_parent_dates(&[index]);
             }
         }
     }
 
-    /// A commit of the staff is a repair, and has the time of what it repairs. A commit that only
-    /// copies a branch is the student's work, whoever made it, even if that branch is `gone`.
-    fn doubt_authors(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
-        let RowContext { policy, facts, student, .. } = *self.row;
-        let History { commits, branches, name, .. } = dates.history;
-        let is_on_branch = |one: &Candidate<'_>| {
-            matches!(one.hand_in.source, Source::Commit { branch: Some(_), .. })
-        };
-        let is_copy = |at: usize| {
-            commits[at].is_squash
-                || branches.iter().any(|branch| branch.copied_by == Some(at))
-                || gone.iter().any(|one| {
-                    is_on_branch(one) && one.hand_in.tree.as_ref() == Some(&commits[at].tree)
-                })
-        };
-        let team = student.accounts.iter().flat_map(|account| policy.students.of_account(account));
-        let mut students = BTreeSet::new();
-        let mut late = BTreeMap::<&str, Vec<usize>>::new();
-        for (at, commit) in commits.iter().enumerate().filter(|(_, one)| !one.parents.is_empty()) {
-            let names = [&commit.email, &commit.author];
-            let is_staff =
-                |name: &&String| policy.staff.iter().any(|staff| staff.eq_ignore_ascii_case(name));
-            let is_late = self.cost_at(commit.time).is_late;
-            if names.iter().any(is_staff) {
-                // A parent with a date in the future has no time to give.
-                let is_dated = commit.parents.iter().all(|at| dates.own[*at] <= Some(dates.latest));
-                dates.own[at].take_if(|_| is_dated && !is_copy(at));
-            } else if !is_late && !facts.common_authors.contains(&commit.email) {
-                students.extend(names);
-            } else if is_late && !is_copy(at) && !team.clone().any(|member| member.has_made(commit))
+    /// A commit by the course staff is a repair, so it takes the time of the work that it changes.
+    /// A commit that only copies a branch is the student's work, whoever made the commit.
+    fn backdate_staff_commits(&self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
+        let history = dates.history;
+        for (index, commit) in history.commits.iter().enumerate() {
+            // A parent with a future date has no usable time to pass on.
+            if self.is_by_staff(commit)
+                && !commit.parents.is_empty()
+                && !commit.parents.iter().any(|parent| dates.is_in_future(*parent))
+                && !is_copy_of_branch(history, index, gone)
             {
-                late.entry(&commit.email).or_default().push(at);
+                dates.use_parent_dates(&[index]);
             }
         }
-        for (email, places) in late.into_iter().filter(|_| !students.is_empty()) {
-            let Commit { id, author, .. } = &commits[places[0]];
-            if students.contains(author) || students.contains(&email.to_owned()) {
+    }
+
+    /// An author whose first commit is late may be a member of the course staff.
+    fn doubt_unknown_authors(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
+        let history = dates.history;
+        // The names and addresses under which students made commits on time.
+        let mut students = BTreeSet::<&str>::new();
+        let mut late_by_email = BTreeMap::<&str, Vec<usize>>::new();
+        for (index, commit) in history.commits.iter().enumerate() {
+            if commit.parents.is_empty() || self.is_by_staff(commit) {
                 continue;
             }
-            let question = "Is this author a member of your course staff? If so, you can also add \
-                            the e-mail address to `staff` in the `[class]` table of `grader.toml`.";
-            let text = format!(
-                "The late commit {} was written by {author} <{email}>, who does not appear to be \
-                 the student. {question}",
-                short(id)
-            );
-            let for_many = format!(
-                "The repositories of {{}} students contain late commits by {author} <{email}>, who \
-                 does not appear to be one of these students. {question}"
-            );
-            let doubt = Doubt::new(Topic::Commit, &[name, "staff", email], &text)
-                .or(
-                    "staff",
-                    "yes, this author's commits do not make the student's work late",
-                    Role::IfBetter,
-                )
-                .or_accept("no, treat this author's commits as the student's late work")
-                .shared_as(&["staff", author, email], &for_many);
-            if self.choose(doubt).is_some() {
-                for at in places {
-                    dates.own[at] = None;
+            if !self.cost_at(commit.time).is_late {
+                if !self.row.facts.common_authors.contains(&commit.email) {
+                    students.extend([&*commit.email, &commit.author]);
                 }
+            } else if !is_copy_of_branch(history, index, gone) && !self.is_by_team(commit) {
+                late_by_email.entry(&commit.email).or_default().push(index);
+            }
+        }
+        // If no student made a commit on time, the late author is probably the student.
+        if students.is_empty() {
+            return;
+        }
+        for (email, indices) in late_by_email {
+            let commit = &history.commits[indices[0]];
+            if !students.contains(email)
+                && !students.contains(&*commit.author)
+                && self.choose(commits::unknown_author(&history.name, commit)) == Author::Staff
+            {
+                dates.use_parent_dates(&indices);
             }
         }
     }
 
-    /// A commit that has replaced a late one is no older than that, whatever its date says.
-    /// Returns a note if this has changed any of the `times`.
+    fn is_by_staff(&self, commit: &Commit) -> bool {
+        self.row.policy.staff.iter().any(|staff| {
+            staff.eq_ignore_ascii_case(&commit.email) || staff.eq_ignore_ascii_case(&commit.author)
+        })
+    }
+
+    fn is_by_team(&self, commit: &Commit) -> bool {
+        let students = &self.row.policy.students;
+        let accounts = self.row.student.accounts.iter();
+        let mut team = accounts.flat_map(|account| students.of_account(account));
+        team.any(|member| member.is_author_of(commit))
+    }
+
+    /// A commit that replaces a late commit cannot be older than that commit, whatever its date
+    /// says. Returns a note for the student if this changes any of the `times`.
     fn doubt_rewrite(
         &mut self,
         account: &str,
@@ -307,34 +264,19 @@ impl<'a> Scenario<'_, 'a> {
         gone: &[Candidate<'a>],
         times: &mut [Timestamp],
     ) -> Option<String> {
-        let was_checked_out = |one: &&Candidate<'_>| {
-            matches!(one.hand_in.source, Source::Commit { branch: None, .. })
-        };
-        let last = gone.iter().filter(was_checked_out).max_by_key(|one| one.time())?;
-        let floor = last.time().filter(|time| *time <= self.row.policy.now)?;
-        let mut is_new = history.ancestors(history.head?);
-        let known = self.row.hand_ins(account, |source| matches!(source, Source::Commit { .. }));
-        for old in known.filter(|one| one.hand_in.first_seen <= last.hand_in.last_seen) {
-            let tip = old.hand_in.handed_in.commit.as_ref().and_then(|id| history.position(id));
-            let is_old = tip.map(|tip| history.ancestors(tip)).unwrap_or_default();
-            is_new.iter_mut().zip(is_old).for_each(|(is_new, is_old)| *is_new &= !is_old);
-        }
-        let is_backdated =
-            |at: &usize| is_new[*at] && self.cost_at(times[*at]) < self.cost_at(floor);
-        let backdated: Vec<usize> = (0..times.len()).filter(is_backdated).collect();
-        backdated.first()?;
-        let text = "The repository's history was rewritten after a late commit was graded, and the \
-                    new commits have earlier dates. Which dates should be used for the late \
-                    penalty?";
-        let facts = [&*self.row.id, &floor.to_string(), stored_keys::REWRITTEN_HISTORY];
-        let doubt = Doubt::new(Topic::Commit, &facts, text)
-            .or(WRITTEN, "use the dates that the commits have now", Role::IfBetter)
-            .or_accept("treat the new commits as at least as late as the replaced commit");
-        if self.choose(doubt).is_some() {
+        let was_checked_out = gone.iter().filter(|commit| commit.hand_in.branch().is_none());
+        let replaced = was_checked_out.max_by_key(|commit| commit.time())?;
+        let replaced_at = replaced.time().filter(|time| *time <= self.row.policy.now)?;
+        let mut backdated = self.commits_added_after(account, history, replaced)?;
+        backdated.retain(|index| self.cost_at(times[*index]) < self.cost_at(replaced_at));
+        if backdated.is_empty()
+            || self.choose(commits::history_rewritten(&self.row.id, replaced_at))
+                == RewrittenDates::Own
+        {
             return None;
         }
-        for at in backdated {
-            times[at] = floor;
+        for index in backdated {
+            times[index] = replaced_at;
         }
         Some(
             "the Git history was rewritten after a late commit was graded, so the late commit's \
@@ -342,4 +284,51 @@ impl<'a> Scenario<'_, 'a> {
                 .to_owned(),
         )
     }
+
+    /// Returns the indices of the checked-out commits that were not known to exist when the commit
+    /// `replaced` was last seen.
+    fn commits_added_after(
+        &self,
+        account: &str,
+        history: &History,
+        replaced: &Candidate<'a>,
+    ) -> Option<Vec<usize>> {
+        let mut is_new = history.ancestors(history.head?);
+        for known in self.hand_ins(account, Kind::Commit) {
+            if known.hand_in.first_seen <= replaced.hand_in.last_seen
+                && let Some(tip) = known.commit().and_then(|id| history.position(id))
+            {
+                for (is_new, is_old) in is_new.iter_mut().zip(history.ancestors(tip)) {
+                    *is_new &= !is_old;
+                }
+            }
+        }
+        Some((0..is_new.len()).filter(|index| is_new[*index]).collect())
+    }
+}
+
+/// Returns whether the commit at `index` has different files than each of its parents.
+fn changes_files(history: &History, index: usize) -> bool {
+    let commit = &history.commits[index];
+    commit.parents.iter().all(|parent| history.commits[*parent].tree != commit.tree)
+}
+
+/// Returns whether the original commits of the squash merge at `index` are known. They are either
+/// still in the clone, or were recorded before they were deleted.
+fn has_known_original(history: &History, index: usize, gone: &[Candidate<'_>]) -> bool {
+    let squash = &history.commits[index];
+    history.copies_branch(index)
+        || gone.iter().any(|commit| {
+            commit.hand_in.tree.as_ref() == Some(&squash.tree) && commit.time() < Some(squash.time)
+        })
+}
+
+/// Returns whether the commit at `index` only copies the work of a branch, which may be deleted.
+fn is_copy_of_branch(history: &History, index: usize, gone: &[Candidate<'_>]) -> bool {
+    let copy = &history.commits[index];
+    copy.is_squash
+        || history.copies_branch(index)
+        || gone.iter().any(|commit| {
+            commit.hand_in.branch().is_some() && commit.hand_in.tree.as_ref() == Some(&copy.tree)
+        })
 }

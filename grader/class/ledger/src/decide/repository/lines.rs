@@ -1,118 +1,94 @@
-//! The lines of work in a repository: the commits that are checked out, the working tree, and other
-//! branches and tags.
+//! Builds the lines of work of a repository.
 //!
-//! A branch is no line of its own if it was merged in any way, has no new sources, or has only
-//! commits that are too late for any points. A commit that has gone from the clone still belongs to
-//! its line. If a commit was checked out by its id, later commits count only if they are on time.
+//! A commit that has disappeared from the clone still belongs to its line, because it proves which
+//! work existed at its time.
 
 use jiff::Timestamp;
 
-use super::frontier::{Join, frontier};
-use crate::decide::scenario::{Candidate, Scenario};
-use crate::doubt::{BranchRuling, Doubt, Line};
+use super::Repository;
+use super::frontier::Join;
+use crate::branch_answer::{BranchAnswer, Line};
+use crate::decide::candidate::Candidate;
+use crate::decide::scenario::{OrNeeds, Scenario};
+use crate::doubt::Doubt;
 use crate::grade::Need;
-use crate::hand_in::{Source, commit_key};
-use crate::history::{Branch, Commit, History, local, short};
-use crate::penalty::{Cost, When};
+use crate::hand_in::{Kind, commit_key};
+use crate::history::{Branch, History, local, short};
+use crate::penalty::When;
 
-/// Other branches and tags that are looked at, the newest first.
-pub(super) const MAX_BRANCHES: usize = 10;
+/// The answer that selects the working tree.
+const FILES_ANSWER: &str = "files";
 
-/// The answer by which a repository's working tree counts.
-pub(super) const FILES: &str = "files";
-
-/// A repository in one scenario.
-pub(super) struct Repository<'a> {
-    pub(super) history: &'a History,
-    pub(super) head: usize,
-    /// The folder in it to which the row is confined.
-    pub(super) folder: &'a str,
-    /// Its working tree.
-    pub(super) files: Candidate<'a>,
-    /// The commits that an earlier clone had, and this one lacks.
-    pub(super) gone: Vec<Candidate<'a>>,
-    pub(super) times: Vec<Timestamp>,
-    /// Whether the times of commits count.
-    pub(super) is_timed: bool,
-}
-
-/// One line of work.
 #[derive(Clone)]
 pub(super) struct LineOfWork<'a> {
     pub(super) line: Line,
-    /// The answer that lets it count.
+    /// The word that selects this line in `--answer`.
     pub(super) answer: String,
-    /// "the branch lab3".
+    /// A phrase such as "the branch `lab3`".
     pub(super) name: String,
-    /// The time of its last commit that can count.
+    /// The time of the last commit that can be graded.
     pub(super) time: Option<Timestamp>,
+    /// The hand-ins that can be graded if this line is selected.
     pub(super) candidates: Vec<Candidate<'a>>,
-    /// The digests of its own commits that can count, the least late first.
+    /// The digests of the candidates that only this line has, least late first.
     pub(super) digests: Vec<String>,
-    /// Its last commit, if that is too late for any points.
+    /// The index of the line's last commit, if that commit is too late for any points.
     pub(super) late_tip: Option<usize>,
-    /// Whether today's clone lacks it.
+    /// Whether the line is missing from the current clone.
     pub(super) is_gone: bool,
-}
-
-/// All lines of a repository, the one that is checked out first.
-pub(super) struct Lines<'a> {
-    pub(super) all: Vec<LineOfWork<'a>>,
-    /// Whether there are more branches than were looked at.
-    pub(super) has_more: bool,
-}
-
-impl<'a> Repository<'a> {
-    pub(super) fn cost(&self, scenario: &Scenario<'_, '_>, at: usize) -> Cost {
-        if self.is_timed { scenario.cost(When::At(self.times[at])) } else { Cost::default() }
-    }
-
-    /// The name by which rulings know it.
-    pub(super) fn name(&self) -> String {
-        format!("{}/{}", self.history.name, self.folder)
-    }
-
-    /// The commits that have gone from the branch `name`, or else from the one checked out.
-    fn gone_from(&self, name: Option<&str>) -> impl Iterator<Item = &Candidate<'a>> {
-        self.gone.iter().filter(move |one| branch_of(one).map(local) == name.map(local))
-    }
 }
 
 impl LineOfWork<'_> {
     pub(super) fn has_solution(&self) -> bool {
-        self.candidates.iter().any(|one| one.hand_in.work().is_solution())
+        self.candidates.iter().any(Candidate::is_solution)
     }
 }
 
-fn branch_of<'a>(commit: &Candidate<'a>) -> Option<&'a str> {
-    if let Source::Commit { branch, .. } = &commit.hand_in.source {
-        branch.as_deref()
-    } else {
-        None
-    }
-}
-
-fn commit_of<'a>(commit: &Candidate<'a>) -> &'a str {
-    commit.hand_in.handed_in.commit.as_deref().unwrap_or_default()
+/// The lines of a repository.
+pub(super) struct Lines<'a> {
+    /// The lines, starting with the checked-out branch.
+    pub(super) all: Vec<LineOfWork<'a>>,
+    /// Whether the repository has more branches than were examined.
+    pub(super) has_more: bool,
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// The commits at these `places`, which lie on `branch`, as hand-ins.
+    /// Returns the lines of `repository`. They always include the line that `answer` has chosen.
+    pub(super) fn lines(
+        &self,
+        repository: &Repository<'a>,
+        answer: Option<&BranchAnswer>,
+    ) -> OrNeeds<Lines<'a>> {
+        let history = repository.history;
+        let joins = find_joins(history, answer);
+        let mut head = self.checked_out_line(repository, &joins)?;
+        let deleted = self.deleted_branches(repository, &mut head);
+        let files = self.working_tree_line(repository, &head, answer);
+        let mut lines = Lines { all: vec![head], has_more: history.has_more_branches };
+        lines.all.extend(files);
+        let is_merged = merged_commits(repository, &joins);
+        self.add_branches(&mut lines, repository, &is_merged, answer.map(|answer| &answer.chosen))?;
+        lines.all.extend(deleted);
+        Ok(lines)
+    }
+
+    /// Returns the commits at `indices` as hand-ins. A commit that has not been read yet is
+    /// requested, and will be recorded as a commit of `branch`.
     pub(super) fn open_commits(
         &self,
         repository: &Repository<'a>,
-        places: &[usize],
+        indices: &[usize],
         branch: Option<&str>,
-    ) -> Result<Vec<Candidate<'a>>, Vec<Need>> {
+    ) -> OrNeeds<Vec<Candidate<'a>>> {
         let account = repository.files.account;
         let hand_ins = &self.row.ledger.accounts[account].hand_ins;
         let mut opened = Vec::new();
         let mut needs = Vec::new();
-        for &at in places {
-            let commit = &repository.history.commits[at].id;
+        for &index in indices {
+            let commit = &repository.history.commits[index].id;
             match hand_ins.get_key_value(&commit_key(commit, repository.folder)) {
                 Some((key, hand_in)) if hand_in.is_present => {
-                    let when = When::At(repository.times[at]);
+                    let when = When::At(repository.times[index]);
                     opened.push(Candidate { when, ..Candidate::new(account, key, hand_in) });
                 }
                 _ => needs.push(Need::Commit {
@@ -126,312 +102,169 @@ impl<'a> Scenario<'_, 'a> {
         if needs.is_empty() { Ok(opened) } else { Err(needs) }
     }
 
-    /// The lines of `repository`. The one that a `ruling` chose is always among them.
-    pub(super) fn lines(
-        &self,
-        repository: &Repository<'a>,
-        ruling: Option<&BranchRuling>,
-    ) -> Result<Lines<'a>, Vec<Need>> {
-        let history = repository.history;
-        // A branch that was ruled on stays a line of its own.
-        let is_weighed = |branch: &&Branch| {
-            ruling.is_some_and(|ruling| {
-                let is_same = |name: &str| local(name) == local(&branch.name);
-                ruling.weighed.contains(&history.commits[branch.tip].id)
-                    || matches!(&ruling.chosen, Line::Branch { name, .. } if is_same(name))
-            })
-        };
-        let copied = history.branches.iter().filter(|branch| !is_weighed(branch));
-        let join = |branch: &Branch| Some(Join { merge: branch.copied_by?, tip: branch.tip });
-        let joins: Vec<Join> = copied.filter_map(join).collect();
-        let mut head = self.checked_out(repository, &joins)?;
-        let mut is_merged = history.ancestors(repository.head);
-        for join in &joins {
-            let is_joined = history.ancestors(join.tip);
-            is_merged.iter_mut().zip(is_joined).for_each(|(merged, joined)| *merged |= joined);
-        }
-        let chosen = ruling.map(|ruling| &ruling.chosen);
-        let deleted = self.deleted_branches(repository, &mut head);
-        let files = self.working_tree(repository, &head, ruling);
-        let mut lines = Lines {
-            all: [head].into_iter().chain(files).collect(),
-            has_more: history.has_more_branches,
-        };
-        let mut seen = Vec::new();
-        for (branch, is_chosen) in self.other_branches(repository, &is_merged, chosen) {
-            if seen.contains(&branch.tip) {
-                continue;
-            }
-            let own = self.own_places(repository, &branch, &is_merged);
-            if own.is_empty() {
-                continue;
-            }
-            if seen.len() == MAX_BRANCHES {
-                lines.has_more = true;
-                break;
-            }
-            seen.push(branch.tip);
-            let line = self.branch_line(repository, &branch, &own)?;
-            if !is_chosen && !self.has_new_work(repository, &line, &lines.all[0], &is_merged)? {
-                continue;
-            }
-            // Of two branches with the same commits that count, the older has the better name.
-            match lines.all.iter().skip(1).position(|other| other.answer == line.answer) {
-                Some(same) if Some(&lines.all[same + 1].line) == chosen => {}
-                Some(same) => lines.all[same + 1] = line,
-                None => lines.all.push(line),
-            }
-        }
-        lines.all.extend(deleted);
-        Ok(lines)
-    }
-
-    /// The line that is checked out.
-    fn checked_out(
+    fn checked_out_line(
         &self,
         repository: &Repository<'a>,
         joins: &[Join],
-    ) -> Result<LineOfWork<'a>, Vec<Need>> {
+    ) -> OrNeeds<LineOfWork<'a>> {
         let head = repository.head;
         let name = "the branch that is checked out".to_owned();
-        if !repository.is_timed {
+        if !repository.uses_commit_dates {
             return Ok(LineOfWork {
                 line: Line::Head,
                 answer: short(&repository.history.commits[head].id).to_owned(),
                 name,
                 time: Some(repository.times[head]),
-                candidates: vec![repository.files.clone()],
+                candidates: vec![repository.files],
                 digests: vec![repository.files.digest().to_owned()],
                 late_tip: None,
                 is_gone: false,
             });
         }
-        let joins: Vec<Join> = joins.iter().copied().filter(|join| join.merge < join.tip).collect();
-        let places = frontier(repository.history, head, &joins, |at| repository.cost(self, at));
-        let own = if places.is_empty() { &[head][..] } else { &places };
-        Ok(LineOfWork { name, ..self.line_of(repository, head, &places, own, None)? })
+        // The search visits newer commits first, so it can follow only a join to an older commit.
+        let mut joins = joins.to_vec();
+        joins.retain(|join| join.merge < join.tip);
+        let frontier = self.frontier(repository, head, &joins);
+        let own = if frontier.is_empty() { &[head][..] } else { &frontier };
+        Ok(LineOfWork { name, ..self.build_line(repository, head, &frontier, own, None)? })
     }
 
-    /// The line of `branch`, whose `own` commits that can count are at these places.
+    /// Returns the line of `branch`. `own` contains the frontier commits that only `branch` has.
     pub(super) fn branch_line(
         &self,
         repository: &Repository<'a>,
         branch: &Branch,
         own: &[usize],
-    ) -> Result<LineOfWork<'a>, Vec<Need>> {
-        let places = frontier(repository.history, branch.tip, &[], |at| repository.cost(self, at));
+    ) -> OrNeeds<LineOfWork<'a>> {
+        let frontier = self.frontier(repository, branch.tip, &[]);
         let commit = repository.history.commits[branch.tip].id.clone();
+        let noun = if branch.is_tag { "tag" } else { "branch" };
         Ok(LineOfWork {
             line: Line::Branch { name: branch.name.clone(), commit },
-            name: format!("the {} `{}`", if branch.is_tag { "tag" } else { "branch" }, branch.name),
-            ..self.line_of(repository, branch.tip, &places, own, Some(&branch.name))?
+            name: format!("the {noun} `{}`", branch.name),
+            ..self.build_line(repository, branch.tip, &frontier, own, Some(&branch.name))?
         })
     }
 
-    /// The line that ends at `tip`, with the commits at `places`, of which some are its `own`.
-    fn line_of(
+    /// Builds the line that ends at `tip`. The caller must set `line` and `name`. `own` must not be
+    /// empty.
+    fn build_line(
         &self,
         repository: &Repository<'a>,
         tip: usize,
-        places: &[usize],
+        frontier: &[usize],
         own: &[usize],
         branch: Option<&str>,
-    ) -> Result<LineOfWork<'a>, Vec<Need>> {
+    ) -> OrNeeds<LineOfWork<'a>> {
         let last = own[own.len() - 1];
         let own = self.open_commits(repository, own, branch)?;
-        let mut candidates = self.open_commits(repository, places, None)?;
-        let is_replaced = |gone: &Candidate<'_>| {
-            let is_later = |one: &Candidate<'_>| one.time() >= gone.time();
-            candidates
-                .iter()
-                .any(|one| is_later(one) && self.cost(one.when) <= self.cost(gone.when))
-        };
-        let gone = repository.gone_from(branch).filter(|gone| !is_replaced(gone));
-        let gone: Vec<_> =
-            gone.filter(|gone| self.cost(gone.when).is_accepted()).cloned().collect();
-        candidates.extend(gone.into_iter().filter(|_| repository.is_timed));
+        let mut candidates = self.open_commits(repository, frontier, None)?;
+        if repository.uses_commit_dates {
+            let mut gone = repository.gone_from(branch);
+            gone.retain(|commit| {
+                self.cost(commit.when).is_accepted() && !self.is_superseded(commit, &candidates)
+            });
+            candidates.extend(gone);
+        }
         Ok(LineOfWork {
             line: Line::Head,
             answer: short(&repository.history.commits[last].id).to_owned(),
             name: String::new(),
             time: Some(repository.times[last]),
-            digests: own.iter().map(|one| one.digest().to_owned()).collect(),
+            digests: own.iter().map(|commit| commit.digest().to_owned()).collect(),
             candidates,
-            late_tip: (!repository.cost(self, tip).is_accepted()).then_some(tip),
+            late_tip: (!self.commit_cost(repository, tip).is_accepted()).then_some(tip),
             is_gone: false,
         })
     }
 
-    /// The line of the working tree, if that has changes or was chosen by the `ruling`.
-    fn working_tree(
+    /// Returns whether one of `others` is at least as recent as `commit` and has no higher penalty.
+    fn is_superseded(&self, commit: &Candidate<'_>, others: &[Candidate<'_>]) -> bool {
+        others.iter().any(|other| {
+            other.time() >= commit.time() && self.cost(other.when) <= self.cost(commit.when)
+        })
+    }
+
+    /// Returns the line of the working tree if it has uncommitted changes, or if `answer` chose it.
+    fn working_tree_line(
         &self,
         repository: &Repository<'a>,
         head: &LineOfWork<'a>,
-        ruling: Option<&BranchRuling>,
+        answer: Option<&BranchAnswer>,
     ) -> Option<LineOfWork<'a>> {
-        let today = &repository.files;
-        let ruling = ruling.filter(|ruling| ruling.chosen == Line::Files);
-        let is_chosen = |files: &Candidate<'_>| {
-            ruling.is_some_and(|ruling| ruling.weighed.contains(files.digest()))
+        if !repository.uses_commit_dates {
+            return None;
+        }
+        let current = repository.files;
+        let files = if has_uncommitted_changes(repository, head) || is_chosen(&current, answer) {
+            current
+        } else {
+            let trees = self.hand_ins(current.account, Kind::WorkingTree);
+            trees.into_iter().find(|tree| is_chosen(tree, answer))?
         };
-        let head_id = &repository.history.commits[repository.head].id;
-        let committed = head.candidates.iter().find(|one| commit_of(one) == head_id);
-        let has_changes = today.hand_in.work().is_package()
-            && committed.is_some_and(|commit| {
-                commit.digest() != today.digest() || has_new_doubts(today, &head.candidates)
-            });
-        let mut trees = self.row.hand_ins(today.account, |source| *source == Source::WorkingTree);
-        let files =
-            if has_changes || is_chosen(today) { today.clone() } else { trees.find(is_chosen)? };
-        repository.is_timed.then(|| LineOfWork {
+        Some(LineOfWork {
             line: Line::Files,
-            answer: FILES.to_owned(),
+            answer: FILES_ANSWER.to_owned(),
             name: "the uncommitted files, treated as on time".to_owned(),
             time: None,
             digests: vec![files.digest().to_owned()],
             late_tip: None,
             is_gone: !files.hand_in.is_present,
-            candidates: vec![Candidate { when: When::DaysLate(0), ..files }],
+            candidates: vec![Candidate { when: When::ON_TIME, ..files }],
         })
-    }
-
-    /// The lines of the branches that were deleted. Those that were merged become part of `head`.
-    fn deleted_branches(
-        &self,
-        repository: &Repository<'a>,
-        head: &mut LineOfWork<'a>,
-    ) -> Vec<LineOfWork<'a>> {
-        let history = repository.history;
-        let mut names: Vec<&str> = repository.gone.iter().filter_map(branch_of).collect();
-        names.retain(|name| {
-            history.branches.iter().all(|branch| local(&branch.name) != local(name))
-        });
-        names.sort_unstable();
-        names.dedup();
-        let mut lines = Vec::new();
-        for name in names {
-            let mut commits: Vec<Candidate<'a>> =
-                repository.gone_from(Some(name)).cloned().collect();
-            commits.retain(|one| !repository.is_timed || self.cost(one.when).is_accepted());
-            commits.sort_by_key(Candidate::time);
-            let Some(last) = commits.last().cloned() else { continue };
-            commits.dedup_by(|later, earlier| {
-                let is_same_cost = self.cost(later.when) == self.cost(earlier.when);
-                is_same_cost && {
-                    earlier.clone_from(later);
-                    true
-                }
-            });
-            let is_squash = |one: &Commit| one.is_squash && Some(one.time) >= last.time();
-            let squash = history.commits.iter().rposition(is_squash);
-            let is_copy =
-                |one: &Candidate<'_>| one.digest() == last.digest() && one.time() >= last.time();
-            if squash.is_some() || head.candidates.iter().any(is_copy) {
-                // The squashed commit is the later one, whatever time it is given.
-                let is_earlier = |one: &Candidate<'_>| {
-                    squash.is_none_or(|at| self.cost(one.when) < repository.cost(self, at))
-                };
-                commits.retain(|one| repository.is_timed && is_earlier(one));
-                head.candidates.extend(commits);
-
-                continue;
-            }
-            lines.push(LineOfWork {
-                line: Line::Branch { name: name.to_owned(), commit: commit_of(&last).to_owned() },
-                answer: short(commit_of(&last)).to_owned(),
-                name: format!("the deleted branch `{name}`"),
-                time: last.time(),
-                digests: commits.iter().map(|one| one.digest().to_owned()).collect(),
-                candidates: commits,
-                late_tip: None,
-                is_gone: true,
-            });
-        }
-        lines
-    }
-
-    /// The branches and tags that may be lines, each with whether it is the `chosen` one.
-    fn other_branches(
-        &self,
-        repository: &Repository<'a>,
-        is_merged: &[bool],
-        chosen: Option<&Line>,
-    ) -> Vec<(Branch, bool)> {
-        let history = repository.history;
-        let kept = chosen.and_then(|chosen| {
-            let Line::Branch { name, commit } = chosen else { return None };
-            let same = history.branches.iter().find(|branch| local(&branch.name) == local(name));
-            let by_commit = || {
-                Some(Branch {
-                    name: name.clone(),
-                    tip: history.position(commit)?,
-                    ..Branch::default()
-                })
-            };
-            same.cloned().or_else(by_commit)
-        });
-        // A tag may mark the work that was handed in, before the student went on.
-        let is_line = |branch: &Branch| {
-            branch.tip != repository.head && (branch.is_tag || !is_merged[branch.tip])
-        };
-        let others = history.branches.iter().cloned().map(|branch| (branch, false));
-        let all = kept.map(|branch| (branch, true)).into_iter().chain(others);
-        let may_be_run = |branch: &Branch| self.row.policy.takes_runs || !is_merged[branch.tip];
-        all.filter(|(branch, is_chosen)| is_line(branch) && (*is_chosen || may_be_run(branch)))
-            .collect()
-    }
-
-    /// The places of the commits of `branch` that can count and are not merged.
-    fn own_places(
-        &self,
-        repository: &Repository<'a>,
-        branch: &Branch,
-        is_merged: &[bool],
-    ) -> Vec<usize> {
-        let history = repository.history;
-        let mut places = frontier(history, branch.tip, &[], |at| repository.cost(self, at));
-        places.retain(|at| !is_merged[*at] || *at == branch.tip);
-        if history.is_detached && history.ancestors(branch.tip)[repository.head] {
-            places.retain(|at| repository.is_timed && !repository.cost(self, *at).is_late);
-        }
-        places
-    }
-
-    /// Whether `line` has sources that neither `head` nor the commit at which they part had as
-    /// early.
-    fn has_new_work(
-        &self,
-        repository: &Repository<'a>,
-        line: &LineOfWork<'a>,
-        head: &LineOfWork<'a>,
-        is_merged: &[bool],
-    ) -> Result<bool, Vec<Need>> {
-        let history = repository.history;
-        let Line::Branch { commit, .. } = &line.line else { return Ok(true) };
-        let tip = history.position(commit).filter(|tip| !is_merged[*tip]);
-        let is_own = tip.map(|tip| history.ancestors(tip)).unwrap_or_default();
-        let fork = (0..is_own.len()).find(|at| is_own[*at] && is_merged[*at]);
-        let known =
-            [&head.candidates[..], &self.open_commits(repository, fork.as_slice(), None)?].concat();
-        let cost = |one: &Candidate<'_>| {
-            if repository.is_timed { self.cost(one.when) } else { Cost::default() }
-        };
-        let is_new = |one: &Candidate<'_>| {
-            let is_twin =
-                |other: &Candidate<'_>| other.digest() == one.digest() && cost(other) <= cost(one);
-            (one.hand_in.work().is_solution() && !known.iter().any(is_twin))
-                || has_new_doubts(one, &known)
-        };
-        Ok(line
-            .candidates
-            .iter()
-            .filter(|one| line.digests.iter().any(|own| own == one.digest()))
-            .any(is_new))
     }
 }
 
-/// Whether `candidate` has files in doubt that none of `known` has.
-fn has_new_doubts(candidate: &Candidate<'_>, known: &[Candidate<'_>]) -> bool {
+/// Returns the branches that were merged without a merge commit. A branch that was among the
+/// choices of `answer` is omitted, so that it remains a separate line.
+fn find_joins(history: &History, answer: Option<&BranchAnswer>) -> Vec<Join> {
+    let mut joins = Vec::new();
+    for branch in &history.branches {
+        let was_offered = answer.is_some_and(|answer| {
+            answer.offered.contains(&history.commits[branch.tip].id)
+                || matches!(&answer.chosen, Line::Branch { name, .. } if local(name) == local(&branch.name))
+        });
+        if let Some(merge) = branch.copied_by.filter(|_| !was_offered) {
+            joins.push(Join { merge, tip: branch.tip });
+        }
+    }
+    joins
+}
+
+/// Returns one flag per commit, which is `true` if the checked-out branch has the commit's changes.
+fn merged_commits(repository: &Repository<'_>, joins: &[Join]) -> Vec<bool> {
+    let history = repository.history;
+    let mut is_merged = history.ancestors(repository.head);
+    for join in joins {
+        for (is_merged, is_joined) in is_merged.iter_mut().zip(history.ancestors(join.tip)) {
+            *is_merged |= is_joined;
+        }
+    }
+    is_merged
+}
+
+/// Returns whether `answer` chose the working tree `files`.
+fn is_chosen(files: &Candidate<'_>, answer: Option<&BranchAnswer>) -> bool {
+    answer.is_some_and(|answer| {
+        answer.chosen == Line::Files && answer.offered.contains(files.digest())
+    })
+}
+
+/// Returns whether the working tree differs from the checked-out commit. Returns `false` if that
+/// commit is not a candidate of `head`, because the changes would be too late as well.
+fn has_uncommitted_changes(repository: &Repository<'_>, head: &LineOfWork<'_>) -> bool {
+    let files = &repository.files;
+    let head_id = &*repository.history.commits[repository.head].id;
+    let Some(commit) = head.candidates.iter().find(|commit| commit.commit() == Some(head_id))
+    else {
+        return false;
+    };
+    files.hand_in.work().is_package()
+        && (commit.digest() != files.digest() || has_new_doubts(files, &head.candidates))
+}
+
+/// Returns whether `candidate` has a doubt about its files that none of `known` has.
+pub(super) fn has_new_doubts(candidate: &Candidate<'_>, known: &[Candidate<'_>]) -> bool {
     let known: Vec<&Doubt> = known.iter().flat_map(file_doubts).collect();
     file_doubts(candidate).any(|doubt| !known.iter().any(|other| other.has_same_problem(doubt)))
 }

@@ -1,31 +1,40 @@
-//! The commits of a repository that may count.
+//! Finds the commits of a repository that can be graded.
 //!
-//! On one line of work, these are the last commit before the deadline and the last of each late
-//! day. Without a deadline, or if a table says when the work came, the working tree counts.
+//! These are the last commit before the deadline and the last commit of each late day, all from one
+//! *line of work*. A line is the checked-out branch, another branch, a tag or the working tree. If
+//! the class has no deadline, or a table states the submission time, the working tree is graded.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `dating` | determines the time of each commit |
+//! | `frontier` | finds the last commit of each late day |
+//! | `lines` | builds the lines of work from the checked-out branch and the working tree |
+//! | `branches` | adds the other branches, including deleted branches |
+//! | `line_choice` | selects one line |
 
+mod branches;
 mod dating;
 mod frontier;
+mod line_choice;
 mod lines;
-mod ruling;
 
-use reports::class::Topic;
+use jiff::Timestamp;
 
-use super::scenario::{Candidate, Scenario};
-use crate::doubt::{Doubt, Role};
-use crate::grade::Need;
-use crate::hand_in::Source;
-use crate::history::{CLOCK_ERROR, History};
-use crate::penalty::When;
-use crate::stored_keys;
-use lines::Repository;
+use super::candidate::Candidate;
+use super::scenario::{OrNeeds, Scenario};
+use crate::hand_in::{Kind, Source};
+use crate::history::{CLOCK_ERROR, History, local};
+use crate::penalty::{Cost, When};
+use crate::questions::commits::{self, PartialClone, UndatedFiles};
 
-/// The part that repositories add to the hand-ins of a team.
+/// The hand-ins that a team's repositories contribute.
 #[derive(Default)]
 pub(super) struct Commits<'a> {
-    /// The commits or the working tree that may count.
+    /// The commits or the working tree that can be graded.
     pub(super) candidates: Vec<Candidate<'a>>,
-    /// The commits on other lines, which show when files were seen first.
+    /// The commits of all lines. They show when the same files first appeared.
     pub(super) sightings: Vec<Candidate<'a>>,
+    /// Notes for the student's report.
     pub(super) notes: Vec<String>,
 }
 
@@ -37,61 +46,116 @@ impl Commits<'_> {
     }
 }
 
+/// A clone, with the commit times of one scenario.
+struct Repository<'a> {
+    history: &'a History,
+    /// The index of the checked-out commit.
+    head: usize,
+    /// The folder of the repository that is graded. Empty for the whole repository.
+    folder: &'a str,
+    /// The working tree.
+    files: Candidate<'a>,
+    /// The commits that an earlier clone contained, and that this clone does not.
+    gone: Vec<Candidate<'a>>,
+    /// The time of each commit in `history`.
+    times: Vec<Timestamp>,
+    /// Whether lateness is determined by `times`.
+    uses_commit_dates: bool,
+}
+
+impl<'a> Repository<'a> {
+    /// Returns the name under which an answer about this repository is stored.
+    fn name(&self) -> String {
+        format!("{}/{}", self.history.name, self.folder)
+    }
+
+    /// Returns the commits that have disappeared from the branch `name`. `None` stands for the
+    /// checked-out branch.
+    fn gone_from(&self, name: Option<&str>) -> Vec<Candidate<'a>> {
+        let mut commits = self.gone.clone();
+        commits.retain(|commit| commit.hand_in.branch().map(local) == name.map(local));
+        commits
+    }
+}
+
 impl<'a> Scenario<'_, 'a> {
-    /// What may count of the repository in `account`, if it ever had one. `is_timed` says whether
-    /// the times of its commits count.
-    pub(super) fn commits_of(
+    /// Returns the commits that can be graded from the repository whose working tree is `files`.
+    pub(super) fn eligible_commits(
         &mut self,
-        account: &str,
-        is_timed: bool,
-    ) -> Result<Commits<'a>, Vec<Need>> {
-        let row = self.row;
-        let trees = row.hand_ins(account, |source| *source == Source::WorkingTree);
-        let Some(files) = trees.max_by_key(Candidate::order) else { return Ok(Commits::default()) };
-        let Some(history) = row.ledger.history(account) else {
-            return Ok(self.without_clone(files, is_timed));
+        files: Candidate<'a>,
+        uses_commit_dates: bool,
+    ) -> OrNeeds<Commits<'a>> {
+        let Some(history) = self.row.ledger.history(files.account) else {
+            return Ok(self.remembered_commits(files, uses_commit_dates));
         };
-        let Some(head) = history.head else { return Ok(self.without_commits(files, is_timed)) };
-        let reading = &files.hand_in.readings[0];
-        let path = &self.choose_work(reading).path;
-        let inside = path.strip_prefix(&history.path).filter(|_| reading.works.len() > 1);
-        let folder = inside.unwrap_or_default().trim_start_matches('/');
-        let gone = row.hand_ins(
-            account,
-            |source| matches!(source, Source::Commit { folder: own, .. } if own == folder),
-        );
-        let is_gone = |one: &Candidate<'_>| {
-            one.hand_in.handed_in.commit.as_ref().is_some_and(|id| history.position(id).is_none())
+        let Some(head) = history.head else {
+            return Ok(self.files_without_commits(files, uses_commit_dates));
         };
-        let mut gone: Vec<Candidate<'a>> = gone.filter(is_gone).collect();
-        // Commits that are gone show what was there when, but only if their clocks were right.
-        let latest = row.policy.now + CLOCK_ERROR;
-        if gone.iter().any(|one| one.hand_in.handed_in.time.is_none_or(|time| time > latest)) {
-            gone.clear();
-        }
+        let folder = self.graded_folder(&files, history);
+        let gone = self.gone_commits(files.account, history, folder);
         let mut notes = Vec::new();
-        let times = if is_timed {
+        let times = if uses_commit_dates {
             self.date_commits(files.account, history, &gone, &mut notes)
         } else {
             history.commits.iter().map(|commit| commit.time).collect()
         };
-        let repository = Repository { history, head, folder, files, gone, times, is_timed };
+        let repository =
+            Repository { history, head, folder, files, gone, times, uses_commit_dates };
         let mut commits = self.choose_line(&repository)?;
         commits.notes.extend(notes);
         self.doubt_partial_clone(&repository, &commits);
         Ok(commits)
     }
 
-    /// What may count of a repository that today's download lacks, whose last files were `files`.
-    fn without_clone(&self, files: Candidate<'a>, is_timed: bool) -> Commits<'a> {
-        let commits =
-            self.row.hand_ins(files.account, |source| matches!(source, Source::Commit { .. }));
-        let is_current = |one: &Candidate<'_>| one.hand_in.last_eligible >= files.hand_in.last_seen;
-        let (mut candidates, others): (Vec<_>, Vec<_>) =
-            commits.filter(|_| is_timed).partition(is_current);
-        let is_solution = |one: &Candidate<'_>| one.hand_in.work().is_solution();
-        if !candidates.iter().any(is_solution) {
-            candidates.extend(others.into_iter().filter(is_solution));
+    /// Returns the late cost of the commit at `index`.
+    fn commit_cost(&self, repository: &Repository<'_>, index: usize) -> Cost {
+        if repository.uses_commit_dates {
+            self.cost(When::At(repository.times[index]))
+        } else {
+            Cost::default()
+        }
+    }
+
+    /// Returns the folder of the graded package if the working tree `files` has several packages.
+    /// Otherwise returns an empty string, which stands for the whole repository.
+    fn graded_folder(&mut self, files: &Candidate<'a>, history: &History) -> &'a str {
+        let reading = &files.hand_in.readings[0];
+        let path = &self.choose_work(reading).path;
+        let folder = path.strip_prefix(&history.path).filter(|_| reading.works.len() > 1);
+        folder.unwrap_or_default().trim_start_matches('/')
+    }
+
+    /// Returns the recorded commits for `folder` that `history` no longer contains.
+    ///
+    /// Such commits prove which work existed at which time. Returns nothing if one of them has an
+    /// impossible date, because the other dates are then unreliable too.
+    fn gone_commits(&self, account: &str, history: &History, folder: &str) -> Vec<Candidate<'a>> {
+        let latest_possible = self.row.policy.now + CLOCK_ERROR;
+        let mut gone = Vec::new();
+        for commit in self.all_hand_ins(account) {
+            if let Source::Commit { folder: graded, .. } = &commit.hand_in.source
+                && graded == folder
+                && commit.commit().is_some_and(|id| history.position(id).is_none())
+            {
+                if commit.hand_in.handed_in.time.is_none_or(|time| time > latest_possible) {
+                    return Vec::new();
+                }
+                gone.push(commit);
+            }
+        }
+        gone
+    }
+
+    /// Returns the commits that could be graded when the download last contained the repository.
+    /// `files` is its last working tree.
+    fn remembered_commits(&self, files: Candidate<'a>, uses_commit_dates: bool) -> Commits<'a> {
+        let mut commits = self.hand_ins(files.account, Kind::Commit);
+        commits.retain(|_| uses_commit_dates);
+        let (mut candidates, others): (Vec<_>, Vec<_>) = commits
+            .into_iter()
+            .partition(|commit| commit.hand_in.last_eligible >= files.hand_in.last_seen);
+        if !candidates.iter().any(Candidate::is_solution) {
+            candidates.extend(others.into_iter().filter(Candidate::is_solution));
         }
         if candidates.is_empty() {
             candidates.push(files);
@@ -99,47 +163,39 @@ impl<'a> Scenario<'_, 'a> {
         Commits { candidates, ..Commits::default() }
     }
 
-    /// The `files` of a repository in which git finds no commit.
-    fn without_commits(&mut self, mut files: Candidate<'a>, is_timed: bool) -> Commits<'a> {
+    /// Returns the working tree `files` of a repository in which git finds no commit.
+    fn files_without_commits(
+        &mut self,
+        mut files: Candidate<'a>,
+        uses_commit_dates: bool,
+    ) -> Commits<'a> {
         let mut notes = Vec::new();
-        if is_timed {
+        if uses_commit_dates {
             notes.push("the repository contains no readable commit".to_owned());
-            let text = "The student's repository contains no readable commit, so the submission \
-                        time is unknown. Should the files be graded as on time? If not, clone the \
-                        repository again.";
-            let doubt = Doubt::new(Topic::Commit, &[&self.row.id, "gap", files.digest()], text);
-            let doubt = doubt
-                .or_else(Role::IfDifferent)
-                .or_accept("yes, grade the files without a late penalty");
-            files.when = self.choose(doubt).map_or(When::DaysLate(0), |_| When::Never);
+            let doubt = commits::no_readable_commit(&self.row.id, files.digest());
+            files.when = match self.choose(doubt) {
+                UndatedFiles::OnTime => When::ON_TIME,
+                UndatedFiles::TooLate => When::Never,
+            };
         }
         Commits { candidates: vec![files], notes, ..Commits::default() }
     }
 
-    /// Raises a doubt if the clone may lack the work that should count in place of `commits`.
-    fn doubt_partial_clone(&mut self, repository: &Repository<'a>, commits: &Commits<'a>) {
-        let History { commits: all, is_shallow, is_single_branch, .. } = repository.history;
-        let is_cut_late =
-            |at: usize| all[at].parents.is_empty() && repository.cost(self, at).is_late;
-        let has_solution = commits.candidates.iter().any(|one| one.hand_in.work().is_solution());
-        let (fact, text) = if *is_shallow && (0..all.len()).any(is_cut_late) {
-            let text = "The clone is shallow, so commits from before the deadline may be missing. \
-                        Should only the available commits be graded? If not, run `git fetch \
-                        --unshallow` in the clone.";
-            ("gap", text)
-        } else if *is_single_branch && !has_solution {
-            let text = "The clone contains only one branch, and that branch contains no solution. \
-                        Should only the available commits be graded? If not, clone the repository \
-                        again without `--depth` and `--single-branch`.";
-            (stored_keys::SINGLE_BRANCH, text)
+    /// Raises a doubt if the clone may be missing work that is better than the `found` commits.
+    fn doubt_partial_clone(&mut self, repository: &Repository<'a>, found: &Commits<'a>) {
+        let history = repository.history;
+        let starts_late = history.commits.iter().enumerate().any(|(index, commit)| {
+            commit.parents.is_empty() && self.commit_cost(repository, index).is_late
+        });
+        let has_solution = found.candidates.iter().any(Candidate::is_solution);
+        let clone = if history.is_shallow && starts_late {
+            PartialClone::Shallow
+        } else if history.is_single_branch && !has_solution {
+            PartialClone::SingleBranch
         } else {
             return;
         };
-        let oldest = all.last().map_or("", |commit| &commit.id);
-        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, fact, oldest], text);
-        let doubt = doubt
-            .or_else(Role::IfBetter)
-            .or_accept("yes, grade only the commits that the clone contains");
-        self.doubt_completeness(doubt.shared_as(&["partial-clone", fact], text), When::DaysLate(0));
+        let oldest = history.commits.last().map_or("", |commit| &commit.id);
+        self.doubt_completeness(commits::partial_clone(&self.row.id, clone, oldest), When::ON_TIME);
     }
 }

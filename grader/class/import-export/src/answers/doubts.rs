@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use class_ledger::doubt::{BranchRuling, Doubt};
+use class_ledger::branch_answer::BranchAnswer;
+use class_ledger::doubt::Doubt;
 use reports::class::Question;
 
 use super::{ALL, AnswerRecord, Answers};
@@ -18,9 +19,12 @@ impl Answers {
     }
 
     /// Returns the stored choices of a Git branch, keyed by repository name.
-    pub fn branch_rulings(&self) -> BTreeMap<String, BranchRuling> {
-        let rulings = self.stored_records.values().filter_map(|record| record.decision.clone());
-        rulings.map(|ruling| (ruling.repository.clone(), ruling)).collect()
+    pub fn branch_answers(&self) -> BTreeMap<String, BranchAnswer> {
+        let branch_answers =
+            self.stored_records.values().filter_map(|record| record.decision.clone());
+        branch_answers
+            .map(|branch_answer| (branch_answer.repository.clone(), branch_answer))
+            .collect()
     }
 
     /// Returns `true` if any answer is stored or was passed on the command line.
@@ -33,7 +37,7 @@ impl Answers {
     ///
     /// `shown_as` is the ID of the unanswered question that currently covers `doubt`. If `shown_as`
     /// is `None`, `all=accept` does not apply.
-    pub fn ruling(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
+    pub fn answer_to(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
         let question = doubt.question();
         let answered_ids =
             self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
@@ -65,30 +69,32 @@ impl Answers {
     }
 
     /// Returns the stored branch choice for `repository`, as the question ID, the answer and the
-    /// `BranchRuling`.
-    pub fn decision(&self, repository: &str) -> Option<(&str, &str, &BranchRuling)> {
+    /// `BranchAnswer`.
+    pub fn decision(&self, repository: &str) -> Option<(&str, &str, &BranchAnswer)> {
         self.stored_records.iter().find_map(|(id, record)| {
-            let ruling =
-                record.decision.as_ref().filter(|ruling| ruling.repository == repository)?;
-            Some((id.as_str(), record.choice.as_str(), ruling))
+            let branch_answer = record
+                .decision
+                .as_ref()
+                .filter(|branch_answer| branch_answer.repository == repository)?;
+            Some((id.as_str(), record.choice.as_str(), branch_answer))
         })
     }
 
-    /// Records that `question` was answered with `choice`, which resulted in `ruling`. Replaces any
+    /// Records that `question` was answered with `choice`, which resulted in `branch_answer`. Replaces any
     /// earlier branch choice for the same repository.
-    pub fn decide(&self, question: &Question, choice: &str, ruling: BranchRuling) {
-        if let Some((earlier_id, ..)) = self.decision(&ruling.repository) {
+    pub fn decide(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
+        if let Some((earlier_id, ..)) = self.decision(&branch_answer.repository) {
             self.add_former_id(question, earlier_id);
         }
         let mut log = self.lock_log();
         let asked_as = log.records.get(&question.id).and_then(|record| record.asked_as.clone());
-        let is_other = |other: &BranchRuling| other.repository != ruling.repository;
+        let is_other = |other: &BranchAnswer| other.repository != branch_answer.repository;
         log.records.retain(|_, record| record.decision.as_ref().is_none_or(is_other));
         let record = AnswerRecord {
             question: question.text.clone(),
             choice: choice.to_owned(),
             asked_as,
-            decision: Some(ruling),
+            decision: Some(branch_answer),
             rests_on: None,
         };
         log.records.insert(question.id.clone(), record);

@@ -1,9 +1,10 @@
 //! Applies the instructor's answers to the uncertain facts (`Doubt`) that came up when the grades
-//! were computed. An applied answer is stored in the ledger as a ruling.
+//! were computed.
 
 use class_import_export::answers::Answers;
+use class_ledger::branch_answer::{BranchAnswer, Line};
 use class_ledger::decide::Decision;
-use class_ledger::doubt::{ACCEPT, BranchOffer, BranchRuling, Doubt, Line};
+use class_ledger::doubt::{ACCEPT, Doubt};
 use class_ledger::grade::Grade;
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
@@ -25,15 +26,15 @@ pub(crate) fn record_answers(
     for grade in decision.grades.iter().filter(|_| answers.has_any()) {
         for doubt in &grade.doubts {
             let question_id = question_id_for(decision, grade, doubt);
-            let is_new = match &doubt.branches {
+            let is_new = match &doubt.branch_answer {
                 Some(offer) => {
                     let legacy_answer =
-                        || upgrade::former_branch_answer(grade, offer, policy, answers, ledger);
+                        || upgrade::former_branch_answer(grade, doubt, policy, answers, ledger);
                     let chosen = chosen_line(doubt, offer, question_id, answers, legacy_answer);
                     chosen.is_some_and(|chosen| record_line(doubt, offer, chosen, answers, ledger))
                 }
-                None => answers.ruling(doubt, question_id).is_some_and(|choice| {
-                    ledger.rulings.insert(doubt.id.clone(), choice.clone()) != Some(choice)
+                None => answers.answer_to(doubt, question_id).is_some_and(|choice| {
+                    ledger.answers.insert(doubt.id.clone(), choice.clone()) != Some(choice)
                 }),
             };
             if is_new {
@@ -58,49 +59,49 @@ fn question_id_for<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> 
 /// commit or working tree) that the answer selects.
 type ChosenLine = (String, Line);
 
-/// Returns the branch in `offer` that the instructor's answer selects. If there is no such answer,
+/// Returns the branch that the instructor's answer selects. If there is no such answer,
 /// falls back to `legacy_answer`, which looks up the answer to a question that version 1.1 of the
 /// grader asked.
 fn chosen_line(
     doubt: &Doubt,
-    offer: &BranchOffer,
+    offer: &BranchAnswer,
     question_id: Option<&str>,
     answers: &Answers,
     legacy_answer: impl FnOnce() -> Option<ChosenLine>,
 ) -> Option<ChosenLine> {
-    let line = |answer: &str| offer.lines.get(doubt.position(answer)?).cloned();
     // The instructor may change an earlier answer from which the stored branch choice was made. In
     // such a changed answer, `accept` selects the checked-out branch.
-    if let Some((id, stored_answer, _)) = answers.decision(&offer.ruling.repository)
+    if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
         && let Some(new_answer) =
             answers.typed(id).filter(|new_answer| *new_answer != stored_answer)
     {
-        let line = if new_answer == ACCEPT { Some(Line::Head) } else { line(new_answer) };
+        let line = if new_answer == ACCEPT { Some(Line::Head) } else { doubt.line_for(new_answer) };
         return Some((new_answer.to_owned(), line?));
     }
-    let is_ruled =
-        answers.decision(&offer.ruling.repository).is_some_and(|(id, ..)| id == doubt.id);
+    let is_answered = answers.decision(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
     let answer =
-        (!doubt.is_silent && !is_ruled).then(|| answers.ruling(doubt, question_id)).flatten();
-    answer.and_then(|answer| Some((answer.clone(), line(&answer)?))).or_else(legacy_answer)
+        (!doubt.is_silent && !is_answered).then(|| answers.answer_to(doubt, question_id)).flatten();
+    answer
+        .and_then(|answer| Some((answer.clone(), doubt.line_for(&answer)?)))
+        .or_else(legacy_answer)
 }
 
 /// Records the `chosen` branch in `answers` and `ledger`. Returns `false` if the same choice was
 /// already recorded.
 fn record_line(
     doubt: &Doubt,
-    offer: &BranchOffer,
+    offer: &BranchAnswer,
     chosen: ChosenLine,
     answers: &Answers,
     ledger: &mut Ledger,
 ) -> bool {
     let (answer, line) = chosen;
-    let stored_ruling = ledger.branch_rulings.get(&offer.ruling.repository);
-    let ruling = BranchRuling { chosen: line, ..offer.ruling.clone() };
-    if stored_ruling == Some(&ruling) {
+    let stored = ledger.branch_answers.get(&offer.repository);
+    let branch_answer = BranchAnswer { chosen: line, ..offer.clone() };
+    if stored == Some(&branch_answer) {
         return false;
     }
-    answers.decide(&doubt.question(), &answer, ruling.clone());
-    ledger.branch_rulings.insert(ruling.repository.clone(), ruling);
+    answers.decide(&doubt.question(), &answer, branch_answer.clone());
+    ledger.branch_answers.insert(offer.repository.clone(), branch_answer);
     true
 }

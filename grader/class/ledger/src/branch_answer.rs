@@ -1,0 +1,32 @@
+//! The instructor's answer to the question of which branch of a repository is graded.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+/// The line of work that the instructor chose in one repository.
+///
+/// Other answers stop applying when the ID of their question changes. This answer survives new
+/// commits. The instructor is asked again only about work that was not among the choices.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct BranchAnswer {
+    /// The name of the repository.
+    pub repository: String,
+    pub chosen: Line,
+    /// The digests and the branch tips of all lines that the instructor could choose from.
+    #[serde(rename = "weighed")]
+    pub offered: BTreeSet<String>,
+}
+
+/// A line of work in a repository.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Line {
+    /// The commits that are checked out.
+    #[default]
+    Head,
+    /// The working tree, including uncommitted changes.
+    Files,
+    /// Another branch or a tag, with the ID of its last commit.
+    Branch { name: String, commit: String },
+}

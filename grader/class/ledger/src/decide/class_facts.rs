@@ -1,0 +1,79 @@
+//! Determines what is normal in a class, so that the rules can recognize an unusual row.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::hand_in::{HandIn, Kind};
+use crate::ledger::Ledger;
+use crate::policy::{Policy, Student};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ClassFacts {
+    /// Whether most submissions have a time. If few do, the course probably lists times only for
+    /// late students.
+    pub(super) has_times: bool,
+    /// Whether the members of most groups submitted different work, as they would in tutorials.
+    pub(super) may_have_tutorials: bool,
+    /// The e-mail addresses that appear in most repositories, such as the starter's author.
+    pub(super) common_authors: BTreeSet<String>,
+}
+
+impl ClassFacts {
+    pub(super) fn new(ledger: &Ledger, policy: &Policy) -> Self {
+        Self {
+            has_times: most_have_times(ledger, policy),
+            may_have_tutorials: most_groups_are_divided(ledger, policy),
+            common_authors: common_authors(ledger),
+        }
+    }
+}
+
+/// Returns the uploads and working trees of `student` in the current download that have a package.
+fn current_packages<'a>(
+    ledger: &'a Ledger,
+    student: &'a Student,
+) -> impl Iterator<Item = &'a HandIn> {
+    ledger.present(&student.accounts).filter(|hand_in| {
+        matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.work().is_package()
+    })
+}
+
+fn most_have_times(ledger: &Ledger, policy: &Policy) -> bool {
+    let mut with_work = 0;
+    let mut with_time = 0;
+    for student in policy.students.iter() {
+        let Some(hand_in) = current_packages(ledger, student).next() else { continue };
+        let has_time = student.listing.submitted.is_some()
+            || hand_in.handed_in.time.is_some()
+            || hand_in.kind() == Kind::WorkingTree;
+        with_work += 1;
+        with_time += usize::from(has_time);
+    }
+    with_time * 2 > with_work
+}
+
+fn most_groups_are_divided(ledger: &Ledger, policy: &Policy) -> bool {
+    let mut digests_by_group = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for student in policy.students.iter() {
+        let Some(group) = &student.group else { continue };
+        for hand_in in current_packages(ledger, student) {
+            digests_by_group.entry(&group.name).or_default().insert(&hand_in.work().digest);
+        }
+    }
+    let divided = digests_by_group.values().filter(|digests| digests.len() > 1).count();
+    divided * 2 > digests_by_group.len()
+}
+
+fn common_authors(ledger: &Ledger) -> BTreeSet<String> {
+    let mut repository_count = 0;
+    let mut repositories_by_email = BTreeMap::<&str, usize>::new();
+    for history in ledger.accounts.values().filter_map(|account| account.history.as_ref()) {
+        repository_count += 1;
+        let emails: BTreeSet<&str> = history.commits.iter().map(|commit| &*commit.email).collect();
+        for email in emails {
+            *repositories_by_email.entry(email).or_default() += 1;
+        }
+    }
+    let half = (repository_count / 2).max(1);
+    repositories_by_email.retain(|_, count| *count > half);
+    repositories_by_email.into_keys().map(str::to_owned).collect()
+}

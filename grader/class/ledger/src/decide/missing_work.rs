@@ -1,0 +1,100 @@
+//! Checks the rows that have no package in the current download. A gap in the download must not
+//! silently cost a student all points.
+
+use super::candidate::Candidate;
+use super::scenario::Scenario;
+use crate::grade::Counted;
+use crate::penalty::When;
+use crate::questions::times::TimedUpload;
+use crate::questions::work::{self, MissingUpload};
+use crate::stored_keys;
+
+impl<'a> Scenario<'_, 'a> {
+    /// Raises the doubts about missing work. `counted` is the work that was selected for the row.
+    pub(super) fn check_missing_work(&mut self, counted: Option<&mut Counted>) {
+        let current = self.best_current_upload();
+        match counted {
+            Some(counted) if counted.work.is_package() => self.check_remembered(counted, current),
+            _ => self.check_no_package(current.map_or("", |upload| upload.digest())),
+        }
+    }
+
+    /// Returns an upload of the team from the current download, preferably one with a package.
+    fn best_current_upload(&self) -> Option<Candidate<'a>> {
+        let accounts = self.row.student.accounts.iter();
+        let uploads = accounts.filter_map(|account| self.current_upload(account));
+        uploads.min_by_key(|upload| !upload.hand_in.work().is_package())
+    }
+
+    /// Handles a row whose package `counted` may come from an earlier download. `current` is the
+    /// team's upload in the current download.
+    fn check_remembered(&mut self, counted: &mut Counted, current: Option<Candidate<'a>>) {
+        let row = self.row;
+        let student = row.student;
+        let is_gap = if let Some(upload) = current {
+            let Some(reason) = upload.hand_in.work().why_missing() else { return };
+            if row.ledger.hand_in(&counted.hand_in).is_some_and(|hand_in| hand_in.is_present) {
+                return;
+            }
+            counted.why_gone = Some(reason.to_owned());
+            // An upload that has files but no code is the student's doing, and not a gap.
+            upload.digest().is_empty()
+        } else {
+            let reason = if student.is_listed {
+                "the download contains no upload from the student"
+            } else {
+                "the student's folder is missing from the download"
+            };
+            counted.why_gone = Some(reason.to_owned());
+            student.is_listed
+        };
+        if !is_gap {
+            return;
+        }
+        let digest = &counted.work.digest;
+        let doubt = work::upload_is_gone(&row.id, digest, row.class_due(), student.earlier_score);
+        match self.choose(doubt) {
+            MissingUpload::StillCounts => {}
+            MissingUpload::Deleted => counted.when = When::Never,
+            MissingUpload::Replaced => self.suppose_untested(When::ON_TIME),
+        }
+    }
+
+    /// Raises the doubts about a student who has no package at all. `digest` identifies the files
+    /// that the student uploaded instead, and is empty if there are none.
+    fn check_no_package(&mut self, digest: &str) {
+        let row = self.row;
+        let listing = &row.student.listing;
+        let excepted_time = row.exception.submitted.as_ref();
+        let stated_time = excepted_time.or(listing.submitted.as_ref());
+        let upload = TimedUpload {
+            row: &row.id,
+            digest,
+            due: row.class_due(),
+            stated_time: stated_time.map(jiff::Zoned::timestamp),
+        };
+        if let Some(time) = excepted_time.filter(|_| row.policy.late.is_some()) {
+            self.subject_of(stored_keys::submitted_time(time), digest);
+        }
+        if digest.is_empty() {
+            let status = listing.status.as_ref();
+            let is_submitted = status.is_some_and(|status| status.is_submitted);
+            if is_submitted || stated_time.is_some() {
+                self.doubt_completeness(upload.is_missing(is_submitted), When::ON_TIME);
+            } else if let Some(status) = status.filter(|status| status.is_reopened) {
+                self.doubt_completeness(upload.was_reopened(status.platform), When::ON_TIME);
+            }
+        }
+        if let Some(late) = &row.policy.late
+            && let Some(due) = row.deadline().due
+            && *due > late.due
+            && due.timestamp() > row.policy.now
+        {
+            self.doubt_completeness(upload.has_running_extension(due), When::ON_TIME);
+        }
+        if let Some(score) = row.student.earlier_score.filter(|_| !row.policy.accepts_missing) {
+            let doubt = work::graded_before_take_over(&row.id, score, digest);
+            self.doubt_completeness(doubt, When::ON_TIME);
+        }
+    }
+}

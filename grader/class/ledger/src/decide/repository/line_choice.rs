@@ -1,0 +1,248 @@
+//! Selects the line of work that is graded.
+//!
+//! The line that the instructor chose has priority, then the branch in the setting `branch`, then
+//! the checked-out branch. If the checked-out branch has only the starter, the newest branch with a
+//! solution is selected.
+//!
+//! A chosen branch stays selected when it gets new commits. The instructor is asked again only if
+//! other new work could change the choice, or if the branch is deleted.
+
+use class_late_work::time;
+
+use super::lines::{LineOfWork, Lines};
+use super::{Commits, Repository};
+use crate::branch_answer::{BranchAnswer, Line};
+use crate::decide::scenario::{OrNeeds, Scenario};
+use crate::doubt::Role;
+use crate::history::{Commit, local, short};
+use crate::penalty::When;
+use crate::questions::branches::{BranchFacts, LineChoice, OfferedLine};
+use crate::stored_keys;
+
+/// The index of the checked-out branch in `Lines::all`.
+const HEAD: usize = 0;
+
+impl<'a> Scenario<'_, 'a> {
+    /// Selects a line of `repository`, and returns its commits.
+    pub(super) fn choose_line(&mut self, repository: &Repository<'a>) -> OrNeeds<Commits<'a>> {
+        let answer = self.row.ledger.branch_answers.get(&repository.name());
+        let mut lines = self.lines(repository, answer)?;
+        let mut sightings = Vec::new();
+        for line in lines.all.iter().filter(|line| line.line != Line::Files) {
+            sightings.extend(&line.candidates);
+        }
+        let configured = self.add_configured_branch(repository, &mut lines)?;
+        let selected = match configured {
+            Some(index) if answer.is_none() && lines.all[index].has_solution() => index,
+            _ => self.ask_for_line(repository, &lines, configured, answer),
+        };
+        let has_changes = lines.all.iter().any(|line| line.line == Line::Files && !line.is_gone);
+        let mut line = lines.all.swap_remove(selected);
+        let notes = notes_on_line(repository, &line, has_changes);
+        // If only a commit that is too late may have a solution, the student should get a report
+        // on that commit instead of on the starter.
+        if let Some(tip) = line.late_tip.filter(|_| !line.has_solution()) {
+            line.candidates.extend(self.open_commits(repository, &[tip], None)?);
+        }
+        for commit in line.candidates.iter().filter(|candidate| candidate.commit().is_some()) {
+            self.basis.stated_times.push((commit.id(), commit.time()));
+        }
+        Ok(Commits { candidates: line.candidates, sightings, notes })
+    }
+
+    /// Makes sure that `lines` contains the branch from the setting `branch`, and returns its
+    /// index. Returns `None` if there is no such setting, or the repository has no such branch.
+    fn add_configured_branch(
+        &self,
+        repository: &Repository<'a>,
+        lines: &mut Lines<'a>,
+    ) -> OrNeeds<Option<usize>> {
+        let name = self.row.policy.branch.as_deref();
+        let Some(branch) = name.and_then(|name| repository.history.branch(name)) else {
+            return Ok(None);
+        };
+        if branch.tip == repository.head {
+            return Ok(Some(HEAD));
+        }
+        let mut own = self.frontier(repository, branch.tip, &[]);
+        if own.is_empty() {
+            own.push(branch.tip);
+        }
+        let line = self.branch_line(repository, branch, &own)?;
+        lines.all.retain(|other| other.line == Line::Head || other.answer != line.answer);
+        lines.all.push(line);
+        Ok(Some(lines.all.len() - 1))
+    }
+
+    /// Raises the doubt about which of `lines` to grade, and returns the index of that line.
+    fn ask_for_line(
+        &mut self,
+        repository: &Repository<'a>,
+        lines: &Lines<'a>,
+        configured: Option<usize>,
+        answer: Option<&BranchAnswer>,
+    ) -> usize {
+        let standing = Standing::new(&lines.all, configured, answer);
+        let provisional = standing.provisional;
+        if lines.all.len() == 1 && !lines.has_more {
+            return provisional;
+        }
+        let mut offered = Vec::new();
+        for (index, line) in lines.all.iter().enumerate() {
+            offered.push(OfferedLine {
+                line: &line.line,
+                answer: &line.answer,
+                description: self.describe_line(line),
+                digests: &line.digests,
+                role: standing.role(index),
+            });
+        }
+        let mut typed = BranchFacts {
+            path: &repository.history.path,
+            lines: offered,
+            provisional,
+            lost_choice: standing.lost_choice.map(|index| &lines.all[index].line),
+            was_answered: answer.is_some(),
+            has_unexamined: lines.has_more,
+            if_accepted: standing.answer_if_accepted(repository),
+        }
+        .into_doubt();
+        let has_unexamined = lines.has_more && answer.is_none();
+        typed.doubt.is_silent = !has_unexamined && !standing.has_alternative();
+        match self.choose(typed) {
+            LineChoice::Offered(index) => index,
+            LineChoice::Unexamined => {
+                self.suppose_untested(When::ON_TIME);
+                provisional
+            }
+        }
+    }
+
+    fn describe_line(&self, line: &LineOfWork<'_>) -> String {
+        let Some(time) = line.time else { return line.name.clone() };
+        let time = time::shown(&time.to_zoned(self.row.policy.zone.clone()));
+        format!("{}, as of {time}", line.name)
+    }
+}
+
+/// How the lines of a repository relate to the instructor's earlier answer, if there is one.
+struct Standing<'l, 'a> {
+    lines: &'l [LineOfWork<'a>],
+    answer: Option<&'l BranchAnswer>,
+    /// The index of the line that is graded until the instructor answers.
+    provisional: usize,
+    /// The index of the chosen line, if it has disappeared since the instructor chose it.
+    lost_choice: Option<usize>,
+    /// Whether the checked-out branch was passed over because it has no solution.
+    is_head_empty: bool,
+}
+
+impl<'l, 'a> Standing<'l, 'a> {
+    fn new(
+        lines: &'l [LineOfWork<'a>],
+        configured: Option<usize>,
+        answer: Option<&'l BranchAnswer>,
+    ) -> Self {
+        let first_with_solution =
+            lines.iter().position(|line| line.line != Line::Files && line.has_solution());
+        let mut provisional = configured.or(first_with_solution).unwrap_or(HEAD);
+        let mut lost_choice = None;
+        if let Some(answer) = answer
+            && let Some(chosen) = lines.iter().position(|line| is_chosen(line, answer))
+        {
+            let line = &lines[chosen];
+            if line.is_gone && !answer.offered.contains(&absence_key(line)) {
+                lost_choice = Some(chosen);
+            } else {
+                provisional = chosen;
+            }
+        }
+        let is_head_empty = answer.is_none() && configured.is_none() && provisional != HEAD;
+        Self { lines, answer, provisional, lost_choice, is_head_empty }
+    }
+
+    fn role(&self, index: usize) -> Role {
+        if index == self.provisional {
+            Role::Provisional
+        } else if Some(index) == self.lost_choice {
+            Role::IfDifferent
+        } else if self.lost_choice.is_none()
+            && self.was_offered(self.provisional)
+            && self.was_offered(index)
+        {
+            Role::RuledOut
+        } else {
+            Role::IfBetter
+        }
+    }
+
+    fn was_offered(&self, index: usize) -> bool {
+        self.answer.is_some_and(|answer| was_offered(&self.lines[index], answer))
+    }
+
+    /// Returns whether any line could reasonably be graded instead of the provisional line.
+    fn has_alternative(&self) -> bool {
+        let first = if self.is_head_empty { HEAD + 1 } else { HEAD };
+        (first..self.lines.len())
+            .any(|index| matches!(self.role(index), Role::IfBetter | Role::IfDifferent))
+    }
+
+    fn answer_if_accepted(&self, repository: &Repository<'_>) -> BranchAnswer {
+        let mut offered = self.answer.map(|answer| answer.offered.clone()).unwrap_or_default();
+        for line in self.lines {
+            offered.extend(line.digests.iter().cloned());
+            if line.is_gone {
+                offered.insert(absence_key(line));
+            }
+            if let Line::Branch { commit, .. } = &line.line {
+                offered.insert(commit.clone());
+            }
+        }
+        let chosen = self.lines[self.provisional].line.clone();
+        BranchAnswer { repository: repository.name(), chosen, offered }
+    }
+}
+
+/// Returns whether all work on `line` was among the choices when the instructor gave `answer`.
+fn was_offered(line: &LineOfWork<'_>, answer: &BranchAnswer) -> bool {
+    line.digests.iter().all(|digest| answer.offered.contains(digest))
+}
+
+fn is_chosen(line: &LineOfWork<'_>, answer: &BranchAnswer) -> bool {
+    match (&answer.chosen, &line.line) {
+        (Line::Head, Line::Head) => true,
+        (Line::Files, Line::Files) => was_offered(line, answer),
+        (Line::Branch { name: chosen, .. }, Line::Branch { name, .. }) => {
+            local(chosen) == local(name)
+        }
+        _ => false,
+    }
+}
+
+/// Returns the entry of `BranchAnswer::offered` which records that `line` was already deleted.
+fn absence_key(line: &LineOfWork<'_>) -> String {
+    stored_keys::deleted_branch(&line.answer)
+}
+
+/// Returns the notes for the student about the graded `line`.
+fn notes_on_line(
+    repository: &Repository<'_>,
+    line: &LineOfWork<'_>,
+    has_uncommitted_changes: bool,
+) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Line::Branch { .. } = line.line {
+        notes.push(format!("the graded commit is from {}", line.name));
+    }
+    if let Some(tip) = line.late_tip.filter(|_| line.has_solution()) {
+        let Commit { id, tree, .. } = &repository.history.commits[tip];
+        // A late merge that changes no file is not worth a note.
+        if line.candidates.iter().all(|commit| commit.hand_in.tree.as_ref() != Some(tree)) {
+            notes.push(format!("commit {} is too late to get any points", short(id)));
+        }
+    }
+    if has_uncommitted_changes && line.line == Line::Head {
+        notes.push("the repository has uncommitted changes, which are not graded".to_owned());
+    }
+    notes
+}

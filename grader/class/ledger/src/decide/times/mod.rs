@@ -1,0 +1,116 @@
+//! Determines the submission time of an upload, and the student's deadline.
+//!
+//! A time in the exceptions overrides a time in the student list, which overrides the platform's
+//! time. An upload has one time for the whole team, whichever member's line states it.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `deadline` | determines the student's deadline and grace days |
+//! | `stated` | applies a time from the student list or the exceptions |
+//! | `status` | compares the time with the status in a platform's list |
+
+mod deadline;
+mod stated;
+mod status;
+
+use class_late_work::lateness::Late;
+use jiff::Zoned;
+
+use super::candidate::Candidate;
+use super::scenario::Scenario;
+use crate::hand_in::Kind;
+use crate::penalty::When;
+use crate::questions::times::{Arrival, TimeSource, TimedUpload};
+pub(super) use stated::Stated;
+
+impl<'r, 'a> Scenario<'r, 'a> {
+    /// Sets the time of `upload`. `stated` must be empty unless `upload` is the latest upload of
+    /// its account in the current download.
+    pub(super) fn settle_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'a>) {
+        let hand_in = upload.hand_in;
+        if let Some(late) = self.deadline.late {
+            let by_platform = upload.when;
+            if let Some(time) = stated.time() {
+                self.apply_stated_time(upload, time, stated, late);
+            } else if hand_in.is_present
+                && hand_in.stated_time.is_some()
+                && hand_in.kind() != Kind::Repair
+            {
+                // The instructor has removed the time from the table, so forget it.
+                self.basis.stated_times.push((upload.id(), None));
+            }
+            if let Some(listed) = stated.listed.filter(|_| stated.excepted.is_none()) {
+                self.compare_with_download(upload, by_platform, listed, stated);
+            }
+            if hand_in.work().is_package() {
+                self.doubt_unknown_time(upload, stated, late);
+            }
+        }
+        if let Some(status) = stated.status.filter(|_| hand_in.work().is_package()) {
+            self.compare_with_status(upload, status, stated);
+        }
+    }
+
+    /// Returns the facts that identify `upload` in a doubt about its time.
+    fn timed_upload(&self, upload: &Candidate<'a>, stated: Stated<'_>) -> TimedUpload<'r> {
+        TimedUpload {
+            row: &self.row.id,
+            digest: upload.digest(),
+            due: self.row.class_due(),
+            stated_time: stated.time().map(Zoned::timestamp),
+        }
+    }
+
+    /// Raises a doubt if the `listed` time contradicts the time or the late mark in the download.
+    fn compare_with_download(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        by_platform: When,
+        listed: &Zoned,
+        stated: Stated<'_>,
+    ) {
+        let may_conflict = match by_platform {
+            When::At(time) => time != listed.timestamp(),
+            When::MarkedLate => self.cost(by_platform) > self.cost(upload.when),
+            other => other == When::ON_TIME,
+        };
+        if !may_conflict {
+            return;
+        }
+        let uploaded = upload.hand_in.handed_in.time;
+        let doubt = self.timed_upload(upload, stated).has_two_times(listed, by_platform, uploaded);
+        if self.choose(doubt) == TimeSource::Download {
+            upload.when = by_platform;
+        }
+    }
+
+    /// Raises a doubt if `upload` has only a late mark, or has no time although one is expected.
+    fn doubt_unknown_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>, late: &Late) {
+        let row = self.row;
+        let timed = self.timed_upload(upload, stated);
+        let is_late = self.cost(upload.when).is_late;
+        let doubt = match upload.when {
+            When::MarkedLate if late.has_cost() || is_late => {
+                let platform = upload.hand_in.handed_in.platform;
+                let platform = platform.map(|name| name.to_string()).unwrap_or_default();
+                timed.is_marked_late(&row.student.id, &platform, is_late)
+            }
+            // A platform's list has a time for every upload, unless the list is outdated.
+            When::Unknown if row.facts.has_times || stated.status.is_some() => timed.has_no_time(),
+            _ => return,
+        };
+        let arrival = self.choose(doubt);
+        upload.when = self.time_of_arrival(arrival, upload.when);
+    }
+
+    /// Converts `arrival` to a time. `assumed` is the provisional time of the upload.
+    fn time_of_arrival(&self, arrival: Arrival, assumed: When) -> When {
+        match arrival {
+            Arrival::OneDayLater => {
+                When::DaysLate(self.deadline.days_late(assumed).unwrap_or(0) + 1)
+            }
+            Arrival::TooLate if self.deadline.late.is_some_and(Late::has_cost) => When::Never,
+            Arrival::TooLate | Arrival::AsAssumed => assumed,
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Applies a submission time from the student list or the exceptions to an upload.
+//!
+//! A table states a time, but does not identify the upload. The table and the download may also be
+//! from different days. The ledger therefore remembers which files each time first appeared with.
+
+use std::collections::BTreeSet;
+
+use class_late_work::lateness::Late;
+use jiff::{Timestamp, Zoned};
+
+use crate::decide::candidate::Candidate;
+use crate::decide::row::RowContext;
+use crate::decide::scenario::Scenario;
+use crate::penalty::When;
+use crate::policy::{Student, SubmissionStatus};
+use crate::questions::times::{Arrival, Relisting};
+use crate::stored_keys::{self, ListedTime};
+
+/// What the tables state about the latest upload of an account.
+#[derive(Clone, Copy, Default)]
+pub(in crate::decide) struct Stated<'a> {
+    /// The submission time in the student list.
+    pub(super) listed: Option<&'a Zoned>,
+    /// The submission time in the exceptions.
+    pub(super) excepted: Option<&'a Zoned>,
+    pub(super) status: Option<&'a SubmissionStatus>,
+    /// Whether the platform's status may refer to a different deadline than the row's.
+    pub(super) has_other_due: bool,
+}
+
+impl<'a> Stated<'a> {
+    /// Collects the lines of the students whose own account is `account`. If the account has the
+    /// team's latest upload, a time in a partner's exception applies too.
+    pub(in crate::decide) fn for_account(
+        row: &RowContext<'a>,
+        account: &str,
+        is_latest_of_team: bool,
+    ) -> Self {
+        let mut team = vec![row.student];
+        team.extend(row.policy.students.of_account(account));
+        let owners: Vec<&Student> =
+            team.iter().copied().filter(|student| student.owns(account)).collect();
+
+        let mut excepted = row.exception.submitted.as_ref().filter(|_| row.student.owns(account));
+        excepted = excepted.or(first_excepted_time(&owners));
+        if is_latest_of_team {
+            excepted = excepted.or(first_excepted_time(&team));
+        }
+        let statuses: Vec<&SubmissionStatus> =
+            owners.iter().filter_map(|owner| owner.listing.status.as_ref()).collect();
+        let status = statuses.iter().find(|status| status.is_submitted).or(statuses.first());
+        let owner_has_other_due = owners.iter().any(|owner| {
+            owner.exception.due.is_some() || owner.listing.due != row.student.listing.due
+        });
+        Self {
+            listed: owners.iter().find_map(|owner| owner.listing.submitted.as_ref()),
+            excepted,
+            status: status.copied(),
+            has_other_due: row.exception.due.is_some() || owner_has_other_due,
+        }
+    }
+
+    pub(in crate::decide) fn time(&self) -> Option<&'a Zoned> {
+        self.excepted.or(self.listed)
+    }
+}
+
+fn first_excepted_time<'a>(students: &[&'a Student]) -> Option<&'a Zoned> {
+    students.iter().find_map(|student| student.exception.submitted.as_ref())
+}
+
+impl<'a> Scenario<'_, 'a> {
+    /// Gives `upload` the `time` from a table. Raises a doubt if the time was first stated for
+    /// other files, or if these files were first listed with an earlier time.
+    pub(super) fn apply_stated_time(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        time: &Zoned,
+        stated: Stated<'_>,
+        late: &Late,
+    ) {
+        let time = &time.with_time_zone(late.due.time_zone().clone());
+        upload.is_excepted = stated.excepted.is_some();
+        if !upload.is_excepted
+            && let Some(first) = self.earlier_listed_time(upload.digest(), time)
+        {
+            upload.when = When::At(self.first_or_later_time(upload, first, time, stated));
+            return;
+        }
+        let is_for_these_files = self.tie_time_to_upload(upload, time, stated);
+        let typed = self.timed_upload(upload, stated).has_time_of_other_files(time);
+        if is_for_these_files || self.row.ledger.answers.contains_key(&typed.doubt.id) {
+            self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
+        }
+        let arrival = if is_for_these_files { Arrival::AsAssumed } else { self.choose(typed) };
+        let has_platform_time = matches!(upload.when, When::At(_) | When::DaysLate(_));
+        if arrival == Arrival::AsAssumed || !has_platform_time {
+            upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
+        }
+    }
+
+    /// Records that the stated `time` refers to the files of `upload`. Returns `false` if the time
+    /// already refers to other files.
+    fn tie_time_to_upload(
+        &mut self,
+        upload: &Candidate<'a>,
+        time: &Zoned,
+        stated: Stated<'_>,
+    ) -> bool {
+        let digest = upload.digest();
+        // Two partners may upload within the same minute, so listed times are tied per account.
+        let suffix = if self.row.student.owns(upload.account) {
+            String::new()
+        } else {
+            stored_keys::partner_suffix(upload.account)
+        };
+        if let Some(listed) = stated.listed {
+            let listed = ListedTime::new(&listed.with_time_zone(time.time_zone().clone()));
+            self.subject_of(listed.key() + &suffix, digest);
+        }
+        let mut statement = stored_keys::submitted_time(time);
+        if !upload.is_excepted {
+            statement += &suffix;
+        }
+        self.subject_of(statement, digest) == digest
+    }
+
+    /// Returns the earliest time that the student list has ever had for the work `digest`, if that
+    /// time is before `time`.
+    fn earlier_listed_time(&self, digest: &str, time: &Zoned) -> Option<Timestamp> {
+        let mut earliest = time.timestamp();
+        for (key, subject) in self.row.ledger.statements.get(&self.row.student.id)? {
+            // If the list spells the time the same way, only the class's time zone has changed.
+            if subject == digest
+                && let Some(listed) = ListedTime::parse(key)
+                && listed.written != time.datetime()
+            {
+                earliest = earliest.min(listed.instant);
+            }
+        }
+        (earliest < time.timestamp()).then_some(earliest)
+    }
+
+    /// Returns the time of an `upload` that was listed with the time `first`, and is now listed
+    /// with a `later` time.
+    fn first_or_later_time(
+        &mut self,
+        upload: &Candidate<'a>,
+        first: Timestamp,
+        later: &Zoned,
+        stated: Stated<'_>,
+    ) -> Timestamp {
+        let is_platform_list = stated.status.is_some();
+        if is_platform_list && self.other_files_explain(upload, later) {
+            return first;
+        }
+        let doubt = self.timed_upload(upload, stated).has_later_time(later, is_platform_list);
+        match self.choose(doubt) {
+            Relisting::SameFilesAgain => first,
+            Relisting::Corrected => later.timestamp(),
+            Relisting::DownloadIsOutdated => {
+                self.suppose_untested(When::At(later.timestamp()));
+                if is_platform_list { first } else { later.timestamp() }
+            }
+        }
+    }
+
+    /// Returns whether untested files of `upload`, such as a report, have changed once for each new
+    /// time in the list. That proves that the download is as recent as the list. `later` is the
+    /// newest of these times.
+    fn other_files_explain(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
+        let ledger = self.row.ledger;
+        let digest = upload.digest();
+        let prefix = stored_keys::relisted_prefix(digest);
+        let current_key = format!("{prefix}{}", later.datetime());
+        let statements = ledger.statements.get(&self.row.student.id).into_iter().flatten();
+        let earlier_changes =
+            statements.filter(|(key, _)| key.starts_with(&prefix) && **key != current_key).count();
+        let mut variants = BTreeSet::new();
+        for hand_in in ledger.hand_ins([upload.account]) {
+            if hand_in.work().digest == digest {
+                variants.extend(&hand_in.states);
+            }
+        }
+        self.subject_of(current_key, digest);
+        variants.len() > earlier_changes + 1
+    }
+}

@@ -1,0 +1,156 @@
+//! The doubt about which line of work in a repository is graded.
+
+use protocol::harmless;
+use reports::class::Topic;
+
+use super::TypedDoubt;
+use crate::branch_answer::{BranchAnswer, Line};
+use crate::doubt::{ACCEPT, Doubt, ForMany, Role, answer};
+use crate::history::local;
+use crate::stored_keys;
+
+/// The line of work to grade.
+#[derive(Clone, Copy)]
+pub(crate) enum LineChoice {
+    /// The line with this index in [`BranchFacts::lines`].
+    Offered(usize),
+    /// One of the branches that were not examined, because the repository has too many.
+    Unexamined,
+}
+
+/// A line of work, as the question presents it.
+pub(crate) struct OfferedLine<'a> {
+    pub(crate) line: &'a Line,
+    /// The word that selects the line in `--answer`.
+    pub(crate) answer: &'a str,
+    /// A phrase such as "the branch `lab3`, as of 2026-02-27 10:00 EST".
+    pub(crate) description: String,
+    /// The digests of the line's commits that can be graded.
+    pub(crate) digests: &'a [String],
+    pub(crate) role: Role,
+}
+
+/// The facts behind the question about the lines of a repository.
+pub(crate) struct BranchFacts<'a> {
+    /// The path of the clone.
+    pub(crate) path: &'a str,
+    /// The lines, starting with the checked-out branch.
+    pub(crate) lines: Vec<OfferedLine<'a>>,
+    /// The index of the line that is graded until the instructor answers.
+    pub(crate) provisional: usize,
+    /// The line that the instructor chose earlier, if the clone no longer contains it.
+    pub(crate) lost_choice: Option<&'a Line>,
+    pub(crate) was_answered: bool,
+    pub(crate) has_unexamined: bool,
+    /// The answer to store if the instructor accepts the provisional line.
+    pub(crate) if_accepted: BranchAnswer,
+}
+
+impl BranchFacts<'_> {
+    pub(crate) fn into_doubt(self) -> TypedDoubt<LineChoice> {
+        let mut doubt = Doubt::new(
+            Topic::Commit,
+            &self.id_facts().each_ref().map(|fact| &**fact),
+            &self.text(),
+        );
+        doubt.files = vec![self.path.to_owned()];
+        let shared_branch = self.only_other_branch();
+        doubt.for_many = shared_branch.map(for_many);
+        let mut typed = TypedDoubt::new(doubt);
+        for (index, offered) in self.lines.iter().enumerate() {
+            if index != self.provisional {
+                let value = LineChoice::Offered(index);
+                let meaning = format!("grade {}", offered.description);
+                typed = typed.with_answer(value, offered.answer, &meaning, offered.role);
+                typed.last_choice().line = Some(offered.line.clone());
+                typed.last_choice().alias = shared_branch.map(str::to_owned);
+            }
+        }
+        let provisional = &self.lines[self.provisional];
+        let meaning = format!("keep grading {}", provisional.description);
+        typed = typed.with_accept(LineChoice::Offered(self.provisional), &meaning);
+        typed.last_choice().line = Some(provisional.line.clone());
+        if self.has_unexamined && !self.was_answered {
+            typed = typed.with_possibility(LineChoice::Unexamined, Role::IfBetter);
+        }
+        typed.doubt.branch_answer = Some(Box::new(self.if_accepted));
+        typed
+    }
+
+    fn id_facts(&self) -> [String; 4] {
+        let mut digests: Vec<String> =
+            self.lines.iter().map(|offered| offered.digests.concat()).collect();
+        digests[1..].sort();
+        let lost = match self.lost_choice {
+            Some(Line::Branch { name, .. }) => stored_keys::deleted_branch(name),
+            Some(_) => stored_keys::deleted_branch(""),
+            None => String::new(),
+        };
+        [self.if_accepted.repository.clone(), "lines".to_owned(), digests.join(" "), lost]
+    }
+
+    /// Returns the name of the other branch, if the choice is between the checked-out branch and
+    /// one other branch. Students with the same branch name can then share the question.
+    fn only_other_branch(&self) -> Option<&str> {
+        match self.lines[..] {
+            [_, OfferedLine { line: Line::Branch { name, .. }, .. }]
+                if self.provisional == 0 && !self.was_answered =>
+            {
+                Some(local(name))
+            }
+            _ => None,
+        }
+    }
+
+    fn text(&self) -> String {
+        let has_only_uncommitted_files =
+            matches!(self.lines[..], [_, OfferedLine { line: Line::Files, .. }]);
+        let text = match (self.lost_choice, self.lines[self.provisional].line) {
+            (Some(Line::Branch { name, .. }), _) => {
+                return format!(
+                    "You chose to grade the branch `{name}`, but that branch no longer exists. \
+                     Which version should be graded now?"
+                );
+            }
+            (Some(_), _) => {
+                "You chose to grade the repository's uncommitted files, but those files have \
+                 changed since then. Which version should be graded now?"
+            }
+            (None, Line::Head) if has_only_uncommitted_files => {
+                "The repository has uncommitted changes. Should the commits or the uncommitted \
+                 files be graded?"
+            }
+            (None, Line::Head) => {
+                "The repository has a branch or tag whose work differs from the checked-out \
+                 branch. Which version should be graded?"
+            }
+            _ if self.was_answered => {
+                "The repository contains new work that was added after you chose a version to \
+                 grade. Which version should be graded now?"
+            }
+            _ => {
+                "The repository contains several versions of the student's work. Which version \
+                 should be graded? To choose one branch for all students, set `branch` in the \
+                 `[class]` table of `grader.toml`."
+            }
+        };
+        text.to_owned()
+    }
+}
+
+/// Returns the wording for several students who all have other work on the branch `name`.
+fn for_many(name: &str) -> ForMany {
+    let name = &harmless::line(name);
+    ForMany {
+        key: vec!["branch".to_owned(), name.clone()],
+        text: format!(
+            "{{}} students have work on the branch `{name}` that differs from the checked-out \
+             branch. Which branch should be graded? To choose a branch permanently, set `branch` \
+             in the `[class]` table of `grader.toml`."
+        ),
+        answers: vec![
+            answer(name, &format!("grade the branch `{name}`")),
+            answer(ACCEPT, "keep grading the branch that is checked out"),
+        ],
+    }
+}

@@ -1,0 +1,104 @@
+//! Doubts about the class as a whole.
+
+use jiff::Timestamp;
+use reports::class::Topic;
+
+use super::TypedDoubt;
+use crate::doubt::{Doubt, Role};
+use crate::stored_keys;
+
+/// A reason why most of a class can get 0 points because of one mistake by the instructor.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Loss {
+    Absent,
+    Late,
+    OutOfTime,
+    Unbuilt,
+    Untested,
+}
+
+/// A loss that `affected` of `total` students have.
+#[derive(Clone, Copy)]
+pub(crate) struct CommonLoss {
+    pub(crate) loss: Loss,
+    pub(crate) affected: usize,
+    pub(crate) total: usize,
+    pub(crate) due: Option<Timestamp>,
+}
+
+impl CommonLoss {
+    /// Returns the doubt for one of the affected rows. `digest` identifies the row's work.
+    pub(crate) fn doubt(self, row: &str, digest: &str) -> Doubt {
+        let key = self.key();
+        let due = self.due.filter(|_| matches!(self.loss, Loss::Absent | Loss::Late));
+        let due = due.map(|due| due.to_string()).unwrap_or_default();
+        let text = self.text();
+        Doubt::new(Topic::Class, &[key, &format!("{row} {digest}"), &due], &text)
+            .with_accept("yes, give 0 points to all of these students")
+            .shared_as(&[key], &text)
+    }
+
+    fn key(self) -> &'static str {
+        match self.loss {
+            Loss::Absent => stored_keys::MOST_ARE_ABSENT,
+            Loss::Late => stored_keys::MOST_ARE_LATE,
+            Loss::OutOfTime => stored_keys::MOST_ARE_OUT_OF_TIME,
+            Loss::Unbuilt => stored_keys::MOST_DO_NOT_BUILD,
+            Loss::Untested => stored_keys::MOST_ARE_UNTESTED,
+        }
+    }
+
+    fn text(self) -> String {
+        let Self { loss, affected, total, .. } = self;
+        match loss {
+            Loss::Absent => format!(
+                "{affected} of {total} students have no submission. Should these students get 0 \
+                 points? If not, check that the download is complete and belongs to this \
+                 assignment."
+            ),
+            Loss::Late => format!(
+                "{affected} of {total} students submitted too late to get any points. Should these \
+                 students get 0 points? If not, correct `due` in the `[late]` table of \
+                 `grader.toml`."
+            ),
+            Loss::OutOfTime => format!(
+                "The submissions of {affected} of {total} students ran out of time before earning \
+                 any points. Should these students get 0 points? If not, increase \
+                 `--submission-time`."
+            ),
+            Loss::Unbuilt => format!(
+                "The submissions of {affected} of {total} students do not build. Should these \
+                 students get 0 points? If not, check that the starter code (`--starter`) and the \
+                 `[build]` table in `grader.toml` are correct for this lab."
+            ),
+            Loss::Untested => format!(
+                "The submissions of {affected} of {total} students implement nothing that the \
+                 selected suites test. Should these students get 0 points? If not, check that you \
+                 selected the suites of this lab."
+            ),
+        }
+    }
+}
+
+/// What the groups in the student list are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Groups {
+    Teams,
+    /// The members of a group work alone.
+    Tutorials,
+}
+
+/// In most groups, the members submitted different work.
+pub(crate) fn teams_or_tutorials() -> TypedDoubt<Groups> {
+    let text = "The student list puts students into groups, but in most groups the members \
+                submitted different work. Is each group a team that shares one grade? If the \
+                groups are tutorial sections, you can also rename the list's group column.";
+    TypedDoubt::new(Doubt::new(Topic::Class, &[stored_keys::GROUPS_ARE_TEAMS], text))
+        .with_answer(
+            Groups::Tutorials,
+            "alone",
+            "no, grade each student separately",
+            Role::IfDifferent,
+        )
+        .with_accept(Groups::Teams, "yes, grade one upload for all members of a group")
+}

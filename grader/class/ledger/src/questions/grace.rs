@@ -1,0 +1,68 @@
+//! Doubts about the grace days that a student has used in earlier labs.
+
+use reports::class::Topic;
+use reports::units::plural;
+
+use super::TypedDoubt;
+use crate::doubt::{Doubt, Role};
+use crate::policy::{GraceDoubt, GraceProblem};
+use crate::stored_keys;
+
+/// The number to use after an earlier lab was regraded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum GraceCount {
+    Old,
+    New,
+}
+
+/// The earlier labs had used `old` grace days when this lab was graded, and now use `new`.
+pub(crate) fn count_changed(student: &str, old: u64, new: u64) -> TypedDoubt<GraceCount> {
+    let text = format!(
+        "When this submission was graded, the student had used {} in earlier labs. That number is \
+         now {new}. Which number should be used for the late penalty?",
+        plural(old, "grace day")
+    );
+    let facts = [student, "grace", &old.to_string(), &new.to_string()];
+    TypedDoubt::new(Doubt::new(Topic::Late, &facts, &text))
+        .with_answer(
+            GraceCount::Old,
+            "keep",
+            "use the old number of grace days, so the grade stays the same",
+            Role::IfDifferent,
+        )
+        .with_accept(GraceCount::New, "use the new number of grace days, and recompute the grade")
+}
+
+/// The grace days that a student may have used, if an earlier lab is uncertain. The two extremes
+/// show whether the uncertainty can affect the grade.
+#[derive(Clone, Copy)]
+pub(crate) enum GraceUsed {
+    AsShown,
+    Zero,
+    All,
+}
+
+/// An earlier lab does not show reliably how many grace days the student has used.
+pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoubt<GraceUsed> {
+    let lab = &cause.lab;
+    let reason = match cause.problem {
+        GraceProblem::UnderReview => {
+            format!("the student's grade in the earlier lab `{lab}` is outdated or under review")
+        }
+        GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
+        GraceProblem::UnmatchedRows => format!(
+            "the student is missing from the earlier lab `{lab}`, and some students who used grace \
+             days in that lab cannot be found in this class"
+        ),
+    };
+    let text = format!(
+        "The number of remaining grace days is uncertain, because {reason}. Should the current \
+         number be used anyway? If not, finish or correct the grading of that lab first."
+    );
+    let key = stored_keys::grace_doubt(cause);
+    TypedDoubt::new(Doubt::new(Topic::Late, &[student, "grace", &key], &text))
+        .with_possibility(GraceUsed::Zero, Role::IfDifferent)
+        .with_possibility(GraceUsed::All, Role::IfDifferent)
+        .with_accept(GraceUsed::AsShown, "yes, use the grace days that the earlier labs show now")
+        .shared_as(&["grace", &key], &text)
+}

@@ -1,0 +1,60 @@
+//! Doubts about manual grades and about test results.
+
+use reports::class::{Question, Topic};
+
+use super::TypedDoubt;
+use crate::doubt::{ACCEPT, Doubt, Role};
+use crate::stored_keys;
+
+/// Whether a manual grade applies to the student's current work.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ManualGrade {
+    Applies,
+    Outdated,
+}
+
+/// The instructor set `points` manually, and the student has submitted the new work `digest` since.
+pub(crate) fn work_changed_after_manual_grade(
+    row: &str,
+    points: f64,
+    digest: &str,
+) -> TypedDoubt<ManualGrade> {
+    let text = format!(
+        "The `--exceptions` file sets the student's grade to {points} points, but the submission \
+         has changed since you set that grade. Should the grade also apply to the new submission? \
+         If not, change `points` in that file."
+    );
+    let facts = [row, &stored_keys::manual_points(points), digest];
+    TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text))
+        .with_possibility(ManualGrade::Outdated, Role::IfDifferent)
+        .with_accept(ManualGrade::Applies, "yes, keep the manual grade for the new submission")
+}
+
+/// How to interpret a test result that raised a question.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Interpretation {
+    AsReported,
+    /// Tests that passed only on the real clock count as failed.
+    SimulatedClock,
+    /// A run that gave no verdict, or that did not take place, would have passed.
+    MightHavePassed,
+}
+
+/// Converts a `question` that the test runs raised. The text was stored with the test result.
+pub(crate) fn about_result(question: &Question) -> TypedDoubt<Interpretation> {
+    let mut doubt = Doubt::new(question.topic, &[&question.id], &question.text);
+    doubt.id.clone_from(&question.id);
+    let mut typed = TypedDoubt::new(doubt);
+    for answer in &question.answers {
+        let (value, role) = if answer.choice == ACCEPT {
+            (Interpretation::AsReported, Role::Provisional)
+        } else {
+            (Interpretation::SimulatedClock, Role::IfDifferent)
+        };
+        typed = typed.with_answer(value, &answer.choice, &answer.meaning, role);
+    }
+    if question.answers.iter().all(|answer| answer.choice != ACCEPT) {
+        typed = typed.with_accept(Interpretation::AsReported, "keep the current score");
+    }
+    typed.with_possibility(Interpretation::MightHavePassed, Role::IfBetter)
+}

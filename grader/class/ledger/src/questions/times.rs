@@ -1,0 +1,333 @@
+//! Doubts about submission times and deadlines.
+
+use class_late_work::time::shown;
+use jiff::{Timestamp, Zoned};
+use reports::class::Topic;
+
+use super::{Completeness, TypedDoubt};
+use crate::doubt::{Doubt, Role, id_of};
+use crate::penalty::{Timing, When};
+use crate::stored_keys::{self, TimeFacts};
+
+/// Which of two conflicting deadlines applies.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DueTime {
+    Own,
+    Other,
+}
+
+/// When an upload without a reliable time may have arrived. The two extremes show whether the
+/// missing time can affect the grade.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Arrival {
+    AsAssumed,
+    OneDayLater,
+    TooLate,
+}
+
+/// The explanation for a list that shows a later time for unchanged files.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Relisting {
+    /// The student uploaded new work, which the download does not contain yet.
+    DownloadIsOutdated,
+    /// The student uploaded the same files again, so the first time applies.
+    SameFilesAgain,
+    /// The first time was wrong, so the later time applies.
+    Corrected,
+}
+
+/// Which of two conflicting sources has the correct submission time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TimeSource {
+    List,
+    Download,
+}
+
+/// Whether an upload that the student never submitted is graded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Draft {
+    Graded,
+    NotGraded,
+}
+
+/// What decides lateness if the platform's status contradicts the submission time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LatenessSource {
+    Time,
+    Status,
+}
+
+/// The facts that identify an upload in a doubt about its time.
+#[derive(Clone, Copy)]
+pub(crate) struct TimedUpload<'a> {
+    pub(crate) row: &'a str,
+    /// The digest of the upload. Empty if the student has no upload.
+    pub(crate) digest: &'a str,
+    /// The deadline of the class.
+    pub(crate) due: Option<Timestamp>,
+    /// The submission time from the exceptions or the student list.
+    pub(crate) stated_time: Option<Timestamp>,
+}
+
+impl TimedUpload<'_> {
+    /// Creates a doubt without choices, with the IDs that it has now and had in earlier releases.
+    fn doubt(self, topic: Topic, facts: &TimeFacts<'_>, text: &str) -> Doubt {
+        let Self { row, digest, .. } = self;
+        let due = self.due.map(|due| due.to_string()).unwrap_or_default();
+        let stated = self.stated_time.map(|time| time.to_string()).unwrap_or_default();
+        let key = facts.key();
+        // The answer about a draft stays valid if a time changes.
+        let id_facts = match facts {
+            TimeFacts::Draft { .. } => [row, &key, digest, "", ""],
+            _ => [row, &key, digest, &due, &stated],
+        };
+        let former_key = facts.former_key();
+        Doubt::new(topic, &id_facts, text)
+            .with_former_id(&[&id_of(&[row, &former_key]), digest, &due, &stated])
+            .with_former_id(&[row, &former_key])
+    }
+
+    /// The student's deadline is `own`, but the student list or `grader.toml` specifies `other`.
+    pub(crate) fn has_two_deadlines(
+        self,
+        own: &Zoned,
+        other: &Zoned,
+        is_other_listed: bool,
+    ) -> TypedDoubt<DueTime> {
+        let source = if is_other_listed { "the student list" } else { "`grader.toml`" };
+        let text = format!(
+            "The student's deadline is set to {}, but {source} specifies {}. Is the first deadline \
+             correct? If not, correct `due` in the `--exceptions` file.",
+            shown(own),
+            shown(other)
+        );
+        let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed };
+        TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
+            .with_possibility(DueTime::Other, Role::IfDifferent)
+            .with_accept(DueTime::Own, "yes, use the first of the two deadlines")
+    }
+
+    /// A table still shows the `time` that it showed for the student's previous upload.
+    pub(crate) fn has_time_of_other_files(self, time: &Zoned) -> TypedDoubt<Arrival> {
+        let text = format!(
+            "The uploaded files have changed, but the submission time is still {}. Does this time \
+             also apply to the new files? If not, download the student list again, or correct the \
+             column `submitted` in the list or the `--exceptions` file.",
+            shown(time)
+        );
+        let facts = [self.row, &stored_keys::submitted_time(time), self.digest];
+        arrival(
+            Doubt::new(Topic::Late, &facts, &text),
+            "yes, use the same submission time for the new files",
+        )
+    }
+
+    /// The student list shows a `later` time than before, although the files are unchanged.
+    ///
+    /// A platform's list is assumed to be correct both times. A list that a person maintains may
+    /// have been corrected.
+    pub(crate) fn has_later_time(
+        self,
+        later: &Zoned,
+        is_platform_list: bool,
+    ) -> TypedDoubt<Relisting> {
+        const SAME_FILES: &str =
+            "yes, the student uploaded the same files again, so keep the earlier time";
+        const CORRECTED: &str = "yes, but the earlier time was wrong, so use the later time";
+        let text = "The student list now shows a later submission time than before, but the \
+                    uploaded files have not changed. Is your download of the uploads as recent as \
+                    the list? If not, download the uploads again.";
+        let facts = [self.row, self.digest, &stored_keys::submitted_time(later)];
+        let doubt = Doubt::new(Topic::Untested, &facts, text)
+            .with_former_id(&[self.row, self.digest, &stored_keys::local_time(later)])
+            .with_problem_key("later-time");
+        let doubt =
+            TypedDoubt::new(doubt).with_possibility(Relisting::DownloadIsOutdated, Role::IfBetter);
+        if is_platform_list {
+            doubt.with_accept(Relisting::SameFilesAgain, SAME_FILES)
+        } else {
+            doubt
+                .with_answer(Relisting::SameFilesAgain, "first", SAME_FILES, Role::IfBetter)
+                .with_accept(Relisting::Corrected, CORRECTED)
+        }
+    }
+
+    /// The student list has the time `listed`, but the download indicates `by_platform`.
+    /// `uploaded` is the exact time in the download, if there is one.
+    pub(crate) fn has_two_times(
+        self,
+        listed: &Zoned,
+        by_platform: When,
+        uploaded: Option<Timestamp>,
+    ) -> TypedDoubt<TimeSource> {
+        let in_download = match by_platform {
+            When::At(time) => format!("at {}", shown(&time.to_zoned(listed.time_zone().clone()))),
+            When::MarkedLate => "late".to_owned(),
+            _ => "on time".to_owned(),
+        };
+        let text = format!(
+            "According to the student list, the upload was submitted at {}. According to the \
+             download, the upload was submitted {in_download}. Is the student list correct? If \
+             not, set `submitted` in the `--exceptions` file.",
+            shown(listed)
+        );
+        let facts = TimeFacts::TwoTimes { listed, by_platform, uploaded };
+        TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
+            .with_possibility(TimeSource::Download, Role::IfDifferent)
+            .with_accept(TimeSource::List, "yes, use the submission time from the student list")
+    }
+
+    /// The `platform` marks the upload of `student` as late, but reports no time. `is_late` is
+    /// false if the student has an extension.
+    pub(crate) fn is_marked_late(
+        self,
+        student: &str,
+        platform: &str,
+        is_late: bool,
+    ) -> TypedDoubt<Arrival> {
+        let (guess, if_accepted) = if is_late {
+            ("Should the upload count as one day late?", "yes, count each upload as one day late")
+        } else {
+            (
+                "Did the upload arrive before the student's extended deadline?",
+                "yes, count each upload as on time",
+            )
+        };
+        let text = format!(
+            "{platform} marks the upload as late, but does not report how late. {guess} If not, \
+             write the real times in a CSV file with the columns `id` and `submitted`, and pass \
+             that file with `--exceptions`."
+        );
+        let due = self.due.map(|due| due.to_string()).unwrap_or_default();
+        let doubt = Doubt::new(Topic::Late, &["marked", student, self.digest, &due], &text);
+        arrival(doubt, if_accepted).shared_as(&["marked", platform, &is_late.to_string()], &text)
+    }
+
+    /// The upload has no time, although times are expected in this class.
+    pub(crate) fn has_no_time(self) -> TypedDoubt<Arrival> {
+        let text = "The submission time of this upload is unknown, although other uploads have a \
+                    time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
+                    file.";
+        let doubt = self.doubt(Topic::Late, &TimeFacts::NoTime, text);
+        arrival(doubt, "yes, treat the upload as on time")
+    }
+
+    /// The `platform` lists the upload as a draft.
+    pub(crate) fn is_draft(self, platform: &str) -> TypedDoubt<Draft> {
+        let text = format!(
+            "{platform} lists the upload as a draft that the student did not submit. Should the \
+             draft be graded? If not, set `points` in the `--exceptions` file."
+        );
+        TypedDoubt::new(self.doubt(Topic::Late, &TimeFacts::Draft { platform }, &text))
+            .with_possibility(Draft::NotGraded, Role::IfDifferent)
+            .with_accept(Draft::Graded, "yes, grade the draft")
+    }
+
+    /// The status on the `platform` contains `remarks` that could not be parsed.
+    pub(crate) fn has_unknown_remarks(
+        self,
+        platform: &str,
+        remarks: &[String],
+    ) -> TypedDoubt<LatenessSource> {
+        let text = format!(
+            "The student's status on {platform} contains the remark `{}`, which `grader` does not \
+             understand. Can the remark be ignored? If the remark grants an extension, set `due` \
+             in the `--exceptions` file.",
+            remarks.join(" - ")
+        );
+        let doubt =
+            self.doubt(Topic::Late, &TimeFacts::UnknownRemarks { platform, remarks }, &text);
+        time_or_status(doubt, "yes, ignore the remark")
+    }
+
+    /// The upload's time is late, but the platform does not mark the upload as late.
+    pub(crate) fn is_late_but_not_marked(self, timing: Timing<'_>) -> TypedDoubt<LatenessSource> {
+        let platform = timing.platform;
+        let text = format!(
+            "{platform} does not mark the upload as late, but `grader` treats the upload as late: \
+             {}. Is the upload really late? {CORRECT_THE_DEADLINE}",
+            timing.deadline.explain(timing.when, platform).unwrap_or_default()
+        );
+        let for_many = format!(
+            "{platform} does not mark the uploads of {{}} students as late, but `grader` treats \
+             these uploads as late. Are the uploads really late? {CORRECT_THE_DEADLINE}"
+        );
+        let doubt = self.doubt(Topic::Late, &TimeFacts::LateButNotMarked(timing), &text);
+        time_or_status(doubt, "yes, keep the late penalty")
+            .shared_as(&["unmarked", platform], &for_many)
+    }
+
+    /// The `platform` marks the upload as late, but the upload's time is before the deadline.
+    pub(crate) fn is_marked_but_on_time(self, platform: &str) -> TypedDoubt<LatenessSource> {
+        let text = format!(
+            "{platform} marks the upload as late, but `grader` treats the upload as on time. Was \
+             the upload on time? {CORRECT_THE_DEADLINE}"
+        );
+        let for_many = format!(
+            "{platform} marks the uploads of {{}} students as late, but `grader` treats these \
+             uploads as on time. Were the uploads on time? {CORRECT_THE_DEADLINE}"
+        );
+        let doubt = self.doubt(Topic::Late, &TimeFacts::MarkedButOnTime { platform }, &text);
+        time_or_status(doubt, "yes, apply no late penalty")
+            .shared_as(&["overdue", platform], &for_many)
+    }
+
+    /// The download has no upload, although a table shows a submission. `is_submitted` is true if
+    /// the evidence is the platform's status, and false if it is a submission time.
+    pub(crate) fn is_missing(self, is_submitted: bool) -> TypedDoubt<Completeness> {
+        let evidence = if is_submitted {
+            "The grading worksheet shows that the student submitted work"
+        } else {
+            "The student list or the `--exceptions` file contains a submission time for the student"
+        };
+        let text = format!(
+            "{evidence}, but the download contains no upload from the student. Should the student \
+             get 0 points? If not, download the uploads again."
+        );
+        TypedDoubt::about_missing_work(
+            self.doubt(Topic::Upload, &TimeFacts::MissingUpload { is_submitted }, &text),
+            "yes, give 0 points because the student submitted nothing",
+        )
+    }
+
+    /// The download has no upload, because the submission was reopened on the `platform`.
+    pub(crate) fn was_reopened(self, platform: &str) -> TypedDoubt<Completeness> {
+        let text = format!(
+            "The student's submission was reopened on {platform}, and the download does not \
+             contain the earlier attempt. Should the student get 0 points? If not, add the files \
+             of that attempt to the download, or set `points` in the `--exceptions` file."
+        );
+        let doubt = self.doubt(Topic::Upload, &TimeFacts::Reopened { platform }, &text);
+        TypedDoubt::about_missing_work(doubt, "yes, give 0 points")
+    }
+
+    /// The student has no package yet, but has an extension until `due`.
+    pub(crate) fn has_running_extension(self, due: &Zoned) -> TypedDoubt<Completeness> {
+        let text = format!(
+            "The student has no work to grade yet, but has an extension until {}. Should the \
+             student get 0 points now? If not, download and grade the uploads again after the \
+             extension ends.",
+            shown(due)
+        );
+        TypedDoubt::about_missing_work(
+            self.doubt(Topic::Time, &TimeFacts::RunningExtension { due }, &text),
+            "yes, give 0 points without waiting for the extension to end",
+        )
+    }
+}
+
+const CORRECT_THE_DEADLINE: &str =
+    "If not, correct `due` or `time-zone` in the `[late]` table of `grader.toml`.";
+
+fn arrival(doubt: Doubt, if_accepted: &str) -> TypedDoubt<Arrival> {
+    TypedDoubt::new(doubt)
+        .with_possibility(Arrival::OneDayLater, Role::IfDifferent)
+        .with_possibility(Arrival::TooLate, Role::IfDifferent)
+        .with_accept(Arrival::AsAssumed, if_accepted)
+}
+
+fn time_or_status(doubt: Doubt, if_accepted: &str) -> TypedDoubt<LatenessSource> {
+    TypedDoubt::new(doubt)
+        .with_possibility(LatenessSource::Status, Role::IfDifferent)
+        .with_accept(LatenessSource::Time, if_accepted)
+}

@@ -1,0 +1,153 @@
+//! Doubts about which upload or repair is graded, and about work that may be missing.
+
+use jiff::Timestamp;
+use reports::class::Topic;
+use reports::score::Score;
+
+use super::{Completeness, TypedDoubt};
+use crate::doubt::{Doubt, Role};
+use crate::stored_keys;
+
+/// The answer that selects a repair although the student has submitted new work.
+const REPAIR: &str = "repair";
+
+/// An upload that may be the latest upload of a team.
+pub(crate) struct TiedUpload<'a> {
+    pub(crate) account: &'a str,
+    pub(crate) digest: &'a str,
+}
+
+/// Several members of a team uploaded work, and the order is unknown. The value is the account
+/// whose upload is the latest. The first of `uploads` is the provisional choice.
+pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a str> {
+    let facts: Vec<&str> =
+        uploads.iter().flat_map(|upload| [upload.account, upload.digest]).collect();
+    let text = "Several members of the team uploaded work, and `grader` cannot tell which upload \
+                is the latest. Which upload should be graded?";
+    let mut doubt = TypedDoubt::new(Doubt::new(Topic::Upload, &facts, text));
+    for (index, &TiedUpload { account, .. }) in uploads.iter().enumerate() {
+        let role = if index == 0 { Role::Provisional } else { Role::IfDifferent };
+        let meaning = format!("grade the upload from `{account}`");
+        doubt = doubt.with_answer(account, account, &meaning, role);
+    }
+    doubt.with_accept(uploads[0].account, "keep grading the first upload listed above")
+}
+
+/// The student had `score` in the `--take-over` folder, and now has no package. `digest` identifies
+/// the files that the student has instead.
+pub(crate) fn graded_before_take_over(
+    row: &str,
+    score: Score,
+    digest: &str,
+) -> TypedDoubt<Completeness> {
+    let Score { points, of } = score;
+    let text = format!(
+        "The student had {points} of {of} points in the earlier grading, but now has no \
+         submission. Should the student get 0 points? If not, download the uploads again, or set \
+         `points` in the `--exceptions` file."
+    );
+    let doubt = Doubt::new(Topic::Class, &[row, stored_keys::TAKEN_OVER, digest], &text);
+    TypedDoubt::about_missing_work(doubt, "yes, give 0 points")
+}
+
+/// The reason why a graded upload is missing from the download.
+#[derive(Clone, Copy)]
+pub(crate) enum MissingUpload {
+    /// The download is incomplete, and the graded upload is still the student's work.
+    StillCounts,
+    /// The upload was deleted on purpose.
+    Deleted,
+    /// The download is incomplete, and the student has uploaded newer work.
+    Replaced,
+}
+
+/// The download no longer contains anything from a student whose work `digest` was graded.
+pub(crate) fn upload_is_gone(
+    row: &str,
+    digest: &str,
+    due: Option<Timestamp>,
+    earlier_score: Option<Score>,
+) -> TypedDoubt<MissingUpload> {
+    const ADVICE: &str = "Should the points from the earlier download be kept? If not, download \
+                          the uploads again, or add `--accept-missing` to give 0 points.";
+    let score = match earlier_score {
+        Some(Score { points, of }) => format!(" The student had {points} of {of} points."),
+        None => String::new(),
+    };
+    let text = format!("The download no longer contains the student's submission.{score} {ADVICE}");
+    let for_many =
+        format!("The download no longer contains the submissions of {{}} students. {ADVICE}");
+    let due = due.map(|due| due.to_string()).unwrap_or_default();
+    TypedDoubt::new(Doubt::new(Topic::Class, &[&format!("{row} {digest} "), &due], &text))
+        .with_possibility(MissingUpload::Deleted, Role::IfDifferent)
+        .with_possibility(MissingUpload::Replaced, Role::IfBetter)
+        .with_accept(MissingUpload::StillCounts, "yes, keep the points from the earlier download")
+        .shared_as(&["upload-gone"], &for_many)
+}
+
+/// The facts about a repair that its questions mention.
+pub(crate) struct RepairFacts<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) folder: &'a str,
+    /// The digest of the work that was repaired. Empty if unknown.
+    pub(crate) original: &'a str,
+    /// The digest of the work that would be graded without the repair.
+    pub(crate) current: &'a str,
+}
+
+/// The version to grade if a student has submitted new work after a repair.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RepairOrCurrent {
+    Repair,
+    Current,
+}
+
+impl RepairFacts<'_> {
+    /// The repair is not based on the student's current work. `score` is the repair's test score,
+    /// if the repair has been tested.
+    pub(crate) fn is_outdated(&self, score: Option<Score>) -> TypedDoubt<RepairOrCurrent> {
+        let text = if self.original.is_empty() {
+            "The unpacked copy of the submission was edited, which counts as a repair. The student \
+             may have submitted new work since that edit. Which version should be graded?"
+        } else {
+            "You repaired a copy of the submission, but the student has submitted different work \
+             since then. Which version should be graded?"
+        };
+        let earned = match score {
+            Some(Score { points, of }) => {
+                format!(" (the repaired copy earned {points} of {of} points in the tests)")
+            }
+            None => String::new(),
+        };
+        let meaning = format!("grade the repaired copy, with its original submission time{earned}");
+        let facts = [REPAIR, self.name, self.original, self.current];
+        let mut doubt = Doubt::new(Topic::Upload, &facts, text);
+        doubt.files = vec![self.folder.to_owned()];
+        let mut typed = TypedDoubt::new(doubt).with_answer(
+            RepairOrCurrent::Repair,
+            REPAIR,
+            &meaning,
+            Role::IfDifferent,
+        );
+        typed.last_choice().states_points = score.is_some();
+        typed.with_accept(RepairOrCurrent::Current, "grade the student's current submission")
+    }
+
+    /// The repair contains no package, for this `reason`. `digest` identifies the repair's files.
+    pub(crate) fn is_empty(
+        &self,
+        row: &str,
+        digest: &str,
+        reason: &str,
+    ) -> TypedDoubt<Completeness> {
+        let text = format!(
+            "Your repaired copy of the submission contains nothing to grade ({reason}). Should the \
+             student's upload be graded instead? If not, fix the files in `{}`. To withdraw the \
+             repair, delete that folder.",
+            self.folder
+        );
+        let mut doubt = Doubt::new(Topic::Upload, &[row, self.current, REPAIR, digest], &text);
+        doubt.files = vec![self.folder.to_owned()];
+        TypedDoubt::about_missing_work(doubt, "yes, grade the student's upload without the repair")
+    }
+}

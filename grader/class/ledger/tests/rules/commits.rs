@@ -1,0 +1,157 @@
+//! Examples for repositories. Commits are listed newest first.
+
+use class_ledger::history::{Branch, History};
+
+use crate::check;
+use crate::class::time;
+
+/// Turns the newest commit into the branch `lab`, which forks from the oldest commit.
+fn fork(history: &mut History) {
+    history.head = Some(1);
+    history.commits[0].parents = vec![history.commits.len() - 1];
+    history.branches.push(Branch { name: "lab".to_owned(), ..Branch::default() });
+}
+
+fn by_assistant(history: &mut History) {
+    "ta".clone_into(&mut history.commits[0].author);
+    "ta@example.edu".clone_into(&mut history.commits[0].email);
+}
+
+#[test]
+fn the_best_commit_of_each_day_is_selected() {
+    check(&[
+        (
+            "the last before the deadline",
+            |class| {
+                class.clone_repository(&[("bad", -1), ("a", -9), ("starter", -99)], |_| {});
+            },
+            "bad 0",
+        ),
+        (
+            "a late commit that is better",
+            |class| {
+                class.clone_repository(&[("b", 25), ("bad", -1), ("starter", -99)], |_| {});
+            },
+            "b 0.8",
+        ),
+        (
+            "a late commit that is no better",
+            |class| {
+                class.clone_repository(&[("b", 25), ("a", -1), ("starter", -99)], |_| {});
+            },
+            "a 1",
+        ),
+        (
+            "the working tree without a deadline",
+            |class| {
+                class.policy.late = None;
+                class.clone_repository(&[("bad", 25), ("a", -1)], |_| {});
+            },
+            "bad 0",
+        ),
+    ]);
+}
+
+#[test]
+fn uncertain_dates_are_questioned() {
+    check(&[
+        (
+            "rebased",
+            |class| {
+                class.clone_repository(&[("a", 25), ("starter", -99)], |history| {
+                    history.commits[0].authored = time(-1)
+                });
+            },
+            "a 0.8, asks written/accept",
+        ),
+        (
+            "squashed",
+            |class| {
+                class.clone_repository(&[("a", 25), ("starter", -99)], |history| {
+                    history.commits[0].is_squash = true
+                });
+            },
+            "a 0.8, asks earlier/accept",
+        ),
+        (
+            "dated in the future",
+            |class| {
+                class.clone_repository(&[("a", 900), ("starter", -99)], |_| {});
+            },
+            "a 0, asks earlier/accept",
+        ),
+        (
+            "older than its parent",
+            |class| {
+                class.clone_repository(&[("b", -1), ("bad", 25), ("starter", -99)], |_| {});
+            },
+            "b 0.8, asks written/later/accept",
+        ),
+        (
+            "rewritten",
+            |class| {
+                class.clone_repository(&[("a", 1), ("starter", -99)], |_| {});
+                class.next_download();
+                class.clone_repository(&[("b", -1), ("starter", -99)], |_| {});
+            },
+            "b 0.9, asks written/accept",
+        ),
+        (
+            "a late stranger",
+            |class| {
+                class.clone_repository(&[("b", 25), ("bad", -1), ("starter", -99)], by_assistant);
+            },
+            "b 0.8, asks staff/accept",
+        ),
+        (
+            "the staff",
+            |class| {
+                class.policy.staff = vec!["ta".to_owned()];
+                class.clone_repository(&[("b", 25), ("bad", -1), ("starter", -99)], by_assistant);
+            },
+            "b 1",
+        ),
+        (
+            "a shallow clone",
+            |class| {
+                class.clone_repository(&[("a", 1)], |history| history.is_shallow = true);
+            },
+            "a 0.9, asks accept",
+        ),
+    ]);
+}
+
+#[test]
+fn one_branch_is_selected() {
+    check(&[
+        (
+            "another branch is better",
+            |class| {
+                class.clone_repository(&[("b", -1), ("bad", -2), ("starter", -99)], fork);
+            },
+            "bad 0, asks b/accept",
+        ),
+        (
+            "another branch is no better",
+            |class| {
+                class.clone_repository(&[("b", -1), ("a", -2), ("starter", -99)], fork);
+            },
+            "a 1",
+        ),
+        (
+            "only the starter is checked out",
+            |class| {
+                class.clone_repository(&[("b", -1), ("starter", -99)], fork);
+            },
+            "b 1",
+        ),
+        (
+            "the configured branch",
+            |class| {
+                class.policy.branch = Some("lab".to_owned());
+                class.clone_repository(&[("bad", -1), ("a", -2), ("starter", -99)], fork);
+            },
+            "bad 0",
+        ),
+    ]);
+}

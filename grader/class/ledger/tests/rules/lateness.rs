@@ -1,0 +1,201 @@
+//! Examples for submission times, deadlines and grace days.
+
+use reports::class::HandedIn;
+
+use crate::check;
+use crate::class::{at, zoned};
+
+#[test]
+fn the_penalty_depends_on_the_deadline() {
+    check(&[
+        (
+            "at the deadline",
+            |class| {
+                class.upload_by("ann", "a", 0);
+            },
+            "a 1",
+        ),
+        (
+            "two days late",
+            |class| {
+                class.upload_by("ann", "a", 25);
+            },
+            "a 0.8",
+        ),
+        (
+            "after the last day",
+            |class| {
+                class.upload_by("ann", "a", 73);
+            },
+            "a 0",
+        ),
+        (
+            "an extension",
+            |class| {
+                class.students[0].exception.due = Some(zoned(24));
+                class.upload_by("ann", "a", 25);
+            },
+            "a 0.9",
+        ),
+        (
+            "an extension that is too early",
+            |class| {
+                class.students[0].exception.due = Some(zoned(-5));
+                class.upload_by("ann", "a", -1);
+            },
+            "a 0.9, asks accept",
+        ),
+    ]);
+}
+
+#[test]
+fn grace_days_come_before_the_penalty() {
+    check(&[
+        (
+            "enough days",
+            |class| {
+                class.policy.grace_days = Some(2);
+                class.upload_by("ann", "a", 25);
+            },
+            "a 1, grace 2",
+        ),
+        (
+            "too few days",
+            |class| {
+                class.policy.grace_days = Some(2);
+                class.students[0].grace.days = 1;
+                class.upload_by("ann", "a", 25);
+            },
+            "a 0.9, grace 1",
+        ),
+        (
+            "not for work without points",
+            |class| {
+                class.policy.grace_days = Some(2);
+                class.upload_by("ann", "bad", 25);
+            },
+            "bad 0",
+        ),
+        (
+            "an earlier lab changed",
+            |class| {
+                class.policy.grace_days = Some(2);
+                class.upload_by("ann", "a", 1);
+                class.grade();
+                class.students[0].grace.days = 2;
+            },
+            "a 0.9, asks keep/accept",
+        ),
+        (
+            "the old number is kept",
+            |class| {
+                class.policy.grace_days = Some(2);
+                class.upload_by("ann", "a", 1);
+                class.grade();
+                class.students[0].grace.days = 2;
+                class.answer("keep");
+            },
+            "a 1, grace 1",
+        ),
+    ]);
+}
+
+#[test]
+fn a_stated_time_belongs_to_one_upload() {
+    check(&[
+        (
+            "from the list",
+            |class| {
+                class.listed_upload("a", 1);
+            },
+            "a 0.9",
+        ),
+        (
+            "the exceptions override the list",
+            |class| {
+                class.listed_upload("a", 1);
+                class.students[0].exception.submitted = Some(zoned(-1));
+            },
+            "a 1",
+        ),
+        (
+            "the download disagrees",
+            |class| {
+                class.listed_upload("a", -1);
+                class.upload("a", at(1));
+            },
+            "a 1, asks accept",
+        ),
+        (
+            "new files, old time",
+            |class| {
+                class.listed_upload("a", -1);
+                class.next_download();
+                class.listed_upload("b", -1);
+            },
+            "b 1, asks accept",
+        ),
+        (
+            "old files, new time",
+            |class| {
+                class.listed_upload("a", -1);
+                class.next_download();
+                class.listed_upload("a", 1);
+            },
+            "a 0.9, asks first/accept",
+        ),
+        (
+            "only a late mark",
+            |class| {
+                class.upload("a", HandedIn { is_late: Some(true), ..HandedIn::default() });
+            },
+            "a 0.9, asks accept",
+        ),
+    ]);
+}
+
+#[test]
+fn the_status_on_the_platform_is_checked() {
+    check(&[
+        (
+            "both say late",
+            |class| {
+                class.listed_upload("a", 1);
+                class.set_status(|status| status.is_late = true);
+            },
+            "a 0.9",
+        ),
+        (
+            "only the time is late",
+            |class| {
+                class.listed_upload("a", 1);
+                class.set_status(|status| status.is_submitted = true);
+            },
+            "a 0.9, asks accept",
+        ),
+        (
+            "only the status is late",
+            |class| {
+                class.listed_upload("a", -1);
+                class.set_status(|status| status.is_late = true);
+            },
+            "a 1, asks accept",
+        ),
+        (
+            "a draft",
+            |class| {
+                class.listed_upload("a", -1);
+                class.set_status(|status| status.is_draft = true);
+            },
+            "a 1, asks accept",
+        ),
+        (
+            "a draft without points",
+            |class| {
+                class.listed_upload("bad", -1);
+                class.set_status(|status| status.is_draft = true);
+            },
+            "bad 0",
+        ),
+    ]);
+}
