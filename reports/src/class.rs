@@ -37,7 +37,7 @@ use crate::stored::{ReadError, StoredFile};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
-pub use hand_ins::{GraceDays, ListedHandIn, render as explanation_to_text};
+pub use hand_ins::{GraceDays, ListedHandIn, RulingOption, render as explanation_to_text};
 pub use intake::{HandedIn, Line, List, Origin, Platform};
 pub use review::{Answer, Question, Topic};
 pub use terminal::{questions as questions_to_text, render as to_text};

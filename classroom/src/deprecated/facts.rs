@@ -64,7 +64,12 @@ impl Facts {
             unlisted: std::mem::take(&mut roster.unlisted),
             ..Default::default()
         };
-        let dropped = self.file.drop_leavers(&mut class, last, answers);
+        let dropped = self.file.drop_leavers(
+            &mut class,
+            last,
+            answers,
+            &class_ledger::ledger::Ledger::default(),
+        );
         let staying: BTreeSet<String> = class.members.into_iter().map(|member| member.id).collect();
         let gone = roster.entries.extract_if(.., |entry| !staying.contains(&entry.student));
         roster.settled.extend(gone.map(|entry| entry.id));

@@ -39,6 +39,28 @@ pub struct ListedHandIn {
     /// Path of the report for this upload, relative to the class's reports folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
+    /// The ways in which the instructor can overrule the decision about this upload.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub options: Vec<RulingOption>,
+}
+
+/// Command-line arguments of `grader class` that make or withdraw a ruling about an upload.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct RulingOption {
+    /// The effect of the arguments, such as "ignore it".
+    pub purpose: String,
+    /// The arguments, quoted for a shell, such as `--ignore ann=1a2b3c4d`.
+    pub arguments: String,
+}
+
+impl RulingOption {
+    /// Creates an option from its `purpose` and its unquoted `arguments`.
+    pub fn new(purpose: &str, arguments: &[&str]) -> Self {
+        let arguments = crate::replay::line(arguments);
+        Self { purpose: purpose.to_owned(), arguments }
+    }
 }
 
 /// A student's grace days, which are late days without a penalty.
@@ -126,6 +148,12 @@ pub fn render(row: &Row, options: Options) -> String {
         add(0, &format!("{} {}", if hand_in.counts { "*" } else { "-" }, hand_in.what));
         add(4, &format!("{}; {}", hand_in.describe_time(), hand_in.describe_points()));
         add(4, &hand_in.describe_decision());
+        for RulingOption { purpose, arguments } in &hand_in.options {
+            add(4, &format!("to {purpose}: {arguments}"));
+        }
+    }
+    if row.hand_ins.iter().any(|hand_in| !hand_in.options.is_empty()) {
+        add(0, "To overrule a decision, add its option to your usual `grader class` command once.");
     }
     text
 }

@@ -12,7 +12,7 @@ use super::bundle::{self, Bundle};
 use super::head::{Badge, FailedTests, Footer, Header, Remark, VerdictCount};
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, ListedHandIn, Row, Status, TestCounts, review_status_summary,
+    Class, FlakyTest, ListedHandIn, Row, RulingOption, Status, TestCounts, review_status_summary,
     sandbox_warnings, score_spread, status_summary,
 };
 use crate::plain_text::sanitize_line;
@@ -81,6 +81,7 @@ struct UploadView {
     worth: String,
     verdict: String,
     counts: bool,
+    options: Vec<RulingOption>,
 }
 
 /// Renders the overview page of a class, to be stored in the folder of the class's reports. The
@@ -259,6 +260,7 @@ impl UploadHistory {
             worth: listed.describe_points(),
             verdict: sanitize_line(&listed.describe_decision()),
             counts: listed.counts,
+            options: listed.options.clone(),
         };
         let remarks = row.reason.iter().cloned().chain(row.grace.map(|days| days.to_string()));
         Self {

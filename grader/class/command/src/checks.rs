@@ -9,6 +9,7 @@ use class_import_export::names;
 use class_import_export::roster::{NO_UPLOAD_MESSAGE, Roster};
 use class_late_work::time;
 use class_ledger::decide::Decision;
+use class_ledger::download;
 use class_ledger::grade::Grade;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
@@ -19,6 +20,7 @@ use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
 use crate::journal::RecordedGrades;
 use crate::plan::ClassPlan;
+use crate::publish::is_entry_for_grade;
 use crate::terminal;
 
 /// At least one in this many expected submissions must be in the download. If there are fewer, the
@@ -92,12 +94,22 @@ pub(crate) fn check_graded_are_present(
     // the ID now comes from another column.
     let other_ids: BTreeSet<&String> =
         with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
-    let graded = grades.rows().filter(|entry| entry.has_work());
+    let graded = grades.rows().filter(|entry| {
+        entry.has_work() && !ledger.ignores_downloads_of_work(entry.account.iter(), &entry.digest)
+    });
     let found = graded
         .clone()
         .filter(|entry| ids.overlap(&entry.row.id) || other_ids.contains(&entry.row.id));
     let description = format!("submissions that were already graded into `{}`", out.display());
-    reject_too_few(found.count(), graded.count(), &plan.download, &description)
+    reject_too_few(found.count(), graded.count(), &plan.download, &description).map_err(|stop| {
+        match ledger.used_downloads().last() {
+            Some((index, _)) => stop.with_remedy(&format!(
+                "if the download that was graded before is the wrong one, add `--ignore {}`",
+                download::label(index)
+            )),
+            None => stop,
+        }
+    })
 }
 
 fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &str) -> Result<()> {
@@ -122,6 +134,7 @@ fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &st
 pub(crate) fn check_late_rules(
     decision: &Decision,
     policy: &Policy,
+    ledger: &Ledger,
     grades: &RecordedGrades,
     plan: &ClassPlan,
 ) -> Result<()> {
@@ -132,7 +145,14 @@ pub(crate) fn check_late_rules(
         let student = &policy.students[grade.student];
         let is_intended = grade.adjustment.by_hand.is_some()
             || (policy.late.is_some() && student.has_exception_line);
-        was_penalized && grade.has_package() && grade.adjustment.days_late.is_none() && !is_intended
+        let has_other_work = grades.get(&grade.row).is_some_and(|entry| {
+            !ledger.rulings.is_empty() && policy.late.is_some() && !is_entry_for_grade(entry, grade)
+        });
+        was_penalized
+            && !has_other_work
+            && grade.has_package()
+            && grade.adjustment.days_late.is_none()
+            && !is_intended
     };
     let lifted_rows: Vec<&str> =
         decision.grades.iter().filter(loses_penalty).map(|grade| &*grade.row).collect();

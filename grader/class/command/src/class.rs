@@ -23,7 +23,7 @@ use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
 use crate::upgrade::{self, Conversion};
-use crate::{answers, checks, export, policy, terminal};
+use crate::{answers, checks, downloads, export, policy, rulings, terminal};
 
 /// A class whose download has been read and recorded in the ledger.
 pub struct LoadedClass {
@@ -64,6 +64,13 @@ impl LoadedClass {
     /// Otherwise, checks only the folders that must be unpacked again.
     pub(crate) fn load(plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
         let mut state = ClassState::open(&plan)?;
+        downloads::upgrade_ledger(&plan, &mut state.ledger);
+        rulings::apply_to_downloads(&plan, &mut state.ledger)?;
+        // `--take-over` is needed only once and has already copied the answers, so its ledger must
+        // be saved even by a preview.
+        if plan.is_preview && plan.take_over.is_some() {
+            state.save(&plan.out_folder)?;
+        }
         let starters = Starters::new(plan.starter.as_deref())?;
         let finder =
             Finder { kind: plan.lab.clone(), starters, digests: Digests::new(&state.facts) };
@@ -87,10 +94,17 @@ impl LoadedClass {
         recorder.has_deadline = plan.late.is_some();
         recorder.branch.clone_from(&plan.branch);
         recorder.record_download(&mut state.ledger)?;
+        if let Some(stop) = rulings::refuse_ignored_download(&plan, &state.ledger) {
+            if !plan.rulings.is_empty() {
+                state.save(&plan.out_folder)?;
+            }
+            return Err(stop);
+        }
         if !plan.accept_missing {
             checks::check_roster(&roster, &state.ledger, &plan)?;
         }
-        let leavers = state.facts.drop_leavers(&mut roster, plan.summary.as_ref(), &state.answers);
+        let ClassState { facts, answers, ledger, .. } = &mut state;
+        let leavers = facts.drop_leavers(&mut roster, plan.summary.as_ref(), answers, ledger);
         Ok(Self { plan, state, recorder, roster, leavers })
     }
 
@@ -133,6 +147,7 @@ impl LoadedClass {
         let mut update_and_decide =
             |roster: &mut Roster, state: &mut ClassState, grades: &RecordedGrades| -> Result<_> {
                 policy::assign_accounts(roster, &in_download, &mut state.ledger, grades, &plan);
+                downloads::add_current(&plan, &roster.members, &mut state.ledger);
                 if plan.accept_missing {
                     policy::withdraw_missing(&roster.members, &mut state.ledger);
                 }
@@ -170,8 +185,19 @@ impl LoadedClass {
             decision,
             repairs,
         };
-        class.begin_repairs(grades)?;
-        checks::check_late_rules(&class.decision, &class.policy, grades, &class.plan)?;
+        if rulings::apply_to_hand_ins(&mut class)? {
+            class.decide_again()?;
+        }
+        if !class.plan.is_preview {
+            class.begin_repairs(grades)?;
+        }
+        checks::check_late_rules(
+            &class.decision,
+            &class.policy,
+            &class.state.ledger,
+            grades,
+            &class.plan,
+        )?;
         class.save_answers()?;
         class.save()?;
         Ok(class)
@@ -220,8 +246,17 @@ impl DecidedClass {
     }
 
     /// Saves the state of the class, including the facts that the latest grades are based on.
+    /// A preview (`--no-run`) saves nothing that could affect a grade.
     pub(crate) fn save(&mut self) -> Result<()> {
         let ClassState { ledger, facts, .. } = &mut self.state;
+        if self.plan.is_preview {
+            // Without this mark, the next invocation would take the saved answers for a class of
+            // version 1.1, and compute other digests and question IDs.
+            if self.recorder.finder.digests.legacy_write_time.is_none() {
+                facts.mark_as_current_version()?;
+            }
+            return Ok(());
+        }
         facts.contents.uploads.clear();
         for grade in &self.decision.grades {
             let student = &self.policy.students[grade.student];
@@ -234,7 +269,7 @@ impl DecidedClass {
             let is_upload = |hand_in: &HandIn| {
                 hand_in.subject() == digest && !matches!(hand_in.source, Source::Repair { .. })
             };
-            if !digest.is_empty() && ledger.present(&student.accounts).any(is_upload) {
+            if !digest.is_empty() && ledger.present(student.all_accounts()).any(is_upload) {
                 facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
             }
         }

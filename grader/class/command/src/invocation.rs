@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use class_ledger::grade::Grade;
+use class_ledger::policy::UNKNOWN_FULL_SCORE;
 use grader_core::plan::select::lab_names;
 use jiff::Timestamp;
 use protocol::{Catalogue, cut};
@@ -33,11 +34,7 @@ use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, merge, overview, questions, summary, withdrawal};
-
-/// Placeholder for the maximum score. It is used if the invocation builds nothing and the journal
-/// has no result from which the real maximum could be taken.
-const PLACEHOLDER_FULL_SCORE: f64 = 1e9;
+use crate::{checks, merge, overview, questions, rulings, summary, withdrawal};
 
 /// Loads the class and prints an overview of the input. Also tries the requested exports, so that
 /// an invalid export fails now and not after all tests have run.
@@ -63,7 +60,7 @@ pub fn load_class(plan: ClassPlan, may_run: bool) -> Result<LoadedClass> {
 /// Computes the grades from the results that are already in the journal, without building anything.
 fn decide_without_runs(class: LoadedClass) -> Result<(DecidedClass, RecordedGrades)> {
     let mut grades = journal::read_grades(&class.plan.out_folder)?;
-    let full_score = known_full_score(&class.plan, &grades).unwrap_or(PLACEHOLDER_FULL_SCORE);
+    let full_score = known_full_score(&class.plan, &grades).unwrap_or(UNKNOWN_FULL_SCORE);
     let can_run = class.state.ledger.pins.is_empty();
     Ok((class.decide(&mut grades, TestInfo { full_score, can_run })?, grades))
 }
@@ -131,6 +128,7 @@ impl Invocation<'_> {
             .unwrap_or(full_score);
         let mut class = class.decide(&mut journal.grades, TestInfo { full_score, can_run })?;
         class.recorder.workspace.take_inventory();
+        Screen::Stdout.print(&rulings::describe_all(&class.plan, &class.state.ledger))?;
         let redactor = &self.path_redactor(&class);
         let selection = &RowSelection::new(&class)?;
         if !can_run && !selection.retest_ids.is_empty() {

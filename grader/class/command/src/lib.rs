@@ -29,7 +29,9 @@
 //! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
+//! | [`downloads`] | lists the downloads that were graded |
 //! | [`class`] | a loaded class, and its computed grades |
+//! | [`rulings`] | applies `--use`, `--ignore` and `--withdraw` |
 //! | [`selection`] | selects the rows that one invocation grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
 //! | [`student_view`], [`redaction`], [`writer`] | writes the reports for one row |
@@ -55,6 +57,7 @@ mod answers;
 mod checks;
 pub mod class;
 mod copies;
+mod downloads;
 pub mod examiner;
 pub mod export;
 mod feedback;
@@ -76,6 +79,7 @@ mod redaction;
 mod repairs;
 mod results;
 mod row_lookup;
+mod rulings;
 mod runs;
 mod selection;
 mod state;
@@ -90,6 +94,8 @@ mod writer;
 mod histories;
 #[cfg(test)]
 mod roster_tests;
+#[cfg(test)]
+mod ruling_tests;
 #[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]

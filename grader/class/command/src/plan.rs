@@ -27,6 +27,7 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::SubmissionKind;
 use crate::journal;
 use crate::lock::FolderLock;
+use crate::rulings::RulingArgs;
 use crate::settings::Settings;
 use crate::workers::DEFAULT_SUBMISSION_TIME;
 
@@ -62,6 +63,10 @@ pub struct ClassPlan {
     pub(crate) answers: Vec<String>,
     /// The students whose submitted versions are all tested and listed, from `--explain`.
     pub(crate) explain: Vec<String>,
+    /// The instructor's new rulings, from `--use`, `--ignore` and `--withdraw`.
+    pub(crate) rulings: RulingArgs,
+    /// Whether this invocation only looks at the download and records nothing (`--no-run`).
+    pub is_preview: bool,
     /// The student list, if one was given or stored by an earlier invocation.
     pub list: Option<List>,
     /// The class summary that the previous invocation wrote. Falls back to the summary of the
@@ -163,6 +168,7 @@ impl ClassPlan {
         let seed = args.tests.batch.seed.or(settings.seed);
         let (seed_given, shard) = (seed.is_some(), args.shard.validated_shard(seed)?);
         let shard = shard.unwrap_or(Shard::ALL);
+        let is_preview = args.tests.no_run && args.repair.is_empty();
         args.tests.names = args.names;
         let mut tests = TestPlan::new(args.tests, settings)?;
         tests.selection.selects_whole_labs = true;
@@ -225,6 +231,12 @@ impl ClassPlan {
             staff: class.staff.clone(),
             answers: args.answer,
             explain: args.explain,
+            rulings: RulingArgs {
+                uses: args.use_submission,
+                ignores: args.ignore,
+                withdrawals: args.withdraw,
+            },
+            is_preview,
             list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
             summary: summary.or_else(|| taken_over.clone()),
             out_folder: out,

@@ -11,7 +11,8 @@ use class_import_export::{list, names};
 use class_ledger::doubt::Doubt;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::{Ledger, Owner};
-use class_ledger::policy::{Policy, Student, Students};
+use class_ledger::policy::{Policy, Student};
+use class_ledger::stored_keys;
 use go_labs::plan::course::Course;
 use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
@@ -50,7 +51,9 @@ pub(crate) fn assign_accounts(
     let graded_ids: names::Ids<'_> =
         grades.rows().filter(|entry| entry.has_work()).map(|entry| &*entry.row.id).collect();
     for (name, account) in ledger.accounts.iter().filter(|(name, _)| !in_download.contains(*name)) {
-        if account.hand_ins.values().all(|hand_in| hand_in.is_withdrawn) {
+        let is_excluded =
+            |hand_in: &HandIn| hand_in.is_withdrawn || ledger.ignores_downloads_of(hand_in);
+        if ledger.hand_ins([name]).all(is_excluded) {
             continue;
         }
         for Owner { id, listed_as } in &account.owners {
@@ -148,9 +151,11 @@ pub(crate) fn build(
         students.push(Student {
             id: member.id.clone(),
             accounts: member.accounts.clone(),
+            former_accounts: Vec::new(),
+            group_name: member.listed_as.as_ref().and_then(|_| list::group_name(&member.columns)),
             group: member.group.clone(),
             aliases: member.aliases.iter().filter(|_| has_clone).cloned().collect(),
-            is_listed: member.listed_as.is_some(),
+            listed_as: member.listed_as.clone(),
             listing,
             exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),
             has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
@@ -172,6 +177,7 @@ pub(crate) fn build(
             statements.entry(member.id.clone()).or_default().extend(moved_statements);
         }
     }
+    remember_maxima(&students, grades, &mut state.ledger);
     Ok(Policy {
         scheme: plan.scoring.scheme.clone(),
         full_score: 0.0,
@@ -185,8 +191,23 @@ pub(crate) fn build(
         takes_runs: true,
         accepts_missing: plan.accept_missing,
         doubts: skeleton_doubts(plan),
-        students: Students::new(students),
+        students: state.ledger.assign_teams(students),
     })
+}
+
+/// Records the maximum score for each manual grade that an earlier version applied. Those versions
+/// stored the maximum only in the student's row.
+fn remember_maxima(students: &[Student], grades: &RecordedGrades, ledger: &mut Ledger) {
+    for student in students {
+        let Some(points) = student.exception.points else { continue };
+        let Some(entry) = grades.get(&student.id) else { continue };
+        if let Some(statements) = ledger.statements.get_mut(&student.id)
+            && statements.contains_key(&stored_keys::manual_points(points))
+        {
+            let maximum = statements.entry(stored_keys::maximum_for_manual_points(points));
+            maximum.or_insert_with(|| entry.row.score.of.to_string());
+        }
+    }
 }
 
 /// Returns a `Doubt` (a possible question for the instructor) for each skeleton file in the test

@@ -110,6 +110,7 @@ impl<'a> Publisher<'a> {
     ) -> Option<JournalEntry> {
         let Some(counted) = grade.package() else {
             let reason = grade.counted.as_ref().and_then(|counted| counted.work.why_missing());
+            let reason = reason.or(grade.ruling_notes.first().map(|_| "there is nothing to grade"));
             let row = Row { status: Status::NoSubmission, ..Row::new(&grade.row) };
             return Some(JournalEntry {
                 cause: Some(reason.unwrap_or(NO_UPLOAD_MESSAGE).to_owned()),
@@ -139,13 +140,15 @@ impl<'a> Publisher<'a> {
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
         entry.is_exception = exceptions.any(|exception| *exception != Exception::default());
         let counted = grade.counted.as_deref();
+        let mut handed_in = submission_metadata(member, counted, old_entry);
+        handed_in.notes.extend_from_slice(&grade.ruling_notes);
         entry.row = Row {
             id: grade.row.clone(),
             name: member.name.clone(),
             columns: member.columns.clone(),
             reports: old_entry
                 .map_or_else(|| reports_of(&grade.row), |old_entry| old_entry.row.reports.clone()),
-            handed_in: submission_metadata(member, counted, old_entry),
+            handed_in,
             grace: grade.grace,
             path: match counted {
                 Some(counted) => self.submission_path(counted)?,

@@ -11,7 +11,8 @@ use reports::{Report, replay};
 
 /// Flags that apply to one invocation only, and are left out of the suggested answer commands. Each
 /// of these flags takes one value.
-const ONE_OFF_FLAGS: [&str; 3] = ["--answer", "--again", "--explain"];
+const ONE_OFF_FLAGS: [&str; 6] =
+    ["--answer", "--again", "--explain", "--use", "--ignore", "--withdraw"];
 
 /// Maximum number of characters of a failure message that a question quotes. The report contains
 /// the full message.

@@ -95,6 +95,7 @@ impl Recorder {
                 ledger.account_mut(account).history = history.map(Box::new);
             }
         }
+        ledger.identify_download();
         Ok(())
     }
 
@@ -216,13 +217,18 @@ impl Recorder {
             // time of such an upload comes from the student list, and that list may be newer than
             // the download.
             let is_untimed = handed_in.platform.is_some() && handed_in.time.is_none();
-            let states =
-                (self.has_deadline && is_untimed).then(|| upload.content()).into_iter().collect();
+            let needs_state = self.has_deadline && is_untimed;
+            let content = (needs_state || source != Source::WorkingTree).then(|| upload.content());
+            let states = content.iter().filter(|_| needs_state).cloned().collect();
             let readings = vec![reading];
+            let history = inbox_contents.history.as_ref().filter(|_| source == Source::WorkingTree);
+            let head = history.and_then(|history| Some(history.commits[history.head?].id.clone()));
             inbox_contents.hand_ins.push(HandIn {
                 source,
                 handed_in,
                 states,
+                content,
+                head,
                 readings,
                 ..HandIn::default()
             });

@@ -41,6 +41,7 @@ pub(crate) fn needed_runs(class: &DecidedClass, grade: &Grade, is_explained: boo
         for (key, hand_in) in &account.hand_ins {
             let work = hand_in.work();
             if work.is_solution()
+                && !ledger.ignores_downloads_of(hand_in)
                 && work.copy.is_some()
                 && ledger.result(student, &work.digest).is_none()
             {
@@ -113,7 +114,7 @@ impl JobRunner<'_> {
                 needed_runs(class, grade, self.selection.explain_ids.contains(&grade.row));
             for need in row_needs.into_iter().take(if for_grades { 1 } else { usize::MAX }) {
                 let Need::Run { hand_in, assumptions, digest } = need else { continue };
-                let team = class.policy.students[grade.student].accounts.iter().min();
+                let team = class.policy.students[grade.student].all_accounts().min();
                 if tried.insert((team.cloned().unwrap_or_default(), digest.clone())) {
                     needs.push((grade, hand_in, assumptions, digest));
                 }

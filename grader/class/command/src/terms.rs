@@ -2,6 +2,8 @@
 //! The test uses real downloads, git clones and tables. Only building and running the submissions
 //! is faked.
 
+#[path = "../../ledger/tests/terms/events.rs"]
+mod events;
 #[path = "../../ledger/tests/terms/story.rs"]
 mod story;
 
@@ -12,8 +14,9 @@ use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use class_ledger::policy::Counts;
-use reports::class::{Class, Row};
+use reports::class::{Class, ListedHandIn, Row};
 
+use self::events::{Download, END, Twist, WrongDownload};
 use self::story::{BRANCH, LAST_DAY, Platform, STAFF, Settings, Team, Term, Version, time};
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 use crate::histories::course::MANIFEST;
@@ -54,8 +57,16 @@ fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
     let mut rows = Vec::new();
     for &(hour, settings) in &term.calls {
         write_settings(settings, term.platform);
-        write_download(term, hour);
-        rows = run_class("");
+        let mut ruling = String::new();
+        if let Some(slip) = term.wrong_download.filter(|_| hour == END) {
+            write_download(term, Download { hour: END - 1, is_wrong: true });
+            run_class("");
+            if slip == WrongDownload::Ignored {
+                ruling = format!("--ignore download-{}", count_downloads());
+            }
+        }
+        write_download(term, Download { hour, is_wrong: false });
+        rows = run_class(&ruling);
         let mut first_row = 0;
         for team in &term.teams {
             if let Some((_, version)) = team.repair.filter(|(repair_hour, _)| *repair_hour == hour)
@@ -63,11 +74,41 @@ fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
                 run_class(&format!("--repair {}", rows[first_row].id));
                 write_package(&format!("grades/repairs/{}", rows[first_row].id), version);
             }
+            if let Some(twist) = team.twist.filter(|_| hour == END) {
+                for option in ruling_options(twist) {
+                    let arguments = find_arguments(&rows[first_row], twist, option);
+                    rows = run_class(&arguments);
+                }
+            }
             first_row += team.extensions.len();
         }
     }
     env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
     rows
+}
+
+fn count_downloads() -> usize {
+    let file: serde_json::Value =
+        serde_json::from_slice(&fs::read("grades/ledger.json").expect("a ledger")).expect("JSON");
+    file["ledger"]["downloads"].as_array().expect("a list").len()
+}
+
+/// Returns the options that the instructor uses for `twist`, one per invocation.
+fn ruling_options(twist: Twist) -> impl Iterator<Item = &'static str> {
+    twist.option().into_iter().chain(twist.is_withdrawn().then_some("--withdraw"))
+}
+
+/// Returns the arguments for `option` that the explanation of `row` shows for the upload of
+/// `twist`. Returns nothing if the explanation offers no `--use`, because the upload is graded.
+fn find_arguments(row: &Row, twist: Twist, option: &str) -> String {
+    let mut uploads = row.hand_ins.iter().filter(|upload| !is_from_wrong_download(upload));
+    let upload = uploads.nth(usize::from(twist.option() == Some("--ignore"))).expect("two uploads");
+    let offered = upload.options.iter().find(|offered| offered.arguments.starts_with(option));
+    offered.map(|offered| offered.arguments.clone()).unwrap_or_default()
+}
+
+fn is_from_wrong_download(upload: &ListedHandIn) -> bool {
+    upload.options.iter().any(|option| option.arguments.starts_with("--withdraw download"))
 }
 
 fn write(file: &str, text: &str) {
@@ -97,9 +138,9 @@ fn write_settings(settings: Settings, platform: Platform) {
     write("./grader.toml", &text);
 }
 
-/// Writes the download, the student list and the exceptions table as they are `hour` hours after
-/// the deadline.
-fn write_download(term: &Term, hour: i64) {
+/// Writes `download`, and the student list and the exceptions table as they are at that time.
+fn write_download(term: &Term, download: Download) {
+    let hour = download.hour;
     let _ = fs::remove_dir_all("class");
     let platform = term.platform;
     let id_heading = if platform == Platform::Moodle { "Identifier" } else { "id" };
@@ -111,38 +152,32 @@ fn write_download(term: &Term, hour: i64) {
             let id = 500 + 10 * number + member;
             let login = format!("u{id}");
             let name = ["Ann", "Bob", "Cyd"][number].to_owned() + ["lee", "ohm"][member];
-            let mut listed_time = String::new();
-            let mut stated_time = String::new();
-            for upload in team.uploads_at(member, hour, platform) {
-                let upload_time = time(upload.hour).to_string();
+            let listed_upload = term.listed_uploads(number, member, hour).pop();
+            let upload_time = listed_upload.map(|upload| time(upload.hour).to_string());
+            let is_late = listed_upload.is_some_and(|upload| upload.hour > 0);
+            let is_stated = platform == Platform::Canvas && team.has_stated_times && is_late;
+            let stated_time = upload_time.clone().filter(|_| is_stated).unwrap_or_default();
+            let listed_time =
+                upload_time.filter(|_| platform == Platform::Moodle).unwrap_or_default();
+            for upload in term.uploads_in(download, number, member) {
                 let folder = match platform {
                     Platform::Canvas => {
-                        stated_time = if team.has_stated_times && upload.hour > 0 {
-                            upload_time
-                        } else {
-                            String::new()
-                        };
                         let late = if upload.hour > 0 { "_LATE" } else { "" };
-                        format!(
-                            "{}{late}_{id}_{}_raft",
-                            name.to_lowercase(),
-                            (upload.hour + 1000) * 10 + (number as u64).cast_signed()
-                        )
+                        let serial = (upload.hour + 1000) * 10 + (number as u64).cast_signed();
+                        format!("{}{late}_{id}_{serial}_raft", name.to_lowercase())
                     }
-                    Platform::Moodle => {
-                        listed_time = upload_time;
-                        format!("{name}_{id}_assignsubmission_file")
-                    }
+                    Platform::Moodle => format!("{name}_{id}_assignsubmission_file"),
                     _ => format!("{login}+{}+raft", time(upload.hour).as_second()),
                 };
                 write_package(&format!("class/{folder}"), upload.version);
             }
+            let group = term.group_at(number, member, hour);
             let id = if platform == Platform::Moodle {
                 format!("Participant {id}")
             } else {
                 id.to_string()
             };
-            let _ = writeln!(list, "{id},{login},{name},team{number},{listed_time}");
+            let _ = writeln!(list, "{id},{login},{name},team{group},{listed_time}");
             let due = if *days > 0 { format!("+{days} days") } else { String::new() };
             let _ = writeln!(exceptions, "{login},{stated_time},{due}");
         }

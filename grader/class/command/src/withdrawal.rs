@@ -34,7 +34,7 @@ pub(crate) fn withdraw_results(
         let result = |account| {
             Some((account, journal.grades.result(account, &counted.work.digest)?.clone()))
         };
-        let mut accounts = policy.students[grade.student].accounts.iter().map(String::as_str);
+        let mut accounts = policy.students[grade.student].all_accounts().map(String::as_str);
         let Some((account, entry)) = accounts.find_map(result) else { continue };
 
         let is_undetermined =

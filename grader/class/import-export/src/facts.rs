@@ -147,6 +147,16 @@ impl Facts {
         self.contents.former_digests = Some(digests);
     }
 
+    /// Records in `facts.json` that the class has no digests of earlier versions to convert. Does
+    /// not write any other change.
+    pub fn mark_as_current_version(&mut self) -> Result<()> {
+        if self.on_disk.former_digests.is_none() {
+            self.on_disk.former_digests = Some(FormerDigests::new());
+            stored::write(&self.out_folder.join(FILE), SCHEMA, &self.on_disk)?;
+        }
+        Ok(())
+    }
+
     /// Writes the facts to `facts.json` if they have changed.
     pub fn keep(&mut self) -> Result<()> {
         if self.contents != self.on_disk {

@@ -284,3 +284,9 @@ pub fn listings(
     }
     Ok(listings)
 }
+
+/// Returns the name of a student's group from the student's `cells` in the class list.
+pub fn group_name(cells: &BTreeMap<String, String>) -> Option<String> {
+    let (_, cell) = cells.iter().find(|(heading, _)| Column::of(heading) == Some(Column::Group))?;
+    crate::table::is_group_name(cell).then(|| crate::names::plain(cell))
+}

@@ -19,6 +19,8 @@ pub struct Grade {
     pub points: Option<f64>,
     /// The work that is graded. `None` if nothing was submitted.
     pub counted: Option<Box<Counted>>,
+    /// Notes about the instructor's rulings that affect this row, for the reports.
+    pub ruling_notes: Vec<String>,
     pub adjustment: Adjustment,
     pub grace: Option<GraceDays>,
     /// What must be read or tested before the grade and its questions are final.
@@ -52,6 +54,8 @@ pub struct Counted {
     /// The platform's metadata, with a note for each decision that the student should know about.
     pub handed_in: HandedIn,
     pub rule: Rule,
+    /// Whether the instructor chose this work, or the original of this repair.
+    pub is_chosen: bool,
     /// Explains why the current download has no testable upload from the student. `None` if the
     /// download has such an upload.
     pub why_gone: Option<String>,
@@ -70,6 +74,10 @@ pub enum Rule {
     #[default]
     NoSolution,
     Repair,
+    /// The current download has gone back to this hand-in from a later one.
+    CurrentDownload,
+    /// The instructor chose the hand-in.
+    Ruling,
     /// Another version of the grader chose the hand-in.
     Pinned,
 }

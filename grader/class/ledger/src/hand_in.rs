@@ -6,7 +6,9 @@ use jiff::Timestamp;
 use reports::class::HandedIn;
 use serde::{Deserialize, Serialize};
 
-use crate::doubt::Doubt;
+use crate::doubt::{Doubt, id_of};
+use crate::history::short;
+use crate::team::Team;
 
 /// An upload, a commit, a working tree or a repair.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -26,6 +28,19 @@ pub struct HandIn {
     /// only in files that are not tested, such as a written report.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub states: BTreeSet<String>,
+    /// For an upload, a hash of the uploaded files. Unlike the digest of the work, this hash does
+    /// not depend on the starter.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub content: Option<String>,
+    /// For a working tree, the ID of the commit that was checked out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub head: Option<String>,
+    /// The IDs of the [downloads](crate::download) that contained this hand-in. Empty for a repair.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub downloads: BTreeSet<String>,
+    /// For an upload or a working tree, the team that made it. See [`crate::team`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<Box<Team>>,
     /// The number of the first invocation that saw this hand-in.
     pub first_seen: u64,
     /// The number of the last invocation that saw this hand-in.
@@ -200,6 +215,44 @@ impl HandIn {
             Source::WorkingTree => format!("files {digest}"),
             Source::Repair { name, .. } => format!("repair {name} {digest}"),
         }
+    }
+
+    /// Returns the short ID by which the instructor refers to this hand-in of `account`.
+    pub fn label(&self, account: &str) -> String {
+        match &self.handed_in.commit {
+            Some(commit) if self.kind() == Kind::Commit => short(commit).to_owned(),
+            _ => id_of(&[account, &self.key()]),
+        }
+    }
+
+    /// Returns the file names of an upload, or an empty string for other kinds of hand-ins.
+    pub(crate) fn upload_name(&self) -> &str {
+        if let Source::Upload { name, .. } = &self.source { name } else { "" }
+    }
+
+    /// Returns whether both hand-ins are uploads of the same files, even if the starter has changed
+    /// in between and the digests differ.
+    pub(crate) fn is_same_upload(&self, other: &Self) -> bool {
+        let is_identified = self.serial() > 0 || self.handed_in.time.is_some();
+        match (&self.content, &other.content) {
+            (Some(content), Some(other_content)) => content == other_content,
+            // Version 1.3 did not record the content.
+            _ => {
+                self.kind() == Kind::Upload
+                    && self.source == other.source
+                    && self.handed_in.time == other.handed_in.time
+                    && (is_identified || !self.states.is_disjoint(&other.states))
+            }
+        }
+    }
+
+    /// Returns whether both hand-ins may be one upload that a platform lists for several partners.
+    pub(crate) fn is_copy(&self, other: &Self) -> bool {
+        self.kind() == Kind::Upload
+            && other.kind() == Kind::Upload
+            && self.work().digest == other.work().digest
+            && self.serial() == other.serial()
+            && self.handed_in.time == other.handed_in.time
     }
 
     /// Returns the platform's serial number of an upload, or 0 if there is none.

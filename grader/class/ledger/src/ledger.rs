@@ -8,10 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::branch_answer::BranchAnswer;
 use crate::doubt::id_of;
+use crate::download::Download;
 use crate::grade::Grade;
 use crate::hand_in::{HandIn, HandInId, Kind, Reading, Source, Work};
 use crate::history::History;
 use crate::policy::Student;
+use crate::ruling::Ruling;
 
 /// Everything that a class remembers. The fields that are not serialized are stored in other files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -21,6 +23,13 @@ pub struct Ledger {
     #[serde(rename = "download")]
     pub invocation: u64,
     pub accounts: BTreeMap<String, Account>,
+    /// The distinct downloads that were graded, oldest first.
+    pub downloads: Vec<Download>,
+    /// The ID of the download that the current invocation has read.
+    #[serde(skip)]
+    pub current_download: String,
+    /// The instructor's rulings, oldest first, including the withdrawn ones.
+    pub rulings: Vec<Ruling>,
     /// For each student, the grace days that earlier labs had used when the grade became final.
     pub grace_spent: BTreeMap<String, u64>,
     /// The work that another version of the grader has graded, keyed by row ID.
@@ -68,6 +77,13 @@ pub struct Owner {
     pub listed_as: Option<String>,
 }
 
+impl Owner {
+    /// Returns whether this owner is `student`, under either of the student's IDs.
+    pub fn is(&self, student: &Student) -> bool {
+        self.id == student.id || (self.listed_as.is_some() && self.listed_as == student.listed_as)
+    }
+}
+
 /// The outcome of the tests for one work.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TestResult {
@@ -104,6 +120,12 @@ impl Ledger {
             hand_in.last_eligible = known.last_eligible;
             hand_in.states.extend(known.states.iter().cloned());
             hand_in.stated_time = hand_in.stated_time.or(known.stated_time);
+            hand_in.downloads.clone_from(&known.downloads);
+            hand_in.team.clone_from(&known.team);
+        }
+        // Commits are recorded on demand, after the download has been identified.
+        if hand_in.kind() == Kind::Commit {
+            hand_in.downloads.insert(self.current_download.clone());
         }
         hand_in.last_seen = self.invocation;
         hand_in.is_present = true;
@@ -156,12 +178,19 @@ impl Ledger {
         for (name, other_account) in other.accounts {
             let account = self.accounts.entry(name).or_default();
             for (key, hand_in) in other_account.hand_ins {
-                account.hand_ins.entry(key).or_insert(hand_in);
+                let downloads = hand_in.downloads.clone();
+                account.hand_ins.entry(key).or_insert(hand_in).downloads.extend(downloads);
             }
             if account.owners.is_empty() {
                 account.owners = other_account.owners;
             }
         }
+        for download in other.downloads {
+            if self.download_index(&download.id).is_none() {
+                self.downloads.push(download);
+            }
+        }
+        self.absorb_rulings(other.rulings);
         for (student, days) in other.grace_spent {
             self.grace_spent.entry(student).or_insert(days);
         }
@@ -178,8 +207,10 @@ impl Ledger {
     /// Records the facts that `grade` is based on, so that a later invocation can detect a change.
     pub fn record_basis(&mut self, student: &Student, grade: &Grade) {
         for (statement, digest) in &grade.basis.statements {
-            let statements = self.statements.entry(student.id.clone()).or_default();
-            statements.entry(statement.clone()).or_insert_with(|| digest.clone());
+            if self.subject_of(student, statement).is_none() {
+                let statements = self.statements.entry(student.id.clone()).or_default();
+                statements.insert(statement.clone(), digest.clone());
+            }
         }
         let invocation = self.invocation;
         for (id, time) in &grade.basis.stated_times {
@@ -193,6 +224,13 @@ impl Ledger {
         if let Some(spent) = grade.basis.grace_spent {
             self.grace_spent.insert(student.id.clone(), spent);
         }
+    }
+
+    /// Returns the digest that a [statement](Self::statements) about `student` is tied to. A tie to
+    /// work from an ignored download no longer counts.
+    pub(crate) fn subject_of(&self, student: &Student, statement: &str) -> Option<&String> {
+        let digest = self.statements.get(&student.id)?.get(statement)?;
+        (!self.ignores_downloads_of_work(student.all_accounts(), digest)).then_some(digest)
     }
 
     /// Returns the account `name`, and creates it if it does not exist.
@@ -230,12 +268,12 @@ impl Ledger {
         self.accounts.get_mut(&id.account)?.hand_ins.get_mut(&id.key).map(Box::as_mut)
     }
 
-    /// Returns the name and the content of each account of `student` that the ledger contains.
+    /// Returns the name and the content of each current or former account of `student`.
     pub fn accounts_of<'a>(
         &'a self,
         student: &'a Student,
     ) -> impl Iterator<Item = (&'a String, &'a Account)> + Clone {
-        student.accounts.iter().filter_map(|name| self.accounts.get_key_value(name))
+        student.all_accounts().filter_map(|name| self.accounts.get_key_value(name))
     }
 
     /// Looks up the test result for `digest` in the accounts of `student`. Also returns the name of

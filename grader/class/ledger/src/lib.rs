@@ -23,10 +23,13 @@
 //! | choice | one of those values |
 //! | provisional choice | the choice that is used until the instructor answers |
 //! | question | an unanswered doubt whose choices give different grades |
+//! | ruling | the instructor's order to grade a hand-in, or to ignore a hand-in or a download |
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`hand_in`], [`history`], [`ledger`] | what was submitted |
+//! | [`download`], [`team`] | which download and which team each hand-in came from |
+//! | [`ruling`] | the instructor's rulings |
 //! | [`policy`], [`penalty`] | the course's rules, and the cost of late work |
 //! | [`doubt`], [`branch_answer`] | uncertain facts, and answers to them |
 //! | `questions` | every kind of doubt: its named choices, its ID and its wording |
@@ -43,6 +46,7 @@
 pub mod branch_answer;
 pub mod decide;
 pub mod doubt;
+pub mod download;
 pub mod grade;
 pub mod hand_in;
 pub mod history;
@@ -50,6 +54,9 @@ pub mod ledger;
 pub mod penalty;
 pub mod policy;
 mod questions;
+pub mod ruling;
 pub mod stored_keys;
+pub mod team;
 
 pub use decide::decide;
+pub use questions::downloads::describe as describe_download;

@@ -11,6 +11,11 @@ use reports::score::{Scheme, Score};
 
 use crate::doubt::Doubt;
 use crate::history::Commit;
+use crate::ledger::Owner;
+
+/// Stands in for [`Policy::full_score`] if the invocation builds nothing, and no stored result
+/// shows the maximum score.
+pub const UNKNOWN_FULL_SCORE: f64 = 1e9;
 
 /// All inputs to the grades, except for the ledger.
 #[derive(Clone, Debug)]
@@ -61,13 +66,19 @@ pub struct Student {
     pub id: String,
     /// The accounts of the student's team, starting with the student's own account.
     pub accounts: Vec<String>,
+    /// Other accounts that contain work which the student made in an earlier team. Set by
+    /// [`Ledger::assign_teams`](crate::ledger::Ledger::assign_teams).
+    pub former_accounts: Vec<String>,
+    /// The name of the student's group in the student list.
+    pub group_name: Option<String>,
     /// The student's group in the student list, if the group is the only reason why `accounts`
     /// contains the accounts of other students.
     pub group: Option<Group>,
     /// The student's e-mail addresses, logins and names in lowercase. Names contain only letters
     /// and digits. The aliases identify the student's commits, and are empty without a repository.
     pub aliases: Vec<String>,
-    pub is_listed: bool,
+    /// The student's ID according to the student list. `None` if the student is not listed.
+    pub listed_as: Option<String>,
     pub listing: Listing,
     pub exception: Exception,
     /// Whether the table of exceptions has a line for the student, even an empty line.
@@ -154,6 +165,19 @@ pub enum GraceProblem {
 }
 
 impl Student {
+    /// Returns the accounts of the student's current team, followed by the former accounts.
+    pub fn all_accounts(&self) -> impl Iterator<Item = &String> + Clone {
+        self.accounts.iter().chain(&self.former_accounts)
+    }
+
+    pub(crate) fn has_account(&self, account: &str) -> bool {
+        self.accounts.iter().any(|own| own == account)
+    }
+
+    pub(crate) fn to_owner(&self) -> Owner {
+        Owner { id: self.id.clone(), listed_as: self.listed_as.clone() }
+    }
+
     /// Returns whether `account` is the student's own account, and not a partner's.
     pub(crate) fn owns(&self, account: &str) -> bool {
         self.accounts.first().is_some_and(|own| own == account)
@@ -179,6 +203,11 @@ impl Students {
             }
         }
         Self { all, by_account }
+    }
+
+    /// Allows changing the students. The caller must not change `Student::accounts`.
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Student> {
+        self.all.iter_mut()
     }
 
     /// Returns the indices of the students who are graded on `account`.

@@ -143,8 +143,13 @@ impl TimeFacts<'_> {
 
 // The following keys belong to `Ledger::statements`.
 
-pub(crate) fn manual_points(points: f64) -> String {
+pub fn manual_points(points: f64) -> String {
     format!("points {points}")
+}
+
+/// Returns the key whose value is the maximum score at the time when `points` were set manually.
+pub fn maximum_for_manual_points(points: f64) -> String {
+    format!("maximum for points {points}")
 }
 
 pub(crate) fn submitted_time(time: &Zoned) -> String {

@@ -10,7 +10,9 @@ use super::values::TimeSpan;
 use super::{GoArgs, TestArgs};
 
 const NO_RUN: &str = "Read the uploads and show any questions, but run no tests";
-const NO_RUN_DETAILS: &str = "With --shard, this option also builds everything that the runs need.";
+const NO_RUN_DETAILS: &str = "The download is not recorded, so this option cannot change a grade. \
+                              Answers that you pass with --answer are still saved. With --shard, \
+                              this option also builds everything that the runs need.";
 
 /// The arguments of `grader class`. This command always runs all selected tests, even after a
 /// failure.
@@ -58,10 +60,28 @@ pub struct ClassArgs {
     pub again: Vec<String>,
     /// Test all uploads of these students, and explain their grades
     ///
-    /// For each upload or commit, the output shows its time, its points, and whether it determines
-    /// the grade.
+    /// For each upload or commit, the output shows its time, its points, whether it determines the
+    /// grade, and the options with which you can overrule that decision.
     #[arg(long, value_name = "ID", conflicts_with = "no_run")]
     pub explain: Vec<String>,
+    /// Grade this upload or commit for a student
+    ///
+    /// Copy the value from the output of --explain. SUBMISSION can also be the ID of any commit in
+    /// the student's repository. The late penalty of the chosen submission still applies. `grader`
+    /// remembers your ruling until you withdraw it.
+    #[arg(long = "use", value_name = "STUDENT=SUBMISSION", conflicts_with = "no_run")]
+    pub use_submission: Vec<String>,
+    /// Do not grade an upload, a commit or a whole download
+    ///
+    /// Give `STUDENT=SUBMISSION` or `download-N`, as --explain shows it. Nothing is deleted.
+    /// `grader` remembers your ruling until you withdraw it.
+    #[arg(long, value_name = "WHAT", conflicts_with = "no_run")]
+    pub ignore: Vec<String>,
+    /// Withdraw a ruling that you made with --use or --ignore
+    ///
+    /// Give the same value as for the ruling.
+    #[arg(long, value_name = "WHAT", conflicts_with = "no_run")]
+    pub withdraw: Vec<String>,
     /// Grades folders of earlier labs, for counting grace days
     ///
     /// Grace days are late days without a penalty, which each student has for the whole term. The

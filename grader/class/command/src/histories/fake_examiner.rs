@@ -60,7 +60,11 @@ pub(crate) fn parse_plan(command_line: &str, settings_file: &Path) -> Result<Cla
 
 /// Grades the class in `plan` with `examiner`. Returns the exit code.
 pub(crate) fn run_plan(plan: ClassPlan, examiner: &dyn Examiner) -> Result<u8> {
-    let class = invocation::load_class(plan, true)?;
+    let is_preview = plan.is_preview;
+    let class = invocation::load_class(plan, !is_preview)?;
+    if is_preview {
+        return invocation::show_questions(class);
+    }
     if !class.plan.repair.is_empty() {
         return invocation::begin_repairs(class).map(|()| PASSED);
     }

@@ -4,13 +4,14 @@
 //! the instructor. However, a student who only has a different name or ID in a new list is not a
 //! leaver, and must not get 0 points for a missing upload.
 //!
-//! The instructor is still asked who owns a leaver's upload if a partner needs the upload, or if a
-//! newly listed student may be the same person. A leaver's line in the table of exceptions may stay
-//! or be removed.
+//! The instructor is still asked who owns a leaver's upload if a partner needs the upload and the
+//! ledger has not recorded their team, or if a newly listed student may be the same person. A
+//! leaver's line in the table of exceptions may stay or be removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use class_ledger::ledger::Ledger;
 use reports::class::{Class, Row, Topic};
 
 use super::enrolment::Roster;
@@ -30,12 +31,14 @@ impl Facts {
         roster: &mut Roster,
         last: Option<&Class>,
         answers: &Answers,
+        ledger: &Ledger,
     ) -> Vec<String> {
         let Some(list) = &roster.list else { return Vec::new() };
         let listed: BTreeSet<&str> = list.lines.iter().map(|line| line.id.as_str()).collect();
         let left = &mut self.contents.left;
         if let Some(last) = last {
-            let change = ListChange { last_summary: last, roster, listed_ids: &listed, answers };
+            let change =
+                ListChange { last_summary: last, roster, listed_ids: &listed, answers, ledger };
             change.apply(left);
         }
         left.retain(|id, _| !listed.contains(&**id));
@@ -75,6 +78,7 @@ struct ListChange<'a> {
     /// The IDs of the students on the current class list.
     listed_ids: &'a BTreeSet<&'a str>,
     answers: &'a Answers,
+    ledger: &'a Ledger,
 }
 
 impl ListChange<'_> {
@@ -118,7 +122,8 @@ impl ListChange<'_> {
     /// `aliases`.
     ///
     /// The result is empty if it was uncertain who owns an upload, or if a group partner who is
-    /// still in the class would be left without a submission.
+    /// still in the class would be left without a submission. That cannot happen if the ledger has
+    /// recorded the partner's team.
     fn leaver_uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
         let (rows, members) = (&self.last_summary.submissions, &self.roster.members);
         let leaver_rows: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();
@@ -130,6 +135,7 @@ impl ListChange<'_> {
                     .iter()
                     .any(|member| member.accounts.is_empty() && names::is_in(&row.id, &member.id))
                 && !names::is_in(&row.id, id)
+                && !self.ledger.remembers_team_of(&row.id)
         };
         let mut questions = leaver_rows.iter().flat_map(|row| &row.questions);
         if questions.any(|question| question.topic == Topic::Student)

@@ -245,10 +245,7 @@ impl Table {
         let mut groups = BTreeMap::<String, Vec<usize>>::new();
         for (line, row) in self.rows.iter().enumerate() {
             let Some(name) = self.cell(row, Column::Group) else { continue };
-            // Skip students without a group. For such students, a Moodle worksheet has a sentence
-            // in place of the group name.
-            let letters = crate::lookup::letters_key(name);
-            if !letters.is_empty() && !letters.ends_with("unabletomakesubmissions") {
+            if is_group_name(name) {
                 groups.entry(key(name)).or_default().push(line);
             }
         }
@@ -273,6 +270,13 @@ fn is_comment(first: &str, is_alone: bool) -> bool {
 
 fn is_canvas_remark(cell: &str) -> bool {
     cell.is_empty() || cell == "Muted" || cell.starts_with("Manual Posting")
+}
+
+/// Returns `false` for the group cell of a student without a group. A Moodle worksheet has a
+/// sentence in that cell.
+pub(crate) fn is_group_name(cell: &str) -> bool {
+    let letters = crate::lookup::letters_key(cell);
+    !letters.is_empty() && !letters.ends_with("unabletomakesubmissions")
 }
 
 #[cfg(test)]

@@ -50,6 +50,11 @@ impl<'a> Candidate<'a> {
         self.account == id.account && self.key == id.key
     }
 
+    /// Returns whether both candidates are the same hand-in.
+    pub(super) fn is(&self, other: &Candidate<'_>) -> bool {
+        std::ptr::eq(self.hand_in, other.hand_in)
+    }
+
     pub(super) fn kind(&self) -> Kind {
         self.hand_in.kind()
     }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::TestVerdict;
 use reports::class::{Question, Status, Topic};
 
+use super::downloads;
 use crate::doubt::{Doubt, ForMany, id_of_all};
 use crate::grade::Grade;
 use crate::ledger::{Ledger, TestResult};
@@ -40,6 +41,15 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
     }
     for doubt in &policy.doubts {
         for grade in grades.iter_mut().filter(|grade| grade.has_package()) {
+            raise(ledger, grade, doubt.clone());
+        }
+    }
+    if let Some(doubt) = downloads::doubt_about_assignment(ledger, policy) {
+        for grade in grades.iter_mut().filter(|grade| grade.counted.is_some()) {
+            // Other questions can wait, because they may be about the wrong assignment's uploads.
+            if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
+                grade.questions.retain(|question| question.topic == Topic::Student);
+            }
             raise(ledger, grade, doubt.clone());
         }
     }

@@ -7,8 +7,10 @@ use jiff::Timestamp;
 use reports::class::ListedHandIn;
 
 use super::candidate::Candidate;
+use super::explanation_options;
 use super::outcome::rounded;
 use super::row::RowContext;
+use super::teams::Relation;
 use crate::grade::{Counted, Grade, Rule, other_report};
 use crate::hand_in::{Kind, Source, Work, WorkKind};
 use crate::history::{local, short};
@@ -35,7 +37,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
     /// Returns the distinct hand-ins of the row with their times, oldest first and repairs last.
     fn hand_ins_to_list(&self) -> Vec<Candidate<'a>> {
         let mut recorded = Vec::new();
-        for account in &self.row.student.accounts {
+        for account in self.row.student.all_accounts() {
             recorded.extend(self.row.recorded_hand_ins(account));
         }
         let mut listed = recorded.clone();
@@ -61,11 +63,14 @@ impl<'r, 'a> Explainer<'r, 'a> {
         listed
     }
 
-    /// Returns `false` for a deleted repair, and for a working tree that was never tested or that
-    /// equals a commit.
+    /// Returns `false` for another team's old work, for a deleted repair, and for a working tree
+    /// that was never tested or that equals a commit.
     fn is_worth_listing(&self, candidate: &Candidate<'_>, all: &[Candidate<'_>]) -> bool {
         if self.counted_from(candidate).is_some() {
             return true;
+        }
+        if self.row.relation(candidate) == Relation::Foreign {
+            return false;
         }
         let digest = candidate.digest();
         match candidate.kind() {
@@ -85,7 +90,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
             return self.describe(candidate, candidate.hand_in.work(), self.why_not(candidate));
         };
         let reason = match count {
-            1 => "this is the student's only submission",
+            1 if !counted.is_chosen => "this is the student's only submission",
             _ => why_counted(counted.rule),
         };
         let mut entry = self.describe(candidate, &counted.work, reason);
@@ -97,6 +102,8 @@ impl<'r, 'a> Explainer<'r, 'a> {
     fn describe(&self, candidate: &Candidate<'_>, work: &Work, reason: &str) -> ListedHandIn {
         let deadline = self.row.deadline();
         let mut entry = ListedHandIn::new(&self.label(candidate), reason);
+        let is_graded = self.counted_from(candidate).is_some();
+        entry.options = explanation_options::list(self.row, candidate, is_graded);
         entry.time = self.describe_time(candidate);
         entry.days_late = deadline.days_late(candidate.when);
         if let Some(earned) = self.row.earned(&work.digest) {
@@ -145,8 +152,22 @@ impl<'r, 'a> Explainer<'r, 'a> {
         time::shown(&time.to_zoned(self.row.policy.zone.clone()))
     }
 
+    fn is_of_other_team(&self, candidate: &Candidate<'_>, counted: &Counted) -> bool {
+        let graded = self.row.ledger.hand_in(&counted.hand_in);
+        let teams =
+            candidate.hand_in.team.as_ref().zip(graded.and_then(|graded| graded.team.as_ref()));
+        teams.is_some_and(|(team, graded_team)| team.group != graded_team.group)
+    }
+
     /// Returns a clause that explains why `candidate` is not graded.
     fn why_not(&self, candidate: &Candidate<'_>) -> &'static str {
+        let ledger = self.row.ledger;
+        if ledger.ignore_order(candidate.account, candidate.hand_in).is_some() {
+            return "you excluded this submission with `--ignore`";
+        }
+        if ledger.ignores_downloads_of(candidate.hand_in) {
+            return "this submission comes from a download that you excluded with `--ignore`";
+        }
         let graded = self.counted.and_then(|counted| self.row.ledger.hand_in(&counted.hand_in));
         let Some((counted, graded)) = self.counted.zip(graded) else {
             return "no submission of this student has been graded yet";
@@ -162,6 +183,12 @@ impl<'r, 'a> Explainer<'r, 'a> {
             || candidate.recency() < Candidate::new("", "", graded).recency();
         if graded.kind() == Kind::Repair && graded.subject() == work.digest {
             "the staff's repaired copy of this submission is graded instead"
+        } else if counted.is_chosen {
+            "you chose another submission with `--use`"
+        } else if self.is_of_other_team(candidate, counted) {
+            "this submission belongs to a different team than the graded submission"
+        } else if counted.rule == Rule::CurrentDownload && !candidate.hand_in.is_present {
+            "the submission in the latest download is graded instead"
         } else if work.kind == WorkKind::Starter {
             "this submission is the unchanged starter code"
         } else if !work.is_package() {
@@ -194,6 +221,10 @@ fn why_counted(rule: Rule) -> &'static str {
         Rule::OnlyLateWork => "the student submitted no solution early enough to get points",
         Rule::NoSolution => "none of the student's submissions contains a solution",
         Rule::Repair => "this is the copy that the course staff repaired",
+        Rule::CurrentDownload => {
+            "the latest download contains this submission instead of a later one"
+        }
+        Rule::Ruling => "you chose this submission with `--use`",
         Rule::Pinned => "a different version of `grader` selected this submission",
     }
 }

@@ -10,53 +10,65 @@ use super::selection::Selected;
 use super::times::Stated;
 use crate::grade::Rule;
 use crate::hand_in::Kind;
+use crate::penalty::When;
 use crate::policy::Counts;
-use crate::questions::class::{self, Groups};
 
 /// The latest upload or working tree of each account in the current download, oldest first. Times
 /// from the student list and the exceptions refer to these uploads.
 struct CurrentUploads<'a>(Vec<Candidate<'a>>);
 
+/// The hand-ins from which the usual rules select one.
+struct Eligible<'a> {
+    /// The hand-ins with their times, latest first.
+    candidates: Vec<Candidate<'a>>,
+    /// All hand-ins that show when the same files first appeared.
+    sightings: Vec<Candidate<'a>>,
+    counts: Counts,
+    /// The notes about the repositories. `None` if the team has only uploads.
+    commit_notes: Option<Vec<String>>,
+    /// Whether later work was left out, because the download has gone back to earlier work.
+    went_back: bool,
+}
+
 impl<'a> Scenario<'_, 'a> {
     /// Selects the work to grade. Returns `None` if nothing was submitted.
     pub(super) fn select_work(&mut self) -> OrNeeds<Option<Selected<'a>>> {
         let pinned = self.pinned();
-        let accounts =
-            if pinned.is_some() { &self.row.student.accounts } else { self.team_accounts() };
-        let current = self.current_uploads(accounts);
+        let accounts = match pinned {
+            Some(_) => self.row.student.accounts.iter().collect(),
+            None => self.settle_team(),
+        };
+        let current = self.current_uploads(&accounts);
         if let Some(latest) = current.0.last() {
-            self.settle_deadline(latest, self.stated_for(latest.account, &current));
+            self.settle_deadline(latest, self.stated_for(latest, &current));
         }
         if let Some(mut pinned) = pinned {
             pinned.candidate = self.with_time(pinned.candidate, &current);
             return Ok(Some(pinned));
         }
-        let Some(mut selected) = self.select_by_rule(accounts, &current)? else { return Ok(None) };
+        let eligible = self.eligible(&accounts, &current)?;
+        let selected = match self.row.chosen_hand_in() {
+            Some(chosen) if self.choice_applies(&chosen, &eligible.candidates) => {
+                Some(self.select_chosen(chosen, &eligible, &current)?)
+            }
+            _ => self.select_by_rule(eligible)?,
+        };
+        let Some(mut selected) = selected else { return Ok(None) };
         if selected.rival.is_none() {
-            self.apply_repair(&mut selected, accounts)?;
+            self.apply_repair(&mut selected, &accounts)?;
         }
         Ok(Some(selected))
     }
 
-    /// Returns the accounts of the student's team. If the student's group is a tutorial, returns
-    /// only the student's own accounts.
-    fn team_accounts(&mut self) -> &'a [String] {
-        let student = self.row.student;
-        if let Some(group) = &student.group
-            && self.row.facts.may_have_tutorials
-            && self.choose(class::teams_or_tutorials()) == Groups::Tutorials
-        {
-            return &student.accounts[..group.own_accounts];
-        }
-        &student.accounts
-    }
-
     /// Returns the work that another version of the grader selected, unless the team has submitted
-    /// something new since then.
+    /// something new since then, or the instructor has overruled that selection.
     fn pinned(&self) -> Option<Selected<'a>> {
         let row = self.row;
         let pin = row.ledger.pins.get(&row.id)?;
-        if row.policy.takes_runs || pin.fingerprint != row.ledger.fingerprint(row.student) {
+        if row.policy.takes_runs
+            || pin.fingerprint != row.ledger.fingerprint(row.student)
+            || row.chosen_hand_in().is_some()
+        {
             return None;
         }
         let hand_ins = self.all_hand_ins(&pin.hand_in.account);
@@ -65,17 +77,38 @@ impl<'a> Scenario<'_, 'a> {
         Some(Selected::new(candidate, read, Rule::Pinned))
     }
 
-    fn current_uploads(&self, accounts: &[String]) -> CurrentUploads<'a> {
+    fn current_uploads(&self, accounts: &[&String]) -> CurrentUploads<'a> {
         let mut uploads: Vec<_> =
-            accounts.iter().filter_map(|account| self.current_upload(account)).collect();
+            accounts.iter().filter_map(|account| self.row.current_upload(account)).collect();
+        let chosen = self.row.chosen_hand_in();
+        uploads.retain(|upload| {
+            self.belongs_to_student(upload) || chosen.is_some_and(|chosen| chosen.is(upload))
+        });
         uploads.sort_by_key(Candidate::recency);
         CurrentUploads(uploads)
     }
 
-    /// Returns what the tables state about the current upload in `account`.
-    fn stated_for(&self, account: &str, current: &CurrentUploads<'a>) -> Stated<'a> {
-        let is_latest_of_team = current.0.last().is_some_and(|latest| latest.account == account);
-        Stated::for_account(self.row, account, is_latest_of_team)
+    /// Returns what the tables state about `upload`, which must be one of the `current` uploads.
+    fn stated_for(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
+        let is_latest_of_team = current.0.last().is_some_and(|latest| latest.is(upload));
+        Stated::for_upload(self.row, upload, is_latest_of_team)
+    }
+
+    /// Returns what the tables state about any `upload`. Tables usually describe only the current
+    /// upload of each account.
+    fn stated_for_any(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
+        let Some(of_account) = current.0.iter().find(|other| other.account == upload.account)
+        else {
+            return Stated::default();
+        };
+        let stated = self.stated_for(of_account, current);
+        let ruled = stated.excepted.and_then(|time| self.ruled_upload_for_time(of_account, time));
+        match ruled {
+            Some(ruled) if ruled.is(upload) => stated.only_exception(),
+            Some(_) if of_account.is(upload) => stated.without_exception(),
+            None if of_account.is(upload) => stated,
+            _ => Stated::default(),
+        }
     }
 
     /// Returns `upload` with the submission time that it has in this scenario.
@@ -84,19 +117,17 @@ impl<'a> Scenario<'_, 'a> {
         mut upload: Candidate<'a>,
         current: &CurrentUploads<'a>,
     ) -> Candidate<'a> {
-        let is_current = current.0.iter().any(|other| std::ptr::eq(other.hand_in, upload.hand_in));
-        let stated =
-            if is_current { self.stated_for(upload.account, current) } else { Stated::default() };
+        let stated = self.stated_for_any(&upload, current);
         self.settle_time(&mut upload, stated);
         upload
     }
 
-    /// Selects the latest or the best of the uploads and commits in `accounts`.
-    fn select_by_rule(
+    /// Collects the uploads and commits in `accounts` that can be graded.
+    fn eligible(
         &mut self,
-        accounts: &[String],
+        accounts: &[&String],
         current: &CurrentUploads<'a>,
-    ) -> OrNeeds<Option<Selected<'a>>> {
+    ) -> OrNeeds<Eligible<'a>> {
         let mut candidates = Vec::new();
         let mut commits = Commits::default();
         for account in accounts {
@@ -105,6 +136,8 @@ impl<'a> Scenario<'_, 'a> {
             }
             commits.append(self.timed_commits(account, current)?);
         }
+        let sightings = [&candidates[..], &commits.candidates, &commits.sightings].concat();
+        let went_back = self.settle_going_back(&mut candidates);
         let has_commits = !commits.candidates.is_empty();
         let default_rule = if has_commits { Counts::Best } else { Counts::Latest };
         let counts = self.row.policy.counts.unwrap_or(default_rule);
@@ -113,41 +146,86 @@ impl<'a> Scenario<'_, 'a> {
             Counts::Latest => self.sort_latest_first(&mut candidates),
             Counts::Best => candidates.sort_by_key(|candidate| Reverse(candidate.recency())),
         }
-        let sightings = [&candidates[..], &commits.sightings].concat();
         self.take_earliest_times(&mut candidates, &sightings);
+        let commit_notes = has_commits.then_some(commits.notes);
+        Ok(Eligible { candidates, sightings, counts, commit_notes, went_back })
+    }
+
+    /// Selects the latest or the best of the `eligible` hand-ins.
+    fn select_by_rule(&mut self, eligible: Eligible<'a>) -> OrNeeds<Option<Selected<'a>>> {
+        let Eligible { candidates, counts, commit_notes, went_back, .. } = eligible;
         let Some(mut selected) = self.select(candidates.clone(), counts)? else { return Ok(None) };
-        if !has_commits {
+        if let Some(notes) = commit_notes {
+            selected.notes.splice(0..0, notes);
+        } else {
             selected.notes.extend(self.note_on_attempts(&candidates, &selected.candidate, counts));
         }
-        selected.notes.splice(0..0, commits.notes);
+        if went_back && selected.rule == Rule::Latest {
+            selected.rule = Rule::CurrentDownload;
+        }
         Ok(Some(selected))
     }
 
+    /// Selects the hand-in that the instructor has `chosen`.
+    fn select_chosen(
+        &mut self,
+        chosen: Candidate<'a>,
+        eligible: &Eligible<'a>,
+        current: &CurrentUploads<'a>,
+    ) -> OrNeeds<Selected<'a>> {
+        // Work that might be missing elsewhere, such as on an unread branch, no longer matters.
+        self.untested = None;
+        let clone = self.row.current_upload(chosen.account);
+        let clone = clone.filter(|clone| clone.kind() == Kind::WorkingTree);
+        let mut candidate = match chosen.kind() {
+            Kind::Commit => self.dated_commit(chosen)?,
+            Kind::WorkingTree => Candidate { when: When::ON_TIME, ..chosen },
+            Kind::Upload | Kind::Repair => self.with_time(chosen, current),
+        };
+        if let Some(files) = clone.filter(|files| !self.uses_commit_dates(files, current)) {
+            candidate.when = self.with_time(files, current).when;
+        }
+        self.take_earliest_times(std::slice::from_mut(&mut candidate), &eligible.sightings);
+        let read = self.read(&candidate)?;
+        Ok(Selected { is_chosen: true, ..Selected::new(candidate, read, Rule::Ruling) })
+    }
+
+    /// Returns whether lateness is determined by the commits of the clone `files`. If a table
+    /// states when the student submitted, that time applies to the whole clone instead.
+    fn uses_commit_dates(&self, files: &Candidate<'a>, current: &CurrentUploads<'a>) -> bool {
+        let is_latest_of_team = current.0.last().is_some_and(|last| last.account == files.account);
+        self.deadline.late.is_some()
+            && Stated::for_upload(self.row, files, is_latest_of_team).time().is_none()
+    }
+
     /// Returns the commits in `account` that can be graded, with their times.
-    ///
-    /// If a table states when the student submitted, that time applies to the whole clone, and the
-    /// dates of the commits are ignored.
     fn timed_commits(
         &mut self,
         account: &str,
         current: &CurrentUploads<'a>,
     ) -> OrNeeds<Commits<'a>> {
-        let Some(files) = self.latest_working_tree(account) else { return Ok(Commits::default()) };
-        let uses_commit_dates =
-            self.deadline.late.is_some() && self.stated_for(account, current).time().is_none();
-        let mut commits = self.eligible_commits(files, uses_commit_dates)?;
-        if !uses_commit_dates {
-            let files = self.with_time(files, current);
-            for candidate in &mut commits.candidates {
-                candidate.when = files.when;
-                candidate.is_excepted = files.is_excepted;
-            }
-            commits.sightings.clear();
+        // An ignored working tree still gives access to the commits of the clone.
+        let clone = current.0.iter().find(|upload| upload.account == account);
+        let clone = clone.filter(|upload| upload.kind() == Kind::WorkingTree).copied();
+        let mut trees = self.hand_ins(account, Kind::WorkingTree);
+        let Some(mut files) = clone.or(latest(&trees)) else { return Ok(Commits::default()) };
+        if self.uses_commit_dates(&files, current) {
+            return self.eligible_commits(files, true);
         }
+        self.settle_going_back(&mut trees);
+        let Some(graded) = latest(&trees) else { return Ok(Commits::default()) };
+        files = graded;
+        let mut commits = self.eligible_commits(files, false)?;
+        let files = self.with_time(files, current);
+        for candidate in &mut commits.candidates {
+            candidate.when = files.when;
+            candidate.is_excepted = files.is_excepted;
+        }
+        commits.sightings.clear();
         Ok(commits)
     }
+}
 
-    fn latest_working_tree(&self, account: &str) -> Option<Candidate<'a>> {
-        self.hand_ins(account, Kind::WorkingTree).into_iter().max_by_key(Candidate::recency)
-    }
+fn latest<'a>(trees: &[Candidate<'a>]) -> Option<Candidate<'a>> {
+    trees.iter().copied().max_by_key(Candidate::recency)
 }

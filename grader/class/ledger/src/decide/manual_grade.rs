@@ -1,9 +1,11 @@
 //! Checks that a manual grade still means what it meant when the instructor set it.
 
+use super::outcome::rounded;
 use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::hand_in::HandIn;
-use crate::questions::points::{self, ManualGrade};
+use crate::policy::UNKNOWN_FULL_SCORE;
+use crate::questions::points::{self, ManualGrade, ManualScale};
 use crate::stored_keys;
 
 impl Scenario<'_, '_> {
@@ -19,6 +21,25 @@ impl Scenario<'_, '_> {
                 return None;
             }
         }
-        Some(points)
+        Some(self.scale_to_maximum(points))
+    }
+
+    /// Raises a doubt if the maximum score has changed since the instructor set `points`.
+    fn scale_to_maximum(&mut self, points: f64) -> f64 {
+        let new = self.row.policy.full_score;
+        if new >= UNKNOWN_FULL_SCORE {
+            return points;
+        }
+        let new = rounded(new);
+        let old = self.subject_of(stored_keys::maximum_for_manual_points(points), &new.to_string());
+        let Some(old) = old.parse().ok().filter(|old: &f64| *old > 0.0) else { return points };
+        let scaled = rounded(points * new / old);
+        if old.total_cmp(&new).is_eq() {
+            return points;
+        }
+        match self.choose(points::maximum_changed(&self.row.id, points, old, new, scaled)) {
+            ManualScale::SamePoints => points,
+            ManualScale::SamePercentage => scaled,
+        }
     }
 }

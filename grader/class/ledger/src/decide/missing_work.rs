@@ -21,8 +21,8 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns an upload of the team from the current download, preferably one with a package.
     fn best_current_upload(&self) -> Option<Candidate<'a>> {
-        let accounts = self.row.student.accounts.iter();
-        let uploads = accounts.filter_map(|account| self.current_upload(account));
+        let accounts = self.row.student.all_accounts();
+        let uploads = accounts.filter_map(|account| self.row.current_upload(account));
         uploads.min_by_key(|upload| !upload.hand_in.work().is_package())
     }
 
@@ -40,15 +40,15 @@ impl<'a> Scenario<'_, 'a> {
             // An upload that has files but no code is the student's doing, and not a gap.
             upload.digest().is_empty()
         } else {
-            let reason = if student.is_listed {
+            let reason = if student.listed_as.is_some() {
                 "the download contains no upload from the student"
             } else {
                 "the student's folder is missing from the download"
             };
             counted.why_gone = Some(reason.to_owned());
-            student.is_listed
+            student.listed_as.is_some()
         };
-        if !is_gap {
+        if !is_gap || counted.is_chosen {
             return;
         }
         let digest = &counted.work.digest;

@@ -10,18 +10,22 @@
 //! | `scenario` | picks a choice for each doubt |
 //! | `outcome` | computes the grade in one scenario, with the help of the following rules |
 //! | `hand_ins` | collects the uploads and commits that can be graded |
+//! | `teams`, `downloads` | handle a change of teams, and a download that goes back in time |
+//! | `rulings` | applies the instructor's choice of a hand-in |
 //! | `times`, `repository` | determine the times of uploads, and the eligible commits |
 //! | `reading` | selects the files and the package within one hand-in |
 //! | `selection`, `repairs` | select one hand-in, and replace it with its repair |
 //! | `missing_work`, `manual_grade` | check a row without a current upload, or with manual points |
 //! | `weighing` | compares the scenarios, and turns doubts into questions |
 //! | `class` | checks the class as a whole, and combines the questions of several students |
-//! | `explanation` | lists every hand-in of a row for `--explain` |
+//! | `explanation`, `explanation_options` | list every hand-in of a row for `--explain` |
 
 mod candidate;
 mod class;
 mod class_facts;
+mod downloads;
 mod explanation;
+mod explanation_options;
 mod hand_ins;
 mod manual_grade;
 mod missing_work;
@@ -30,8 +34,10 @@ mod reading;
 mod repairs;
 mod repository;
 mod row;
+mod rulings;
 mod scenario;
 mod selection;
+mod teams;
 mod times;
 mod weighing;
 

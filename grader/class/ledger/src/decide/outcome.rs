@@ -195,6 +195,7 @@ impl<'a> Scenario<'_, 'a> {
             when: candidate.when,
             handed_in,
             rule: *rule,
+            is_chosen: selected.is_chosen,
             why_gone: None,
             overrules_real_clock: false,
         }

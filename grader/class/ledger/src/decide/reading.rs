@@ -83,10 +83,14 @@ impl<'a> Scenario<'_, 'a> {
 pub(super) fn row_folders<'a>(row: &RowContext<'a>) -> Vec<&'a str> {
     let mut scenario = Scenario::new(row, &[]);
     let own_account = row.student.accounts.first();
-    let Some(upload) = own_account.and_then(|account| scenario.current_upload(account)) else {
+    let Some(upload) = own_account.and_then(|account| row.current_upload(account)) else {
         return Vec::new();
     };
-    if upload.hand_in.readings.iter().all(|reading| reading.works[0].folder.is_none()) {
+    let is_overruled = row.chosen_hand_in().is_some_and(|chosen| !chosen.is(&upload))
+        || row.ledger.ignores(upload.account, upload.hand_in);
+    if is_overruled
+        || upload.hand_in.readings.iter().all(|reading| reading.works[0].folder.is_none())
+    {
         return Vec::new();
     }
     let Ok(Read { reading, work }) = scenario.read(&upload) else { return Vec::new() };

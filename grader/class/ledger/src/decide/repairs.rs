@@ -18,13 +18,17 @@ impl<'a> Scenario<'_, 'a> {
     pub(super) fn apply_repair(
         &mut self,
         selected: &mut Selected<'a>,
-        accounts: &[String],
+        accounts: &[&String],
     ) -> OrNeeds<()> {
         let Some(mut repair) = self.find_repair(selected, accounts) else { return Ok(()) };
         let Source::Repair { name, original, settles } = &repair.hand_in.source else {
             return Ok(());
         };
         let is_current = is_repair_of(&repair, selected);
+        // The instructor's choice already says that a repair of other work is not wanted.
+        if selected.is_chosen && !is_current {
+            return Ok(());
+        }
         let mut facts = RepairFacts {
             name,
             folder: &repair.hand_in.work().path,
@@ -53,19 +57,30 @@ impl<'a> Scenario<'_, 'a> {
         } else {
             self.time_of_original(&repair, original)
         };
-        *selected = Selected::new(repair, read, Rule::Repair);
+        *selected =
+            Selected { is_chosen: selected.is_chosen, ..Selected::new(repair, read, Rule::Repair) };
         selected.notes.push(note_on_repair(&repair, !is_current && !original.is_empty()));
         Ok(())
     }
 
     /// Returns the repair of `selected`, or else any other repair in `accounts`.
-    fn find_repair(&self, selected: &Selected<'a>, accounts: &[String]) -> Option<Candidate<'a>> {
+    fn find_repair(&self, selected: &Selected<'a>, accounts: &[&String]) -> Option<Candidate<'a>> {
         let mut repairs = Vec::new();
         for account in accounts {
             repairs.extend(self.hand_ins(account, Kind::Repair));
         }
-        repairs.retain(|repair| repair.hand_in.is_present);
+        repairs.retain(|repair| repair.hand_in.is_present && !self.repairs_ignored_work(repair));
         repairs.iter().find(|repair| is_repair_of(repair, selected)).or(repairs.first()).copied()
+    }
+
+    /// Returns whether the original of `repair` is known, and every upload of it is ignored.
+    fn repairs_ignored_work(&self, repair: &Candidate<'a>) -> bool {
+        let ledger = self.row.ledger;
+        let mut originals = ledger.hand_ins([repair.account]).filter(|hand_in| {
+            hand_in.kind() != Kind::Repair && hand_in.work().digest == repair.hand_in.subject()
+        });
+        originals.clone().next().is_some()
+            && originals.all(|original| ledger.ignores(repair.account, original))
     }
 
     fn choose_repair_or_current(

@@ -5,6 +5,7 @@ use reports::score::Score;
 
 use super::candidate::Candidate;
 use super::class_facts::ClassFacts;
+use crate::hand_in::Kind;
 use crate::ledger::{Ledger, TestResult};
 use crate::penalty::Deadline;
 use crate::policy::{Exception, Policy, Student};
@@ -44,6 +45,16 @@ impl<'a> RowContext<'a> {
         };
         let hand_ins = account.hand_ins.iter().filter(|(_, hand_in)| !hand_in.is_withdrawn);
         hand_ins.map(|(key, hand_in)| Candidate::new(name, key, hand_in)).collect()
+    }
+
+    /// Returns the latest upload or the working tree that the current download has for `account`,
+    /// even if a ruling ignores it.
+    pub(super) fn current_upload(&self, account: &str) -> Option<Candidate<'a>> {
+        let mut uploads = self.recorded_hand_ins(account);
+        uploads.retain(|upload| {
+            upload.hand_in.is_present && matches!(upload.kind(), Kind::Upload | Kind::WorkingTree)
+        });
+        uploads.into_iter().max_by_key(Candidate::recency)
     }
 
     /// Returns the deadline according to the settings and tables, before any doubt is resolved.

@@ -7,6 +7,7 @@ use reports::class::Topic;
 
 use super::candidate::Candidate;
 use super::row::RowContext;
+use super::teams::Membership;
 use crate::doubt::{Doubt, Role};
 use crate::grade::{Basis, Need};
 use crate::hand_in::Kind;
@@ -39,6 +40,7 @@ pub(super) struct Scenario<'r, 'a> {
     pub(super) row: &'r RowContext<'a>,
     supposed: &'r [Supposition],
     pub(super) deadline: Deadline<'a>,
+    pub(super) membership: Membership,
     pub(super) raised: Vec<Raised>,
     /// If this scenario supposes that untested work exists, the lowest late cost of that work.
     pub(super) untested: Option<Cost>,
@@ -51,6 +53,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
             row,
             supposed,
             deadline: row.deadline(),
+            membership: Membership::default(),
             raised: Vec::new(),
             untested: None,
             basis: Basis::default(),
@@ -105,8 +108,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
     /// Returns the digest of the work that `statement` refers to. A new statement is tied to
     /// `digest`. See [`Ledger::statements`](crate::ledger::Ledger::statements).
     pub(super) fn subject_of(&mut self, statement: String, digest: &str) -> String {
-        let known = self.row.ledger.statements.get(&self.row.student.id);
-        if let Some(subject) = known.and_then(|known| known.get(&statement)) {
+        if let Some(subject) = self.row.ledger.subject_of(self.row.student, &statement) {
             return subject.clone();
         }
         self.basis.statements.push((statement, digest.to_owned()));
@@ -115,7 +117,12 @@ impl<'r, 'a> Scenario<'r, 'a> {
 
     /// Returns the hand-ins in `account` that can be graded for this row.
     pub(super) fn all_hand_ins(&self, account: &str) -> Vec<Candidate<'a>> {
-        self.row.recorded_hand_ins(account)
+        let mut hand_ins = self.row.recorded_hand_ins(account);
+        hand_ins.retain(|candidate| {
+            self.belongs_to_student(candidate)
+                && !self.row.ledger.ignores(account, candidate.hand_in)
+        });
+        hand_ins
     }
 
     /// Returns the hand-ins of one `kind` in `account` that can be graded for this row.
@@ -123,15 +130,6 @@ impl<'r, 'a> Scenario<'r, 'a> {
         let mut hand_ins = self.all_hand_ins(account);
         hand_ins.retain(|candidate| candidate.kind() == kind);
         hand_ins
-    }
-
-    /// Returns the latest upload or the working tree that the current download has for `account`.
-    pub(super) fn current_upload(&self, account: &str) -> Option<Candidate<'a>> {
-        let mut uploads = self.all_hand_ins(account);
-        uploads.retain(|upload| {
-            upload.hand_in.is_present && matches!(upload.kind(), Kind::Upload | Kind::WorkingTree)
-        });
-        uploads.into_iter().max_by_key(Candidate::recency)
     }
 }
 

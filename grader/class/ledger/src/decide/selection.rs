@@ -25,6 +25,8 @@ pub(super) struct Selected<'a> {
     pub(super) candidate: Candidate<'a>,
     pub(super) read: Read<'a>,
     pub(super) rule: Rule,
+    /// Whether the instructor chose this work, or the original of this repair.
+    pub(super) is_chosen: bool,
     /// Notes about the selection, for the student's report.
     pub(super) notes: Vec<String>,
     /// Untested work that could get more points. The selection is not final while there is a rival.
@@ -33,7 +35,7 @@ pub(super) struct Selected<'a> {
 
 impl<'a> Selected<'a> {
     pub(super) fn new(candidate: Candidate<'a>, read: Read<'a>, rule: Rule) -> Self {
-        Self { candidate, read, rule, notes: Vec::new(), rival: None }
+        Self { candidate, read, rule, is_chosen: false, notes: Vec::new(), rival: None }
     }
 }
 

@@ -48,6 +48,7 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
         student: 0,
         points: base.points.filter(|_| base.needs.is_empty()),
         grace,
+        ruling_notes: row.ruling_notes(base.counted.as_ref()),
         counted: base.counted.map(Box::new),
         adjustment,
         needs: [base.needs, other_needs].concat(),

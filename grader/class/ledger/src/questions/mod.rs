@@ -11,6 +11,8 @@
 //! | --- | --- |
 //! | [`class`] | the class as a whole |
 //! | [`work`] | which upload or repair is graded, and whether work is missing |
+//! | [`downloads`] | a download that may be wrong or outdated, and new work after a ruling |
+//! | [`teams`] | a team that has changed since it submitted work |
 //! | [`times`] | submission times and deadlines |
 //! | [`grace`] | the grace days that earlier labs have used |
 //! | [`commits`] | the dates of commits, and incomplete clones |
@@ -20,8 +22,10 @@
 pub(crate) mod branches;
 pub(crate) mod class;
 pub(crate) mod commits;
+pub(crate) mod downloads;
 pub(crate) mod grace;
 pub(crate) mod points;
+pub(crate) mod teams;
 pub(crate) mod times;
 pub(crate) mod work;
 

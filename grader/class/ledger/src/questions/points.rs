@@ -30,6 +30,39 @@ pub(crate) fn work_changed_after_manual_grade(
         .with_accept(ManualGrade::Applies, "yes, keep the manual grade for the new submission")
 }
 
+/// What a manual grade means after the maximum score has changed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ManualScale {
+    SamePoints,
+    SamePercentage,
+}
+
+/// The instructor set `points` manually when the maximum score was `old`. The maximum is now `new`,
+/// and the same percentage would be `scaled` points.
+pub(crate) fn maximum_changed(
+    row: &str,
+    points: f64,
+    old: f64,
+    new: f64,
+    scaled: f64,
+) -> TypedDoubt<ManualScale> {
+    let text = format!(
+        "The `--exceptions` file sets the student's grade to {points} points. The maximum was \
+         {old} points when you set that grade, and is now {new} points. Which grade should the \
+         student get? You can also change `points` in that file."
+    );
+    let key = stored_keys::maximum_for_manual_points(points);
+    let facts = [row, &key, &old.to_string(), &new.to_string()];
+    TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text))
+        .with_answer(
+            ManualScale::SamePercentage,
+            "scale",
+            &format!("keep the percentage, and give {scaled} of {new} points"),
+            Role::IfDifferent,
+        )
+        .with_accept(ManualScale::SamePoints, &format!("give {points} of {new} points"))
+}
+
 /// How to interpret a test result that raised a question.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Interpretation {

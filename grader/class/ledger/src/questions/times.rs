@@ -124,8 +124,8 @@ impl TimedUpload<'_> {
 
     /// The student list shows a `later` time than before, although the files are unchanged.
     ///
-    /// A platform's list is assumed to be correct both times. A list that a person maintains may
-    /// have been corrected.
+    /// In a platform's list, the student has probably uploaded the same files again. A list that a
+    /// person maintains has probably been corrected.
     pub(crate) fn has_later_time(
         self,
         later: &Zoned,
@@ -133,6 +133,8 @@ impl TimedUpload<'_> {
     ) -> TypedDoubt<Relisting> {
         const SAME_FILES: &str =
             "yes, the student uploaded the same files again, so keep the earlier time";
+        const OUTDATED: &str =
+            "yes, but the earlier list was wrong or outdated, so use the later time";
         const CORRECTED: &str = "yes, but the earlier time was wrong, so use the later time";
         let text = "The student list now shows a later submission time than before, but the \
                     uploaded files have not changed. Is your download of the uploads as recent as \
@@ -144,7 +146,9 @@ impl TimedUpload<'_> {
         let doubt =
             TypedDoubt::new(doubt).with_possibility(Relisting::DownloadIsOutdated, Role::IfBetter);
         if is_platform_list {
-            doubt.with_accept(Relisting::SameFilesAgain, SAME_FILES)
+            doubt
+                .with_answer(Relisting::Corrected, "later", OUTDATED, Role::IfDifferent)
+                .with_accept(Relisting::SameFilesAgain, SAME_FILES)
         } else {
             doubt
                 .with_answer(Relisting::SameFilesAgain, "first", SAME_FILES, Role::IfBetter)

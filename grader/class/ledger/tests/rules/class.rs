@@ -4,7 +4,7 @@ use class_late_work::lateness::Late;
 use class_ledger::decide;
 use class_ledger::decide::Decision;
 use class_ledger::grade::Need;
-use class_ledger::hand_in::{HandIn, Reading, Source, Work, WorkKind};
+use class_ledger::hand_in::{HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{Commit, History};
 use class_ledger::ledger::{Ledger, TestResult};
 use class_ledger::policy::{Policy, Student, Students, SubmissionStatus};
@@ -80,7 +80,7 @@ impl Class {
         let students = ["ann", "bob"].map(|id| Student {
             id: id.to_owned(),
             accounts: vec![id.to_owned()],
-            is_listed: true,
+            listed_as: Some(id.to_owned()),
             ..Student::default()
         });
         let ledger = Ledger { invocation: 1, ..Ledger::default() };
@@ -113,6 +113,53 @@ impl Class {
         let grade = self.grade().grades.remove(0);
         let doubt = grade.doubts.iter().find(|doubt| doubt.position(choice).is_some());
         self.ledger.answers.insert(doubt.expect("a doubt").id.clone(), choice.to_owned());
+    }
+
+    /// Puts `members` into the group `name`. Adds the members who are not in the class yet.
+    pub(crate) fn group(&mut self, name: &str, members: &[&str]) {
+        for id in members {
+            if self.students.iter().all(|student| student.id != *id) {
+                let id = (*id).to_owned();
+                self.students.push(Student {
+                    listed_as: Some(id.clone()),
+                    id,
+                    ..Student::default()
+                });
+            }
+        }
+        for student in self.students.iter_mut().filter(|student| members.contains(&&*student.id)) {
+            student.group_name = Some(name.to_owned());
+            student.accounts = members.iter().map(|id| (*id).to_owned()).collect();
+            student.accounts.sort_by_key(|account| *account != student.id);
+        }
+    }
+
+    /// Grades the class, and returns the first student and the student's hand-in with `digest`.
+    fn find(&mut self, digest: &str) -> (Student, HandInId) {
+        self.grade();
+        let student = self.policy.students[0].clone();
+        for (account, content) in self.ledger.accounts_of(&student) {
+            if let Some((key, _)) =
+                content.hand_ins.iter().find(|(_, other)| other.work().digest == digest)
+            {
+                return (student.clone(), HandInId { account: account.clone(), key: key.clone() });
+            }
+        }
+        panic!("no hand-in has the digest {digest}")
+    }
+
+    pub(crate) fn rule_use(&mut self, digest: &str) {
+        let (student, id) = self.find(digest);
+        self.ledger.rule_use(&student, &id, time(0));
+    }
+
+    pub(crate) fn rule_ignore(&mut self, digest: &str) {
+        let (student, id) = self.find(digest);
+        self.ledger.rule_ignore(&student, &id, time(0));
+    }
+
+    pub(crate) fn withdraw_rulings(&mut self) {
+        assert!(self.ledger.withdraw(time(0), |_| true));
     }
 
     /// Records an upload whose time is only in the list.
@@ -160,7 +207,8 @@ impl Class {
             }
             change(&mut history);
             let digest = history.head.map_or("files", |head| commits[head].0);
-            self.ledger.record(account, hand_in(Source::WorkingTree, digest, HandedIn::default()));
+            let files = hand_in(Source::WorkingTree, digest, HandedIn::default());
+            self.ledger.record(account, HandIn { head: Some(digest.to_owned()), ..files });
             self.ledger.account_mut(account).history = Some(Box::new(history));
         }
     }
@@ -176,7 +224,11 @@ impl Class {
 
     /// Reads and runs everything that the grades need.
     pub(crate) fn grade(&mut self) -> Decision {
-        self.policy.students = Students::new(self.students.clone());
+        self.ledger.identify_download();
+        let teams: Vec<&[String]> =
+            self.students.iter().map(|student| &student.accounts[..]).collect();
+        self.ledger.add_download("download.zip", time(0), &teams);
+        self.policy.students = self.ledger.assign_teams(self.students.clone());
         loop {
             let decision = decide(&self.ledger, &self.policy);
             if decision.grades.iter().all(|grade| grade.needs.is_empty()) {

@@ -5,8 +5,11 @@
 
 mod class;
 mod commits;
+mod downloads;
 mod lateness;
 mod question_ids;
+mod rulings;
+mod teams;
 mod uploads;
 
 use std::fmt::Write;

@@ -210,9 +210,41 @@ const REPOSITORY_CASES: &[Case] = &[
     }),
 ];
 
+const CHANGE_CASES: &[Case] = &[
+    ("another assignment", |class| {
+        class.upload("a", at(-2));
+        class.next_download();
+        class.upload("b", at(-1));
+    }),
+    ("download went back", |class| {
+        class.students.truncate(1);
+        class.upload("b", at(-1));
+        class.next_download();
+        class.upload("a", at(-2));
+    }),
+    ("new work after a ruling", |class| {
+        class.upload("a", at(-2));
+        class.rule_use("a");
+        class.upload("b", at(-1));
+    }),
+    ("new maximum", |class| {
+        class.students[0].exception.points = Some(0.5);
+        class.upload("a", at(-1));
+        class.grade();
+        class.policy.full_score = 2.0;
+    }),
+    ("change of teams", |class| {
+        class.group("one", &["ann", "bob"]);
+        class.upload("a", at(-1));
+        class.grade();
+        class.group("one", &["bob"]);
+        class.group("two", &["ann"]);
+    }),
+];
+
 #[test]
 fn question_ids_never_change() {
-    let cases = [CLASS_CASES, UPLOAD_CASES, TIME_CASES, REPOSITORY_CASES].concat();
+    let cases = [CLASS_CASES, UPLOAD_CASES, TIME_CASES, REPOSITORY_CASES, CHANGE_CASES].concat();
     let actual: String = cases.iter().map(|(name, set_up)| stored_keys(name, *set_up)).collect();
     assert!(actual == include_str!("../fixtures/question_ids.txt"), "the keys are now:\n{actual}");
 }

@@ -5,7 +5,7 @@ use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::decide;
 use class_ledger::doubt::ACCEPT;
 use class_ledger::grade::{Grade, Need};
-use class_ledger::hand_in::{HandIn, Reading, Source, Work, WorkKind};
+use class_ledger::hand_in::{HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{Branch, Commit, History};
 use class_ledger::ledger::{Ledger, TestResult};
 use class_ledger::policy::{Group, Policy, Student, Students, SubmissionStatus};
@@ -16,7 +16,10 @@ use reports::class::{HandedIn, Question, Status};
 use reports::counts::SuiteCounts;
 use serde_json::json;
 
-use super::story::{BRANCH, LAST_DAY, Platform, STAFF, Settings, TESTS, Team, Term, Version, time};
+use super::events::{Download, END, Twist, WrongDownload};
+use super::story::{
+    BRANCH, LAST_DAY, Platform, STAFF, Settings, TESTS, Team, Term, Upload, Version, time,
+};
 
 static RESULTS: std::sync::LazyLock<Vec<TestResult>> =
     std::sync::LazyLock::new(|| (0..=TESTS).map(result).collect());
@@ -24,8 +27,11 @@ static RESULTS: std::sync::LazyLock<Vec<TestResult>> =
 #[derive(Clone)]
 pub(super) struct Class<'a> {
     term: &'a Term,
+    is_shuffled: bool,
     ledger: Ledger,
     policy: Policy,
+    /// The instructor's repairs so far, each with its account.
+    repairs: Vec<(String, HandIn)>,
     pub(super) grades: Vec<Grade>,
 }
 
@@ -80,6 +86,23 @@ fn hand_in(source: Source, version: Version, handed_in: HandedIn) -> HandIn {
     }
 }
 
+/// Returns `upload` as the download from `platform` shows it.
+fn upload_on(platform: Platform, upload: Upload, attempt: u64) -> HandIn {
+    let mut facts = HandedIn::default();
+    let mut name = upload.hour.to_string();
+    let mut serial = 0;
+    match platform {
+        Platform::Canvas => {
+            facts.is_late = Some(upload.hour > 0);
+            serial = (upload.hour + 1000) as u64;
+        }
+        Platform::Moodle => name.clear(),
+        _ => facts.time = Some(time(upload.hour)),
+    }
+    let source = Source::Upload { name, attempt, serial };
+    HandIn { content: Some(digest(upload.version)), ..hand_in(source, upload.version, facts) }
+}
+
 /// The clone of the repository of `team` at `hour`, if there is one.
 fn clone(team: &Team, name: &str, hour: i64) -> Option<History> {
     let tips = team.branches_at(hour);
@@ -126,32 +149,80 @@ impl<'a> Class<'a> {
     /// The class after all calls of `term`. If it `is_shuffled`, the students come in the opposite
     /// order, and so do all downloads but the last.
     pub(super) fn after(term: &'a Term, is_shuffled: bool) -> Self {
-        let mut calls = term.calls.clone();
-        let last = calls.len() - 1;
+        let (&(_, last_settings), earlier) = term.calls.split_last().expect("a call");
+        let mut earlier = earlier.to_vec();
         if is_shuffled {
-            calls[..last].reverse();
+            earlier.reverse();
         }
-        let policy = policy(calls[0].1, 0, Vec::new());
-        let mut this = Self { term, ledger: Ledger::default(), policy, grades: Vec::new() };
-        let mut repairs = Vec::new();
-        for (hour, settings) in calls {
-            let mut students = this.read(hour);
-            if is_shuffled {
-                students.reverse();
+        let mut this = Self {
+            term,
+            is_shuffled,
+            ledger: Ledger::default(),
+            policy: policy(last_settings, 0, Students::default()),
+            repairs: Vec::new(),
+            grades: Vec::new(),
+        };
+        for (hour, settings) in earlier {
+            this.call(Download { hour, is_wrong: false }, settings);
+        }
+        if let Some(slip) = term.wrong_download {
+            this.call(Download { hour: END - 1, is_wrong: true }, last_settings);
+            if slip == WrongDownload::Ignored {
+                this.ledger.rule_ignore_download(this.ledger.downloads.len() - 1, time(END));
             }
-            for (account, repair) in &repairs {
-                this.ledger.record(String::as_str(account), HandIn::clone(repair));
-            }
-            this.policy = self::policy(settings, hour, students);
-            this.settle();
-            repairs.extend(this.repairs_at(hour));
+        }
+        this.call(Download { hour: END, is_wrong: false }, last_settings);
+        for (number, team) in term.teams.iter().enumerate() {
+            team.twist.into_iter().for_each(|twist| this.make_ruling(number, twist));
         }
         this
     }
 
-    /// Records the download at `hour`, and returns the students as the tables have them then.
-    fn read(&mut self, hour: i64) -> Vec<Student> {
-        let platform = self.term.platform;
+    /// Grades `download` with these `settings`.
+    fn call(&mut self, download: Download, settings: Settings) {
+        let mut students = self.read(download);
+        if self.is_shuffled {
+            students.reverse();
+        }
+        self.ledger.identify_download();
+        let teams: Vec<&[String]> = students.iter().map(|student| &student.accounts[..]).collect();
+        self.ledger.add_download("download.zip", time(download.hour), &teams);
+        for (account, repair) in &self.repairs {
+            self.ledger.record(account, repair.clone());
+        }
+        self.policy = policy(settings, download.hour, self.ledger.assign_teams(students));
+        self.settle();
+        let repairs = self.repairs_at(download.hour);
+        self.repairs.extend(repairs);
+    }
+
+    /// Makes the ruling of `twist` for every member of the team `number`, and withdraws it again if
+    /// the twist says so.
+    fn make_ruling(&mut self, number: usize, twist: Twist) {
+        let Some(option) = twist.option() else { return };
+        let upload = self.term.teams[number].uploads[usize::from(option == "--ignore")];
+        let account = format!("t{number}m{}", upload.member);
+        let mut hand_ins = self.ledger.accounts[&account].hand_ins.iter();
+        let named = hand_ins.find(|(_, hand_in)| hand_in.work().digest == digest(upload.version));
+        let id = HandInId { key: named.expect("recorded").0.clone(), account };
+        let earlier_rulings = self.ledger.rulings.clone();
+        for student in self.policy.students.of_account(&id.account) {
+            match option {
+                "--use" => self.ledger.rule_use(student, &id, time(END)),
+                _ => self.ledger.rule_ignore(student, &id, time(END)),
+            }
+        }
+        self.settle();
+        if twist.is_withdrawn() {
+            self.ledger
+                .withdraw(time(END), |order| earlier_rulings.iter().all(|old| old.order != *order));
+            self.settle();
+        }
+    }
+
+    /// Records `download`, and returns the students as the tables have them at that time.
+    fn read(&mut self, download: Download) -> Vec<Student> {
+        let hour = download.hour;
         self.ledger.invocation += 1;
         for account in self.ledger.accounts.values_mut() {
             account.history = None;
@@ -159,73 +230,70 @@ impl<'a> Class<'a> {
         }
         let mut students = Vec::new();
         for (number, team) in self.term.teams.iter().enumerate() {
-            let first = students.len();
             let repository = format!("t{number}");
             if let Some(history) = clone(team, &repository, hour) {
                 let version = team.commits[team.branches_at(hour)["main"]].version;
-                self.ledger.record(
-                    &repository,
-                    hand_in(Source::WorkingTree, version, HandedIn::default()),
-                );
-                self.ledger.accounts.entry(repository.clone()).or_default().history =
-                    Some(Box::new(history));
+                let files = hand_in(Source::WorkingTree, version, HandedIn::default());
+                self.ledger.record(&repository, files);
+                self.ledger.account_mut(&repository).history = Some(Box::new(history));
             }
-            for (member, days) in team.extensions.iter().enumerate() {
-                let mut student = Student {
-                    id: format!("t{number}m{member}"),
-                    is_listed: true,
-                    ..Student::default()
-                };
-                student.exception.due = (*days > 0).then(|| zoned((*days).cast_signed() * 24));
-                for (attempt, upload) in
-                    team.uploads_at(member, hour, platform).into_iter().enumerate()
-                {
-                    let mut facts = HandedIn::default();
-                    let mut name = upload.hour.to_string();
-                    let mut serial = 0;
-                    match platform {
-                        Platform::Canvas => {
-                            facts.is_late = Some(upload.hour > 0);
-                            serial = (upload.hour + 1000) as u64;
-                            student.exception.submitted = (team.has_stated_times
-                                && upload.hour > 0)
-                                .then(|| zoned(upload.hour));
-                        }
-                        Platform::Moodle => {
-                            student.listing.submitted = Some(zoned(upload.hour));
-                            student.listing.status =
-                                team.has_stated_times.then(|| SubmissionStatus {
-                                    is_submitted: true,
-                                    is_late: upload.hour > (*days).cast_signed() * 24,
-                                    ..SubmissionStatus::default()
-                                });
-                            name.clear();
-                        }
-                        _ => facts.time = Some(time(upload.hour)),
-                    }
-                    let source = Source::Upload { name, attempt: attempt as u64, serial };
-                    self.ledger.record(&student.id, hand_in(source, upload.version, facts));
+            for member in 0..team.extensions.len() {
+                let student = self.listed_student(number, member, hour);
+                let uploads = self.term.uploads_in(download, number, member);
+                for (attempt, upload) in uploads.into_iter().enumerate() {
+                    let upload = upload_on(self.term.platform, upload, attempt as u64);
+                    self.ledger.record(&student.id, upload);
                 }
                 students.push(student);
             }
-            let names: Vec<String> = students[first..]
-                .iter()
-                .map(|student| student.id.clone())
-                .chain([repository])
-                .collect();
-            for student in &mut students[first..] {
-                student.accounts = names
-                    .iter()
-                    .filter(|name| self.ledger.accounts.contains_key(*name))
-                    .cloned()
-                    .collect();
-                student.accounts.sort_by_key(|account| *account != student.id);
-                let own_accounts = usize::from(student.accounts.first() == Some(&student.id));
-                student.group = (names.len() > 2 && platform != Platform::Git)
-                    .then(|| Group { name: number.to_string(), own_accounts });
-            }
+        }
+        let listed = students.clone();
+        for student in &mut students {
+            let group = listed.iter().filter(|other| other.group_name == student.group_name);
+            let mut names: Vec<String> = group.map(|member| member.id.clone()).collect();
+            let is_team = names.len() > 1 && self.term.platform != Platform::Git;
+            names.extend(student.group_name.clone());
+            names.retain(|name| self.ledger.accounts.contains_key(name));
+            names.sort_by_key(|account| *account != student.id);
+            let own_accounts = usize::from(names.first() == Some(&student.id));
+            let name = student.group_name.clone().expect("every student has a group");
+            student.group = is_team.then_some(Group { name, own_accounts });
+            student.accounts = names;
         }
         students
+    }
+
+    /// Returns a `member` of the team `number` as the list and the exceptions show at `hour`.
+    fn listed_student(&self, number: usize, member: usize, hour: i64) -> Student {
+        let team = &self.term.teams[number];
+        let id = format!("t{number}m{member}");
+        let group = self.term.group_at(number, member, hour);
+        let mut student = Student {
+            listed_as: Some(id.clone()),
+            id,
+            group_name: Some(format!("t{group}")),
+            ..Student::default()
+        };
+        let extension_hours = team.extensions[member].cast_signed() * 24;
+        student.exception.due = (extension_hours > 0).then(|| zoned(extension_hours));
+        let Some(upload) = self.term.listed_uploads(number, member, hour).pop() else {
+            return student;
+        };
+        match self.term.platform {
+            Platform::Canvas if team.has_stated_times && upload.hour > 0 => {
+                student.exception.submitted = Some(zoned(upload.hour));
+            }
+            Platform::Moodle => {
+                student.listing.submitted = Some(zoned(upload.hour));
+                student.listing.status = team.has_stated_times.then(|| SubmissionStatus {
+                    is_submitted: true,
+                    is_late: upload.hour > extension_hours,
+                    ..SubmissionStatus::default()
+                });
+            }
+            _ => {}
+        }
+        student
     }
 
     /// Decides, reads and runs until nothing more is needed.
@@ -335,7 +403,8 @@ impl<'a> Class<'a> {
             Answer::StateTime(hour) => student.exception.submitted = Some(zoned(*hour)),
             Answer::LearnTime(place, hour) => {
                 let accounts = this.ledger.accounts.iter_mut();
-                let own = accounts.filter(|(name, _)| student.accounts.contains(name));
+                let own =
+                    accounts.filter(|(name, _)| student.all_accounts().any(|own| own == *name));
                 let hand_ins = own.flat_map(|(_, account)| account.hand_ins.values_mut());
                 let mut marked = hand_ins.filter(|one| one.handed_in.is_late == Some(true));
                 if let Some(upload) = marked.nth(*place) {
@@ -343,14 +412,18 @@ impl<'a> Class<'a> {
                 }
             }
             Answer::DownloadAgain => {
-                for account in &student.accounts {
+                for account in student.all_accounts() {
                     let source =
                         Source::Upload { name: "new".to_owned(), attempt: 0, serial: u64::MAX };
                     let version = Version { number: 99, passes: TESTS };
                     this.ledger.record(account, hand_in(source, version, HandedIn::default()));
                 }
             }
-            Answer::AcceptMissing => (student.accounts, student.group) = (Vec::new(), None),
+            Answer::AcceptMissing => {
+                student.accounts.clear();
+                student.former_accounts.clear();
+                student.group = None;
+            }
         }
         this.policy.students = Students::new(students);
         this.settle();
@@ -358,7 +431,7 @@ impl<'a> Class<'a> {
     }
 }
 
-fn policy(settings: Settings, hour: i64, students: Vec<Student>) -> Policy {
+fn policy(settings: Settings, hour: i64, students: Students) -> Policy {
     let late = Late::new(Some(zoned(0)), Some(LAST_DAY), Some(settings.penalty as f64));
     Policy {
         scheme: reports::score::Scheme::default(),
@@ -373,6 +446,6 @@ fn policy(settings: Settings, hour: i64, students: Vec<Student>) -> Policy {
         takes_runs: true,
         accepts_missing: false,
         doubts: Vec::new(),
-        students: Students::new(students),
+        students,
     }
 }

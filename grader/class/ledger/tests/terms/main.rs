@@ -1,11 +1,13 @@
 //! Seeded terms of a course, with teams, merges, wrong clocks, late uploads, repairs, vanished
-//! uploads and changes of policy.
+//! uploads and changes of policy. Some terms also have a change of teams, a wrong download, a
+//! reactivated attempt, or a ruling that may be withdrawn again.
 //!
 //! A story first draws the work that is meant to count, and so its true grade. It then adds events
 //! that must not change that grade. `LAB_TERMS=N` tries N terms, and `LAB_TERM=SEED` only one. The
 //! crate `class-command` plays a sample of the same stories with real files.
 
 mod class;
+mod events;
 mod story;
 
 use std::collections::BTreeSet;
@@ -15,7 +17,7 @@ use std::{env, panic, thread};
 use class::{Answer, Class};
 use class_ledger::grade::Grade;
 use class_ledger::policy::Counts;
-use story::{Term, is_about_settings};
+use story::{Platform, Term, is_about_settings};
 
 /// The points of a grade, as bits, and its grace days.
 type Outcome = (u64, u64);
@@ -60,6 +62,7 @@ fn check_term(seed: u64) -> Vec<bool> {
     let is_shuffled = term.calls.len() > 2 || seed.is_multiple_of(4);
     let shuffled = is_shuffled.then(|| Class::after(&term, true).grades);
     let shuffled = shuffled.unwrap_or_else(|| class.grades.iter().rev().cloned().collect());
+    check_others_are_unaffected_by_move(&term, &class);
     let pairs = class.grades.iter().zip(shuffled.iter().rev());
     for (truth, (grade, other)) in term.truths().iter().zip(pairs) {
         for grade in [grade, other] {
@@ -86,6 +89,18 @@ fn check_term(seed: u64) -> Vec<bool> {
         }
     }
     class.grades.iter().map(|grade| !grade.questions.is_empty()).collect()
+}
+
+/// Checks that a change of teams does not even change the provisional points of the new partners.
+fn check_others_are_unaffected_by_move(term: &Term, class: &Class<'_>) {
+    let Some(change) = term.team_change else { return };
+    let without_move = Term { team_change: None, ..term.clone() };
+    for (grade, before) in class.grades.iter().zip(Class::after(&without_move, false).grades) {
+        // Moodle removes the moved student's own upload, which raises a question for the old team.
+        let is_exempt = term.platform == Platform::Moodle
+            && grade.row.starts_with(&format!("t{}m", change.from));
+        assert!(is_exempt || grade.points == before.points, "{grade:?}\n{before:?}\n{term:?}");
+    }
 }
 
 /// The outcomes that `grade` can have after `answer` and up to `more` answers.

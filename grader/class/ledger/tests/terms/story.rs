@@ -7,6 +7,7 @@ use reports::class::Question;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Counts;
+use super::events::{END, Move, Twist, WrongDownload};
 
 /// The tests of the lab, each of which is worth a point.
 pub(super) const TESTS: usize = 2;
@@ -14,8 +15,6 @@ pub(super) const TESTS: usize = 2;
 pub(super) const LAST_DAY: u64 = 4;
 /// An hour that is too late, whatever extension and grace days a student has.
 const TOO_LATE: i64 = 12 * 24 + 6;
-/// The hour of the last call.
-const END: i64 = 20 * 24;
 pub(super) const STAFF: &str = "ta@example.edu";
 pub(super) const BRANCH: &str = "lab3";
 
@@ -93,6 +92,7 @@ pub(super) struct Team {
     has_vanished: bool,
     /// The hour of the call after which the instructor repairs the work, and the repair.
     pub(super) repair: Option<(i64, Version)>,
+    pub(super) twist: Option<Twist>,
     /// The tests that the work passes which is meant to count, and the days that it was late.
     meant: (usize, u64),
     /// Whether a download can leave open what happened.
@@ -112,6 +112,8 @@ pub(super) struct Term {
     pub(super) teams: Vec<Team>,
     /// The hour and the settings of each call. The settings of the last one count.
     pub(super) calls: Vec<(i64, Settings)>,
+    pub(super) wrong_download: Option<WrongDownload>,
+    pub(super) team_change: Option<Move>,
 }
 
 impl Truth {
@@ -125,12 +127,13 @@ impl Truth {
     }
 }
 
-/// Whether most of the class gets 0. The other answer to that is to correct the settings.
+/// Whether most of the class gets 0, or has new work. The other answer to that is to correct the
+/// settings or the download.
 pub(super) fn is_about_settings(question: &Question) -> bool {
-    question
-        .answers
-        .iter()
-        .any(|answer| answer.meaning == "yes, give 0 points to all of these students")
+    question.answers.iter().any(|answer| {
+        answer.meaning == "yes, give 0 points to all of these students"
+            || answer.meaning.ends_with("new versions of the same assignment")
+    })
 }
 
 impl Team {
@@ -140,6 +143,9 @@ impl Team {
             upload.member == member && upload.hour <= hour && self.is_there(hour)
         };
         let mut all: Vec<Upload> = self.uploads.iter().filter(is_there).copied().collect();
+        if self.twist == Some(Twist::Reactivation) && hour == END {
+            all.truncate(1);
+        }
         all.drain(..if platform == Platform::Attempts { 0 } else { all.len().saturating_sub(1) });
         all
     }
@@ -192,14 +198,51 @@ impl Term {
             let other = dice.settings();
             calls.entry(hour).or_insert(other);
         }
-        Self { platform, teams, calls: calls.into_iter().collect() }
+        let mut term =
+            Self { platform, teams, calls: Vec::new(), wrong_download: None, team_change: None };
+        if platform != Platform::Git {
+            term.draw_slip(&mut dice);
+        }
+        if term.wrong_download.is_some() || term.team_change.is_some() {
+            calls.insert(END - 1, settings);
+        }
+        Self { calls: calls.into_iter().collect(), ..term }
+    }
+
+    /// Draws a wrong download or a change of teams, or neither.
+    fn draw_slip(&mut self, dice: &mut Dice) {
+        let is_plain =
+            |team: &Team| team.twist.is_none() && !team.has_vanished && !team.uploads.is_empty();
+        let pair = self.teams.iter().position(|team| is_plain(team) && team.extensions.len() == 2);
+        let other =
+            (0..self.teams.len()).rfind(|to| Some(*to) != pair && is_plain(&self.teams[*to]));
+        match (dice.below(6), pair.zip(other)) {
+            (0, _) => self.wrong_download = Some(WrongDownload::Unnoticed),
+            (1, _) => self.wrong_download = Some(WrongDownload::Ignored),
+            (2 | 3, Some((from, to)))
+                if self.teams[from].has_stated_times == self.teams[to].has_stated_times =>
+            {
+                self.team_change = Some(Move { from, to });
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether the slip of this term may cause a question about the team `number`.
+    fn is_affected_by_slip(&self, number: usize) -> bool {
+        self.wrong_download == Some(WrongDownload::Unnoticed)
+            || self.team_change.is_some_and(|Move { from, to }| {
+                // On Moodle, the download itself shows that the new member brings no work along.
+                number == from || (number == to && self.platform != Platform::Moodle)
+            })
     }
 
     /// The true grade of each student, team by team.
     pub(super) fn truths(&self) -> Vec<Truth> {
         let settings = self.calls[self.calls.len() - 1].1;
         let is_divided = |team: &Team| team.extensions.len() > 1 && team.uploads.len() > 1;
-        let truth = |team: &Team, extension: u64| {
+        let truth = |number: usize, extension: u64| {
+            let team = &self.teams[number];
             let (passes, days_late) = team.meant;
             let days = days_late.saturating_sub(extension);
             let grace_days = if passes > 0 { days.min(settings.grace_days) } else { 0 };
@@ -210,13 +253,15 @@ impl Term {
                 points,
                 grace_days,
                 is_in_doubt: team.is_in_doubt
+                    || self.is_affected_by_slip(number)
                     || (team.extensions.len() > 1 && self.teams.iter().any(is_divided)),
             }
         };
-        self.teams
-            .iter()
-            .flat_map(|team| team.extensions.iter().map(|days| truth(team, *days)))
-            .collect()
+        let mut truths = Vec::new();
+        for (number, team) in self.teams.iter().enumerate() {
+            truths.extend(team.extensions.iter().map(|days| truth(number, *days)));
+        }
+        truths
     }
 }
 
@@ -291,6 +336,12 @@ impl Dice {
         let hour = if is_plain { -100 } else { days_late.cast_signed() * 24 - 12 };
         let meant = Meant { version: self.version(passes), hour, is_best };
         team.meant = (passes, days_late);
+        if platform != Platform::Git && !is_plain && self.one_in(4) {
+            for hour in self.twist(&mut team, meant, platform) {
+                calls.insert(hour + 1, settings);
+            }
+            return team;
+        }
         let must_be_seen = match platform {
             Platform::Git => self.commits(&mut team, meant, settings),
             _ => self.uploads(&mut team, meant, platform),
@@ -311,6 +362,27 @@ impl Dice {
         }
         team.is_in_doubt |= team.has_vanished;
         team
+    }
+
+    /// Adds the `meant` upload and a decoy, and draws the event that decides between them. Returns
+    /// the hours of both uploads.
+    fn twist(&mut self, team: &mut Team, meant: Meant, platform: Platform) -> [i64; 2] {
+        let twist = self.one_of(&Twist::ALL);
+        let member = self.below(team.extensions.len());
+        let (hour, version) = if twist.is_withdrawn() {
+            (meant.hour - 6, self.version(0))
+        } else {
+            (meant.hour + 6, self.any_version())
+        };
+        team.uploads = vec![
+            Upload { member, hour: meant.hour, version: meant.version },
+            Upload { member, hour, version },
+        ];
+        team.uploads.sort_by_key(|upload| upload.hour);
+        team.twist = Some(twist);
+        let has_only_late_mark = platform == Platform::Canvas && hour > 0 && !team.has_stated_times;
+        team.is_in_doubt = twist == Twist::Reactivation || has_only_late_mark;
+        [meant.hour, hour]
     }
 
     /// Adds the uploads around the `meant` one. Returns whether a later one hides that.

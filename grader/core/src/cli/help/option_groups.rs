@@ -22,7 +22,7 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
         ],
     ),
     ("Choose the submission", &["submission", "starter", "reference", "node", "harness"]),
-    ("Review grades", &["answer", "explain", "repair", "take-over"]),
+    ("Review grades", &["answer", "explain", "use", "ignore", "withdraw", "repair", "take-over"]),
     ("Export grades", &["export", "assignment"]),
     ("Shrink a failing scenario", &["no-shrink", "shrink-for", "shrink-runs"]),
     (

@@ -46,7 +46,8 @@ impl Scenario<'_, '_> {
         found
     }
 
-    /// Returns the commits that cost less than all of their descendants up to `tip`.
+    /// Returns the commits that cost less than all of their descendants up to `tip`. Skips the
+    /// commits that the instructor has ignored.
     fn walk(&self, repository: &Repository<'_>, tip: usize, joins: &[Join]) -> Vec<usize> {
         let commits = &repository.history.commits;
         // For each commit that has been reached, the lowest cost among its descendants.
@@ -55,7 +56,9 @@ impl Scenario<'_, '_> {
         let mut found = Vec::new();
         for (index, commit) in commits.iter().enumerate() {
             let Some(mut lowest) = lowest_after[index] else { continue };
-            if lowest.is_late {
+            if lowest.is_late
+                && !self.row.ledger.ignores_commit(repository.files.account, &commit.id)
+            {
                 let cost = self.commit_cost(repository, index);
                 if cost < lowest {
                     found.push(index);

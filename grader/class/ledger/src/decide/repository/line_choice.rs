@@ -44,6 +44,9 @@ impl<'a> Scenario<'_, 'a> {
         if let Some(tip) = line.late_tip.filter(|_| !line.has_solution()) {
             line.candidates.extend(self.open_commits(repository, &[tip], None)?);
         }
+        line.candidates.retain(|candidate| {
+            self.row.ledger.ignore_order(candidate.account, candidate.hand_in).is_none()
+        });
         for commit in line.candidates.iter().filter(|candidate| candidate.commit().is_some()) {
             self.basis.stated_times.push((commit.id(), commit.time()));
         }

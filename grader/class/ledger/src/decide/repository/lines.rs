@@ -202,6 +202,9 @@ impl<'a> Scenario<'_, 'a> {
             let trees = self.hand_ins(current.account, Kind::WorkingTree);
             trees.into_iter().find(|tree| is_chosen(tree, answer))?
         };
+        if self.row.ledger.ignores(files.account, files.hand_in) {
+            return None;
+        }
         Some(LineOfWork {
             line: Line::Files,
             answer: FILES_ANSWER.to_owned(),

@@ -22,6 +22,7 @@ use jiff::Timestamp;
 
 use super::candidate::Candidate;
 use super::scenario::{OrNeeds, Scenario};
+use crate::grade::Need;
 use crate::hand_in::{Kind, Source};
 use crate::history::{CLOCK_ERROR, History, local};
 use crate::penalty::{Cost, When};
@@ -105,6 +106,31 @@ impl<'a> Scenario<'_, 'a> {
         commits.notes.extend(notes);
         self.doubt_partial_clone(&repository, &commits);
         Ok(commits)
+    }
+
+    /// Returns the recorded `commit` with the time that the current clone gives it. Requests the
+    /// commit's files if the clone contains them and they have not been read yet.
+    pub(super) fn dated_commit(&mut self, commit: Candidate<'a>) -> OrNeeds<Candidate<'a>> {
+        let account = commit.account;
+        let id = commit.commit().unwrap_or_default();
+        let Some(history) = self.row.ledger.history(account) else { return Ok(commit) };
+        let (Some(index), Source::Commit { folder, branch }) =
+            (history.position(id), &commit.hand_in.source)
+        else {
+            return Ok(commit);
+        };
+        if !commit.hand_in.is_present {
+            return Err(vec![Need::Commit {
+                account: account.to_owned(),
+                commit: id.to_owned(),
+                folder: folder.clone(),
+                branch: branch.clone(),
+            }]);
+        }
+        let gone = self.gone_commits(account, history, folder);
+        let time = self.date_commits(account, history, &gone, &mut Vec::new())[index];
+        self.basis.stated_times.push((commit.id(), Some(time)));
+        Ok(Candidate { when: When::At(time), ..commit })
     }
 
     /// Returns the late cost of the commit at `index`.

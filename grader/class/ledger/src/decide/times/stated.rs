@@ -22,29 +22,30 @@ pub(in crate::decide) struct Stated<'a> {
     /// The submission time in the student list.
     pub(super) listed: Option<&'a Zoned>,
     /// The submission time in the exceptions.
-    pub(super) excepted: Option<&'a Zoned>,
+    pub(in crate::decide) excepted: Option<&'a Zoned>,
     pub(super) status: Option<&'a SubmissionStatus>,
     /// Whether the platform's status may refer to a different deadline than the row's.
     pub(super) has_other_due: bool,
 }
 
 impl<'a> Stated<'a> {
-    /// Collects the lines of the students whose own account is `account`. If the account has the
+    /// Collects the lines of the students whose own account contains `upload`. If `upload` is the
     /// team's latest upload, a time in a partner's exception applies too.
-    pub(in crate::decide) fn for_account(
+    pub(in crate::decide) fn for_upload(
         row: &RowContext<'a>,
-        account: &str,
+        upload: &Candidate<'_>,
         is_latest_of_team: bool,
     ) -> Self {
+        let account = upload.account;
         let mut team = vec![row.student];
         team.extend(row.policy.students.of_account(account));
         let owners: Vec<&Student> =
             team.iter().copied().filter(|student| student.owns(account)).collect();
 
         let mut excepted = row.exception.submitted.as_ref().filter(|_| row.student.owns(account));
-        excepted = excepted.or(first_excepted_time(&owners));
+        excepted = excepted.or(first_excepted_time(&owners, row, upload));
         if is_latest_of_team {
-            excepted = excepted.or(first_excepted_time(&team));
+            excepted = excepted.or(first_excepted_time(&team, row, upload));
         }
         let statuses: Vec<&SubmissionStatus> =
             owners.iter().filter_map(|owner| owner.listing.status.as_ref()).collect();
@@ -63,10 +64,28 @@ impl<'a> Stated<'a> {
     pub(in crate::decide) fn time(&self) -> Option<&'a Zoned> {
         self.excepted.or(self.listed)
     }
+
+    pub(in crate::decide) fn only_exception(self) -> Self {
+        Self { excepted: self.excepted, ..Self::default() }
+    }
+
+    pub(in crate::decide) fn without_exception(self) -> Self {
+        Self { excepted: None, ..self }
+    }
 }
 
-fn first_excepted_time<'a>(students: &[&'a Student]) -> Option<&'a Zoned> {
-    students.iter().find_map(|student| student.exception.submitted.as_ref())
+/// Returns the first submission time in the exceptions of `students`. Skips partners who joined the
+/// team after `upload` was made, because their exception is about their earlier team's work.
+fn first_excepted_time<'a>(
+    students: &[&'a Student],
+    row: &RowContext<'_>,
+    upload: &Candidate<'_>,
+) -> Option<&'a Zoned> {
+    let team = upload.hand_in.team.as_deref();
+    let mut makers = students.iter().filter(|student| {
+        student.id == row.student.id || team.is_none_or(|team| team.includes(student))
+    });
+    makers.find_map(|student| student.exception.submitted.as_ref())
 }
 
 impl<'a> Scenario<'_, 'a> {

@@ -1,0 +1,197 @@
+//! Tests rulings, wrong downloads and `--no-run` with real files. Only the test runs are faked.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use reports::class::{Class, Row, Status};
+
+use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
+use crate::histories::course::MANIFEST;
+use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+
+/// A course folder with a Canvas download for the students 501 and 502.
+struct Course(tempfile::TempDir);
+
+impl Course {
+    fn new() -> Self {
+        let course = Self(tempfile::tempdir().expect("a folder"));
+        course.write("grader.toml", "");
+        course
+    }
+
+    fn path(&self, file: &str) -> PathBuf {
+        self.0.path().join(file)
+    }
+
+    fn write(&self, file: &str, text: &str) {
+        let path = self.path(file);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
+        fs::write(path, text).expect("written");
+    }
+
+    fn write_package(&self, folder: &str, passes: usize, version: usize) {
+        self.write(&format!("class/{folder}/Cargo.toml"), MANIFEST);
+        self.write(&format!("class/{folder}/src/lib.rs"), &library_source(passes, version));
+    }
+
+    /// Replaces the download. Each upload has Canvas's file number and a number of passing tests.
+    fn download(&self, uploads: &[(usize, usize)]) {
+        let _ = fs::remove_dir_all(self.path("class"));
+        for (student, &(number, passes)) in ["leeann_501", "ohmbob_502"].iter().zip(uploads) {
+            self.write_package(&format!("{student}_{number}_raft"), passes, number);
+        }
+    }
+
+    fn grade(&self, args: &str) -> Result<u8> {
+        let args = args.replace("COURSE", &self.0.path().to_string_lossy());
+        let [class, out] = ["class", "grades"].map(|name| self.path(name).display().to_string());
+        let line = format!("{class} s --count 1 --seed 1 --out {out} {args}");
+        run_plan(parse_plan(&line, &self.path("grader.toml"))?, &FakeExaminer)
+    }
+
+    fn rows(&self) -> Vec<Row> {
+        Class::read(&self.path("grades")).expect("a summary").submissions
+    }
+
+    /// Grades the class, checks that no question is open, and returns the points.
+    fn points(&self, args: &str) -> Vec<f64> {
+        assert_eq!(self.grade(args).expect("graded"), PASSED, "{:#?}", self.rows());
+        self.rows().iter().map(|row| row.score.points).collect()
+    }
+
+    /// Returns the arguments that the explanation of the first row offers for an `option`.
+    fn offered(&self, upload: usize, option: &str) -> String {
+        let options = self.rows().remove(0).hand_ins.remove(upload).options;
+        let offered = options.into_iter().find(|offered| offered.arguments.starts_with(option));
+        offered.expect("the option is offered").arguments
+    }
+
+    fn error(&self, args: &str) -> String {
+        self.grade(args).expect_err("refused").message
+    }
+}
+
+const RIGHT: &[(usize, usize)] = &[(9001, 2), (9002, 1)];
+const WRONG: &[(usize, usize)] = &[(9501, 1), (9502, 2)];
+
+#[test]
+fn a_preview_records_nothing() {
+    let course = Course::new();
+    course.download(RIGHT);
+    assert_eq!(course.points(""), [2.0, 1.0]);
+    let stored = || {
+        ["ledger.json", "facts.json"].map(|file| fs::read(course.path("grades").join(file)).ok())
+    };
+    let before = stored();
+    course.download(WRONG);
+    assert_eq!(course.grade("--no-run").expect("a preview"), CLASS_UNFINISHED);
+    assert!(stored() == before);
+    course.download(RIGHT);
+    assert_eq!(course.points(""), [2.0, 1.0]);
+}
+
+#[test]
+fn a_wrong_download_is_held_and_can_be_ignored() {
+    let course = Course::new();
+    course.download(RIGHT);
+    course.points("");
+    course.download(WRONG);
+    assert_eq!(course.grade("").expect("graded"), CLASS_UNFINISHED);
+    assert!(course.rows().iter().all(|row| row.status == Status::Review));
+    // The ruling is saved, although the wrong download is still in place.
+    assert!(course.error("--ignore download-2").contains("is download-2, which is ignored"));
+    course.download(RIGHT);
+    assert_eq!(course.points(""), [2.0, 1.0]);
+    assert_eq!(course.offered(1, "--withdraw"), "--withdraw download-2");
+    assert_eq!(course.grade("--withdraw download-2").expect("graded"), CLASS_UNFINISHED);
+}
+
+#[test]
+fn a_first_download_of_other_students_can_be_ignored() {
+    let course = Course::new();
+    course.write_package("foxdee_601_1_raft", 1, 1);
+    course.points("");
+    course.download(RIGHT);
+    assert!(course.error("").contains("add `--ignore download-1`"));
+    assert_eq!(course.points("--ignore download-1"), [2.0, 1.0]);
+}
+
+#[test]
+fn a_choice_is_reported_remembered_and_can_be_withdrawn() {
+    let course = Course::new();
+    course.download(RIGHT);
+    course.points("");
+    course.download(&[(9003, 0), RIGHT[1]]);
+    assert_eq!(course.points(""), [0.0, 1.0]);
+    assert_eq!(course.points(&course.offered(0, "--use")), [2.0, 1.0]);
+    assert_eq!(course.points(""), [2.0, 1.0]);
+    let report =
+        fs::read_to_string(course.path("grades/reports/501/student.txt")).expect("a report");
+    assert!(report.contains("the instructor chose the submission that is graded"), "{report}");
+
+    fs::rename(course.path("grades"), course.path("earlier")).expect("moved");
+    assert_eq!(course.points("--take-over COURSE/earlier"), [2.0, 1.0]);
+    assert_eq!(course.points(&course.offered(0, "--withdraw")), [0.0, 1.0]);
+    assert_eq!(course.points(&course.offered(1, "--ignore")), [2.0, 1.0]);
+    assert!(course.rows()[0].reason.as_ref().is_some_and(|reason| reason.contains("excluded 1")));
+}
+
+#[test]
+fn an_invalid_ruling_is_refused() {
+    let course = Course::new();
+    course.download(RIGHT);
+    course.points("");
+    let upload = course.offered(0, "--ignore").replace("--ignore ", "");
+    for (args, expected) in [
+        ("--use 501".to_owned(), "expected `STUDENT=SUBMISSION`"),
+        ("--use 501=abc".to_owned(), "no submission or commit with that ID"),
+        ("--ignore 999=abc".to_owned(), "has no student"),
+        ("--ignore download-7".to_owned(), "has recorded download-1 (`class`, first graded"),
+        ("--withdraw download-1".to_owned(), "is not ignored"),
+        (format!("--withdraw {upload}"), "no ruling about that submission"),
+        (format!("--ignore {upload} --use {upload}"), "that submission is ignored"),
+    ] {
+        let error = course.error(&args);
+        assert!(error.contains(expected), "{args}: {error}");
+    }
+    assert_eq!(course.points(""), [2.0, 1.0], "a refused command changes nothing");
+}
+
+#[test]
+fn any_commit_can_be_chosen() {
+    let course = Course::new();
+    course.write("grader.toml", "[late]\ndue = '2026-03-01'\ntime-zone = 'UTC'\npenalty = 10");
+    let git = |args: &str| {
+        let mut git = Command::new("git");
+        git.current_dir(course.path("class/ann")).args(args.split(' '));
+        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
+        for role in ["AUTHOR", "COMMITTER"] {
+            git.env(format!("GIT_{role}_NAME"), "Ann").env(format!("GIT_{role}_EMAIL"), "a@b.c");
+            git.env(format!("GIT_{role}_DATE"), "2026-02-01T00:00:00Z");
+        }
+        String::from_utf8(git.output().expect("git").stdout).expect("text")
+    };
+    for (version, passes) in [2, 1, 0].into_iter().enumerate() {
+        course.write_package("ann", passes, version);
+        for args in ["init -q -b main", "add -A", "commit -q -m work"] {
+            git(args);
+        }
+    }
+    assert_eq!(course.points(""), [0.0]);
+    assert_eq!(course.points(&format!("--ignore ann={}", git("rev-parse HEAD"))), [1.0]);
+    assert_eq!(course.points(&format!("--use ann={}", git("rev-parse --short HEAD~2"))), [2.0]);
+    assert_eq!(course.points(""), [2.0]);
+}
+
+#[test]
+fn a_partner_keeps_the_upload_of_a_student_who_leaves() {
+    let course = Course::new();
+    let others = "502,Bob Ohm,Pair 2\n503,Cyd Wulf,Pair 1\n504,Dee Fox,Pair 3\n";
+    course.write("list.csv", &format!("id,name,group\n501,Ann Lee,Pair 1\n{others}"));
+    course.download(RIGHT);
+    assert_eq!(course.points("--list COURSE/list.csv"), [2.0, 1.0, 2.0, 0.0]);
+    course.write("list.csv", &format!("id,name,group\n{others}"));
+    assert_eq!(course.points("--list COURSE/list.csv"), [1.0, 2.0, 0.0]);
+    assert_eq!(course.points(""), [1.0, 2.0, 0.0]);
+}

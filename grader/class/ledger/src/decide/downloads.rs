@@ -1,0 +1,80 @@
+//! Compares the current download with the earlier downloads.
+//!
+//! The ledger remembers every upload, but the current download is evidence too. If the download has
+//! gone back to an earlier upload, somebody probably chose that upload, so the instructor is asked.
+
+use jiff::Timestamp;
+
+use super::candidate::Candidate;
+use super::scenario::Scenario;
+use crate::doubt::Doubt;
+use crate::hand_in::HandIn;
+use crate::ledger::Ledger;
+use crate::policy::Policy;
+use crate::questions::downloads::{self, CurrentOrLater};
+
+/// Returns a doubt if some downloads seem to belong to another assignment than the current one.
+pub(super) fn doubt_about_assignment(ledger: &Ledger, policy: &Policy) -> Option<Doubt> {
+    let series = &ledger.downloads[ledger.download_index(&ledger.current_download)?].series;
+    let (current, others): (Vec<_>, Vec<_>) =
+        ledger.used_downloads().partition(|(_, download)| download.series == *series);
+    (!others.is_empty()).then(|| downloads::other_assignment(&current, &others, &policy.zone))
+}
+
+impl<'a> Scenario<'_, 'a> {
+    /// Handles a download that has gone back to an earlier one of the team's `versions`, which are
+    /// its uploads or its working trees. Removes either the later versions or the current ones.
+    /// Returns `true` if it removed the later versions.
+    pub(super) fn settle_going_back(&mut self, versions: &mut Vec<Candidate<'a>>) -> bool {
+        let present = versions.iter().filter(|version| version.hand_in.is_present);
+        let Some(current) = present.max_by_key(|version| version.recency()).copied() else {
+            return false;
+        };
+        let (later, others): (Vec<Candidate<'a>>, Vec<Candidate<'a>>) =
+            versions.iter().partition(|version| self.is_later(version, &current));
+        let latest = later.iter().filter(|version| version.is_solution());
+        let Some(latest) = latest.max_by_key(|version| version.recency()) else { return false };
+        if latest.digest() == current.digest() {
+            return false;
+        }
+        match self.choose(downloads::went_back(&self.row.id, current.digest(), latest.digest())) {
+            CurrentOrLater::Current => {
+                *versions = others;
+                true
+            }
+            CurrentOrLater::Later => {
+                // Without a serial number or a time, an upload in the download sorts as the latest.
+                let recency = latest.recency();
+                versions
+                    .retain(|version| !version.hand_in.is_present || version.recency() < recency);
+                false
+            }
+        }
+    }
+
+    /// Returns whether `other` is missing from the download, and was submitted after `current`.
+    fn is_later(&self, other: &Candidate<'_>, current: &Candidate<'_>) -> bool {
+        let (other_hand_in, hand_in) = (other.hand_in, current.hand_in);
+        if other_hand_in.is_present || other_hand_in.is_same_upload(hand_in) {
+            return false;
+        }
+        let by_serial = other_hand_in.serial().cmp(&hand_in.serial());
+        let times = platform_or_stated_time(other_hand_in).zip(self.current_time(current));
+        let by_time = times.map_or(std::cmp::Ordering::Equal, |(other, own)| other.cmp(&own));
+        let by_first_sighting = other_hand_in.first_seen.cmp(&hand_in.first_seen);
+        by_serial.then(by_time).then(by_first_sighting).is_gt()
+    }
+
+    /// Returns the time of the `current` upload according to the platform or the student list. A
+    /// time in the exceptions is not used, because it may only waive a penalty.
+    fn current_time(&self, current: &Candidate<'_>) -> Option<Timestamp> {
+        let students = self.row.policy.students.of_account(current.account);
+        let mut owners = students.filter(|student| student.owns(current.account));
+        let listed = owners.find_map(|owner| owner.listing.submitted.as_ref());
+        current.hand_in.handed_in.time.or(listed.map(jiff::Zoned::timestamp))
+    }
+}
+
+fn platform_or_stated_time(hand_in: &HandIn) -> Option<Timestamp> {
+    hand_in.handed_in.time.or(hand_in.stated_time)
+}

@@ -1,0 +1,164 @@
+//! Records the downloads that were graded, and detects a download from another assignment.
+//!
+//! Downloads that continue each other form a *series*. A download starts a new series if nearly all
+//! teams have completely different work in it. The instructor is asked while there are two series.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::doubt::id_of;
+use crate::hand_in::{HandIn, Kind};
+use crate::ledger::Ledger;
+
+/// The start of the name by which the instructor refers to a download. Its number follows.
+const LABEL_PREFIX: &str = "download-";
+
+/// One state of the folder or archive that contains the submissions of a class.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Download {
+    /// A hash of the content. Grading the same content again does not add a download.
+    pub id: String,
+    /// The ID of the first download of the same series.
+    pub series: String,
+    /// The file name, and the time when the download was first graded. `None` for a download that
+    /// version 1.3 graded.
+    pub first_use: Option<(String, Timestamp)>,
+}
+
+/// Returns the name of the download at `index` in `Ledger::downloads`, such as `download-1`.
+pub fn label(index: usize) -> String {
+    format!("{LABEL_PREFIX}{}", index + 1)
+}
+
+/// Returns the index of the download that is called `label`, or `None` if `label` has another form.
+pub fn parse_label(label: &str) -> Option<usize> {
+    label.strip_prefix(LABEL_PREFIX)?.parse::<usize>().ok()?.checked_sub(1)
+}
+
+impl Ledger {
+    /// Computes the ID of the current download, and adds the ID to its hand-ins. Call this method
+    /// after recording all uploads and clones.
+    pub fn identify_download(&mut self) {
+        let mut facts: Vec<&str> = Vec::new();
+        for (name, account) in &self.accounts {
+            for (key, hand_in) in account.hand_ins.iter().filter(|(_, hand_in)| hand_in.is_present)
+            {
+                facts.extend([name, hand_in.content.as_ref().unwrap_or(key)].map(String::as_str));
+                if hand_in.kind() == Kind::Upload {
+                    facts.push(hand_in.upload_name());
+                }
+            }
+            if let Some(history) = &account.history {
+                facts
+                    .extend(history.branches.iter().map(|branch| &*history.commits[branch.tip].id));
+            }
+        }
+        self.current_download = id_of(&facts);
+        for account in self.accounts.values_mut() {
+            for hand_in in account.hand_ins.values_mut().filter(|hand_in| hand_in.is_present) {
+                hand_in.downloads.insert(self.current_download.clone());
+            }
+        }
+    }
+
+    /// Adds the current download to `downloads`, unless it is already listed. `teams` contains the
+    /// accounts of each student. Returns whether the download contradicts all earlier downloads.
+    pub fn add_download(&mut self, file_name: &str, now: Timestamp, teams: &[&[String]]) -> bool {
+        if self.download_index(&self.current_download).is_some() {
+            return false;
+        }
+        let mut earlier_series: Vec<&str> = Vec::new();
+        for (_, download) in self.used_downloads().rev() {
+            if !earlier_series.contains(&&*download.series) {
+                earlier_series.push(&download.series);
+            }
+        }
+        let continued = earlier_series.iter().find(|series| self.continues(series, teams));
+        let is_contradiction = continued.is_none() && !earlier_series.is_empty();
+        let id = self.current_download.clone();
+        let series = continued.map_or_else(|| id.clone(), |series| (*series).to_owned());
+        self.downloads.push(Download { id, series, first_use: Some((file_name.to_owned(), now)) });
+        is_contradiction
+    }
+
+    /// Returns the position of the download `id` in `downloads`.
+    pub fn download_index(&self, id: &str) -> Option<usize> {
+        self.downloads.iter().position(|download| download.id == id)
+    }
+
+    /// Returns the downloads that no ruling ignores, each with its index.
+    pub fn used_downloads(&self) -> impl DoubleEndedIterator<Item = (usize, &Download)> {
+        self.downloads
+            .iter()
+            .enumerate()
+            .filter(|(_, download)| !self.ignores_download(&download.id))
+    }
+
+    /// Returns whether the current download continues `series`. It does not if more than three
+    /// quarters of the teams, and at least two, have nothing in common with their earlier work.
+    fn continues(&self, series: &str, teams: &[&[String]]) -> bool {
+        let in_series = self.used_downloads().filter(|(_, download)| download.series == series);
+        let ids: BTreeSet<String> = in_series.map(|(_, download)| download.id.clone()).collect();
+        // The key is an account in the current download, so that partners count once.
+        let mut is_continued_by_team = BTreeMap::<&str, bool>::new();
+        for accounts in teams {
+            let is_current = |account: &&String| self.present([account]).any(is_submitted_solution);
+            let Some(team) = accounts.iter().filter(is_current).min() else { continue };
+            for account in *accounts {
+                for earlier in self.hand_ins([account]) {
+                    if is_submitted_solution(earlier) && !earlier.downloads.is_disjoint(&ids) {
+                        *is_continued_by_team.entry(team).or_default() |=
+                            self.still_contains(account, earlier, accounts);
+                    }
+                }
+            }
+        }
+        let replaced = is_continued_by_team.values().filter(|is_continued| !**is_continued).count();
+        replaced < 2 || replaced * 4 <= is_continued_by_team.len() * 3
+    }
+
+    /// Returns whether the current download still contains the `earlier` hand-in from `account`, in
+    /// any of the team's `accounts`. A clone contains a working tree if it has that tree's commit.
+    fn still_contains(&self, account: &str, earlier: &HandIn, accounts: &[String]) -> bool {
+        if let Some(history) = self.history(account).filter(|_| earlier.kind() == Kind::WorkingTree)
+        {
+            return earlier.head.as_ref().is_none_or(|head| history.position(head).is_some());
+        }
+        self.present(accounts).any(|current| {
+            current.work().digest == earlier.work().digest || current.is_same_upload(earlier)
+        })
+    }
+
+    /// Reconstructs the downloads of a ledger from version 1.3, which recorded only the invocations
+    /// that saw each hand-in. An invocation that saw new work becomes a download.
+    pub fn reconstruct_downloads(&mut self) {
+        let mut invocations = BTreeSet::new();
+        for hand_in in self.hand_ins(self.accounts.keys()) {
+            if matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.first_seen > 0
+            {
+                invocations.insert(hand_in.first_seen);
+            }
+        }
+        let id = |invocation: &u64| format!("invocation {invocation}");
+        let Some(series) = invocations.first().map(id) else { return };
+        for invocation in &invocations {
+            let download = Download { id: id(invocation), series: series.clone(), first_use: None };
+            self.downloads.push(download);
+        }
+        for account in self.accounts.values_mut() {
+            for hand_in in account.hand_ins.values_mut() {
+                let first = invocations.range(..=hand_in.first_seen).next_back();
+                if let Some(first) = first.filter(|_| hand_in.kind() != Kind::Repair) {
+                    let last = hand_in.last_seen.max(*first);
+                    hand_in.downloads = invocations.range(*first..=last).map(id).collect();
+                }
+            }
+        }
+    }
+}
+
+fn is_submitted_solution(hand_in: &HandIn) -> bool {
+    matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.work().is_solution()
+}

@@ -1,0 +1,106 @@
+//! Doubts about a download that may be the wrong one, and about rulings that may be outdated.
+
+use class_late_work::time::shown;
+use jiff::tz::TimeZone;
+use reports::class::Topic;
+
+use super::TypedDoubt;
+use crate::doubt::{Doubt, Role};
+use crate::download::{Download, label};
+
+/// The downloads fall into several series. `current` contains the series of the current download,
+/// and `others` contains the remaining downloads. Each download comes with its index.
+pub(crate) fn other_assignment(
+    current: &[(usize, &Download)],
+    others: &[(usize, &Download)],
+    zone: &TimeZone,
+) -> Doubt {
+    let mut facts: Vec<&str> =
+        current.iter().chain(others).map(|(_, download)| &*download.series).collect();
+    facts.sort_unstable();
+    facts.dedup();
+    facts.insert(0, "other assignment");
+    let (current_labels, other_labels) = (labels(current), labels(others));
+    let text = format!(
+        "Nearly all students have different work in the current download than in {}, so one of \
+         the downloads may belong to another assignment. Do all downloads belong to this \
+         assignment? If the current download is wrong, pass the correct one and add `--ignore \
+         {current_labels}`. If the current download is correct, add `--ignore {other_labels}`.",
+        others
+            .last()
+            .map_or_else(String::new, |(index, download)| describe(*index, download, zone))
+    );
+    Doubt::new(Topic::Class, &facts, &text)
+        .with_accept("yes, the students have uploaded new versions of the same assignment")
+}
+
+fn labels(downloads: &[(usize, &Download)]) -> String {
+    downloads.iter().map(|(index, _)| label(*index)).collect::<Vec<_>>().join(",")
+}
+
+/// Describes a download, as in "download-1 (`subs.zip`, first graded 2026-03-02 09:00 EST)".
+pub fn describe(index: usize, download: &Download, zone: &TimeZone) -> String {
+    let Some((file_name, time)) = &download.first_use else { return label(index) };
+    let time = shown(&time.to_zoned(zone.clone()));
+    format!("{} (`{file_name}`, first graded {time})", label(index))
+}
+
+/// The upload to grade if the download has gone back to an earlier upload.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CurrentOrLater {
+    /// The upload in the current download.
+    Current,
+    /// The later upload, which only an earlier download contained.
+    Later,
+}
+
+/// The download contains the work `current`, although the student had submitted `later` since.
+pub(crate) fn went_back(row: &str, current: &str, later: &str) -> TypedDoubt<CurrentOrLater> {
+    const EXPLANATION: &str = "Either somebody made the earlier upload active again on the \
+                               platform, or the download is outdated. Which upload should be \
+                               graded? If the download is outdated, you can also pass a new one.";
+    let text = format!(
+        "The download contains an earlier upload of this student than a previous download did. \
+         {EXPLANATION}"
+    );
+    let for_many = format!(
+        "For {{}} students, the download contains an earlier upload than a previous download did. \
+         {EXPLANATION}"
+    );
+    TypedDoubt::new(Doubt::new(Topic::Upload, &["went back", row, current, later], &text))
+        .with_answer(
+            CurrentOrLater::Later,
+            "later",
+            "grade the later upload, which a previous download contained",
+            Role::IfDifferent,
+        )
+        .with_accept(CurrentOrLater::Current, "grade the upload in the current download")
+        .shared_as(&["went-back"], &for_many)
+}
+
+/// What selects the graded work if new work arrives after a ruling.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RulingOrRules {
+    Ruling,
+    UsualRules,
+}
+
+/// The instructor chose the hand-in `chosen` with `--use`. The work with the `new` digests has
+/// arrived since then.
+pub(crate) fn new_work_after_ruling(
+    row: &str,
+    chosen: &str,
+    new: &[&str],
+) -> TypedDoubt<RulingOrRules> {
+    let text = "You chose a submission for this student with `--use`, but the student has \
+                submitted new work since then. Should your choice still apply?";
+    let facts = [&["new after ruling", row, chosen], new].concat();
+    TypedDoubt::new(Doubt::new(Topic::Upload, &facts, text))
+        .with_answer(
+            RulingOrRules::UsualRules,
+            "new",
+            "no, select the submission by the usual rules",
+            Role::IfDifferent,
+        )
+        .with_accept(RulingOrRules::Ruling, "yes, keep grading the submission that you chose")
+}

@@ -1,0 +1,72 @@
+//! The doubt about a team that has changed since it submitted work.
+
+use std::collections::BTreeSet;
+
+use reports::class::Topic;
+
+use super::TypedDoubt;
+use crate::doubt::{Doubt, Role};
+use crate::policy::Student;
+
+/// The teams that determine whose work is graded for a student.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Teams {
+    /// The teams at the time when each upload was first seen.
+    AsMade,
+    /// The teams in the current student list.
+    AsListed,
+}
+
+/// The current list and the recorded teams disagree about some work of `student`. `contested`
+/// contains the account and the recorded group of that work. `has_moved` is true if the student has
+/// changed teams, and false if a partner has.
+pub(crate) fn changed(
+    student: &Student,
+    contested: &BTreeSet<(&str, Option<&str>)>,
+    has_moved: bool,
+) -> TypedDoubt<Teams> {
+    let mut facts = vec!["team", &student.id, student.group_name.as_deref().unwrap_or_default()];
+    for (account, group) in contested {
+        facts.extend([*account, group.unwrap_or_default()]);
+    }
+    if has_moved {
+        const QUESTION: &str = "Which team's work should be graded?";
+        let group = match &student.group_name {
+            Some(name) => format!("in the group `{name}`"),
+            None => "in no group".to_owned(),
+        };
+        let text = format!(
+            "The student list now has this student {group}, but the student was in a different \
+             team when the graded work was submitted. {QUESTION}"
+        );
+        let for_many = format!(
+            "According to the student list, {{}} students have changed teams since their graded \
+             work was submitted. {QUESTION} To decide for a single student, add `--explain` with \
+             the student's ID."
+        );
+        TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
+            .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
+            .with_accept(Teams::AsMade, "keep grading the work of the earlier team")
+            .shared_as(&["team-moved"], &for_many)
+    } else {
+        const QUESTION: &str = "An upload normally stays with the team that made it. Was the \
+                                earlier student list wrong about who made the upload?";
+        let text = format!(
+            "The student list has moved somebody into or out of this student's team, and that \
+             person has an upload. {QUESTION}"
+        );
+        let for_many = format!(
+            "The student list has moved somebody with an upload into or out of the teams of {{}} \
+             students. {QUESTION}"
+        );
+        TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
+            .with_answer(
+                Teams::AsListed,
+                "corrected",
+                "yes, assign the uploads according to the current list",
+                Role::IfDifferent,
+            )
+            .with_accept(Teams::AsMade, "no, each upload stays with the earlier team")
+            .shared_as(&["partner-moved"], &for_many)
+    }
+}

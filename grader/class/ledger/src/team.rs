@@ -1,0 +1,145 @@
+//! Records which team made each upload, so that a later change of teams does not move the upload.
+//!
+//! Teams are recorded only while the student list has groups. Without groups, an upload belongs to
+//! the students that the current download, the list and the instructor's answers assign it to.
+
+use std::collections::BTreeMap;
+
+use reports::class::Topic;
+use serde::{Deserialize, Serialize};
+
+use crate::hand_in::{HandIn, HandInId, Kind};
+use crate::ledger::{Ledger, Owner};
+use crate::policy::{Student, Students};
+
+/// The students who were graded together when an upload was first seen.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Team {
+    /// The name of the group in the student list. `None` for a student without a group.
+    pub group: Option<String>,
+    pub members: Vec<Owner>,
+}
+
+impl Team {
+    pub(crate) fn includes(&self, student: &Student) -> bool {
+        self.members.iter().any(|member| member.is(student))
+    }
+
+    /// Returns whether the student list now puts `student` into this team's group.
+    pub(crate) fn is_group_of(&self, student: &Student) -> bool {
+        self.group.is_some() && self.group == student.group_name
+    }
+}
+
+impl Ledger {
+    /// Records the team of each upload and working tree that has none yet. Returns the `students`,
+    /// with their [`former_accounts`](Student::former_accounts) filled in.
+    pub fn assign_teams(&mut self, students: Vec<Student>) -> Students {
+        let mut students = Students::new(students);
+        if students.iter().any(|student| student.group_name.is_some()) {
+            for (id, team) in self.missing_teams(&students) {
+                if let Some(hand_in) = self.hand_in_mut(&id) {
+                    hand_in.team = Some(Box::new(team));
+                }
+            }
+        }
+        let accounts_by_maker = self.accounts_by_maker();
+        for student in students.iter_mut() {
+            let ids = [Some(&student.id), student.listed_as.as_ref()].into_iter().flatten();
+            let made = ids.filter_map(|id| accounts_by_maker.get(&**id)).flatten();
+            for &account in made {
+                if !student.all_accounts().any(|known| known == account) {
+                    student.former_accounts.push(account.clone());
+                }
+            }
+        }
+        students
+    }
+
+    /// Returns the team for each upload and working tree that has none.
+    fn missing_teams(&self, students: &Students) -> Vec<(HandInId, Team)> {
+        let mut teams = Vec::new();
+        for (name, account) in &self.accounts {
+            let members: Vec<&Student> = students.of_account(name).collect();
+            if members.is_empty() || !members.iter().all(|member| is_certain_owner(member)) {
+                continue;
+            }
+            for (key, hand_in) in &account.hand_ins {
+                if hand_in.team.is_none() && has_team(hand_in) {
+                    let team = self.team_of_original(name, hand_in, members[0]).cloned();
+                    let id = HandInId { account: name.clone(), key: key.clone() };
+                    teams.push((id, team.unwrap_or_else(|| current_team(&members))));
+                }
+            }
+        }
+        teams
+    }
+
+    /// Returns the recorded team if `hand_in` is not really new. Moodle lists a group's old upload
+    /// for a member who joins later, and a repository stays with its team as it gets new commits.
+    fn team_of_original(&self, account: &str, hand_in: &HandIn, member: &Student) -> Option<&Team> {
+        if hand_in.kind() == Kind::WorkingTree {
+            return self.hand_ins([account]).find_map(|earlier| earlier.team.as_deref());
+        }
+        let partners = member.accounts.iter().filter(|other| *other != account);
+        let copies = self.present(partners).filter(|other| other.is_copy(hand_in));
+        copies.filter(|copy| copy.work().is_solution()).find_map(|copy| copy.team.as_deref())
+    }
+
+    /// Maps each ID of a recorded team member to the accounts that contain the member's work.
+    fn accounts_by_maker(&self) -> BTreeMap<&str, Vec<&String>> {
+        let mut accounts = BTreeMap::<&str, Vec<&String>>::new();
+        for (name, account) in &self.accounts {
+            let teams = account.hand_ins.values().filter_map(|hand_in| hand_in.team.as_ref());
+            for member in teams.flat_map(|team| &team.members) {
+                for id in [Some(&member.id), member.listed_as.as_ref()].into_iter().flatten() {
+                    accounts.entry(id).or_default().push(name);
+                }
+            }
+        }
+        accounts
+    }
+
+    /// Reconstructs the teams in a ledger from version 1.3, which recorded only the last owners of
+    /// each account. `groups` maps row IDs to their groups in the last summary.
+    pub fn reconstruct_teams(&mut self, groups: &BTreeMap<&str, String>) {
+        for account in self.accounts.values_mut().filter(|_| !groups.is_empty()) {
+            let Some(first) = account.owners.first() else { continue };
+            if account.owners.iter().any(|owner| owner.listed_as.is_none()) {
+                continue;
+            }
+            let team =
+                Team { group: groups.get(&*first.id).cloned(), members: account.owners.clone() };
+            for hand_in in account.hand_ins.values_mut().filter(|hand_in| has_team(hand_in)) {
+                hand_in.team = Some(Box::new(team.clone()));
+            }
+        }
+    }
+
+    /// Returns whether `student` is a recorded member of the team of any upload.
+    pub fn remembers_team_of(&self, student: &str) -> bool {
+        let teams = self.hand_ins(self.accounts.keys()).filter_map(|hand_in| hand_in.team.as_ref());
+        teams.flat_map(|team| &team.members).any(|member| member.id == student)
+    }
+}
+
+/// Returns whether a team is recorded for this kind of hand-in. A commit belongs to the team of its
+/// working tree, and a repair belongs to the team of its original.
+fn has_team(hand_in: &HandIn) -> bool {
+    matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree)
+}
+
+/// Returns `false` if the instructor may still assign the student's upload to somebody else.
+fn is_certain_owner(student: &Student) -> bool {
+    student.listed_as.is_some()
+        && student.questions.iter().all(|question| question.topic != Topic::Student)
+}
+
+fn current_team(members: &[&Student]) -> Team {
+    let group = &members[0].group_name;
+    let has_one_group = members.iter().all(|member| member.group_name == *group);
+    Team {
+        group: group.clone().filter(|_| has_one_group),
+        members: members.iter().map(|member| member.to_owner()).collect(),
+    }
+}

@@ -1,0 +1,196 @@
+//! Examples for wrong and outdated downloads, and for a change of the maximum score.
+
+use crate::check;
+use crate::class::{Class, at, time};
+
+fn two_students(class: &mut Class) {
+    class.students = Class::new().students;
+}
+
+/// Grades the right download, and starts another download with different work from both students.
+fn wrong_download(class: &mut Class) {
+    two_students(class);
+    class.upload("a", at(-9));
+    class.next_download();
+    class.upload("bad", at(-1));
+}
+
+#[test]
+fn a_download_that_goes_back_is_questioned() {
+    check(&[
+        (
+            "an earlier attempt is active again",
+            |class| {
+                class.upload_by("ann", "a", -9);
+                class.next_download();
+                class.upload_by("ann", "bad", 1);
+                class.next_download();
+                class.upload_by("ann", "a", -9);
+            },
+            "a 1, asks later/accept",
+        ),
+        (
+            "the download was outdated",
+            |class| {
+                class.upload_by("ann", "bad", 1);
+                class.next_download();
+                class.upload_by("ann", "a", -9);
+                class.answer("later");
+            },
+            "bad 0",
+        ),
+        (
+            "the same points",
+            |class| {
+                class.upload_by("ann", "a", -9);
+                class.next_download();
+                class.upload_by("ann", "b", -1);
+                class.next_download();
+                class.upload_by("ann", "a", -9);
+            },
+            "a 1",
+        ),
+        (
+            "the later upload is too late",
+            |class| {
+                class.upload_by("ann", "a", -9);
+                class.next_download();
+                class.upload_by("ann", "bad", 99);
+                class.next_download();
+                class.upload_by("ann", "a", -9);
+            },
+            "a 1",
+        ),
+        (
+            "the list shows a real new upload",
+            |class| {
+                class.listed_upload("a", -9);
+                class.next_download();
+                class.listed_upload("bad", -5);
+                class.next_download();
+                class.listed_upload("a", -1);
+            },
+            "a 1",
+        ),
+        (
+            "an old clone without a deadline",
+            |class| {
+                class.policy.late = None;
+                class.clone_repository(&[("bad", -9)], |_| {});
+                class.next_download();
+                class.clone_repository(&[("a", -1), ("bad", -9)], |_| {});
+                class.next_download();
+                class.clone_repository(&[("bad", -9)], |_| {});
+            },
+            "bad 0, asks later/accept",
+        ),
+    ]);
+}
+
+#[test]
+fn another_assignment_is_questioned() {
+    check(&[
+        (
+            "all uploads are new",
+            |class| {
+                wrong_download(class);
+            },
+            "bad 0, asks accept",
+        ),
+        (
+            "confirmed",
+            |class| {
+                wrong_download(class);
+                class.answer("accept");
+            },
+            "bad 0",
+        ),
+        (
+            "the right download again",
+            |class| {
+                wrong_download(class);
+                class.next_download();
+                class.upload("a", at(-9));
+            },
+            "a 1, asks accept",
+        ),
+        (
+            "ignored",
+            |class| {
+                wrong_download(class);
+                class.next_download();
+                class.upload("a", at(-9));
+                class.ledger.rule_ignore_download(1, time(0));
+            },
+            "a 1",
+        ),
+        (
+            "only one upload is new",
+            |class| {
+                two_students(class);
+                class.upload("a", at(-9));
+                class.next_download();
+                class.upload_by("ann", "bad", -1);
+                class.upload_by("bob", "a", -9);
+            },
+            "bad 0",
+        ),
+        (
+            "new commits",
+            |class| {
+                two_students(class);
+                class.clone_repository(&[("bad", -9)], |_| {});
+                class.next_download();
+                class.clone_repository(&[("a", -1), ("bad", -9)], |_| {});
+            },
+            "a 1",
+        ),
+        (
+            "unrelated repositories",
+            |class| {
+                two_students(class);
+                class.clone_repository(&[("bad", -9)], |_| {});
+                class.next_download();
+                class.clone_repository(&[("a", -1)], |_| {});
+            },
+            "a 1, asks accept",
+        ),
+    ]);
+}
+
+#[test]
+fn a_new_maximum_under_a_manual_grade_is_questioned() {
+    check(&[
+        (
+            "asked",
+            |class| {
+                class.students[0].exception.points = Some(0.5);
+                class.upload_by("ann", "a", -1);
+                class.grade();
+                class.policy.full_score = 2.0;
+            },
+            "a 0.5, asks scale/accept",
+        ),
+        (
+            "scaled",
+            |class| {
+                class.students[0].exception.points = Some(0.5);
+                class.upload_by("ann", "a", -1);
+                class.grade();
+                class.policy.full_score = 2.0;
+                class.answer("scale");
+            },
+            "a 1",
+        ),
+        (
+            "no points",
+            |class| {
+                class.students[0].exception.points = Some(0.0);
+                class.upload_by("ann", "a", -1);
+                class.grade();
+                class.policy.full_score = 2.0;
+            },
+            "a 0",
+        ),
+    ]);
+}

@@ -1,0 +1,146 @@
+//! Examples for a change of teams. The expected grade is Ann's.
+
+use crate::check;
+use crate::class::Class;
+
+/// Ann is alone and has good work. Bob uploads bad work for his team with Cyd, and then joins Ann.
+fn bob_joins_ann(class: &mut Class) {
+    class.group("one", &["ann"]);
+    class.group("two", &["bob", "cyd"]);
+    class.upload_by("ann", "a", -9);
+    class.upload_by("bob", "bad", -1);
+    class.next_download();
+    class.group("one", &["ann", "bob"]);
+    class.group("two", &["cyd"]);
+    class.upload_by("ann", "a", -9);
+}
+
+/// Ann has made bad work with Bob, and then joins Cyd, who has good work.
+fn ann_joins_cyd(class: &mut Class) {
+    class.group("one", &["ann", "bob"]);
+    class.group("two", &["cyd"]);
+    class.upload_by("bob", "bad", -9);
+    class.upload_by("cyd", "a", -1);
+    class.next_download();
+    class.group("one", &["bob"]);
+    class.group("two", &["ann", "cyd"]);
+    class.upload_by("bob", "bad", -9);
+    class.upload_by("cyd", "a", -1);
+}
+
+#[test]
+fn a_move_does_not_change_the_grade_of_a_third_student() {
+    check(&[
+        (
+            "the platform shows the new member the group's upload",
+            |class| {
+                bob_joins_ann(class);
+                class.upload_by("bob", "a", -9);
+            },
+            "a 1",
+        ),
+        (
+            "the new member brings an upload",
+            |class| {
+                bob_joins_ann(class);
+                class.upload_by("bob", "bad", -1);
+            },
+            "a 1, asks corrected/accept",
+        ),
+        (
+            "the old list was wrong",
+            |class| {
+                bob_joins_ann(class);
+                class.upload_by("bob", "bad", -1);
+                class.answer("corrected");
+            },
+            "bad 0",
+        ),
+        (
+            "the new team uploads again",
+            |class| {
+                bob_joins_ann(class);
+                class.upload_by("bob", "b", 1);
+            },
+            "b 0.9",
+        ),
+        (
+            "the partner takes the upload along",
+            |class| {
+                class.group("one", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+                class.next_download();
+                class.group("one", &["ann"]);
+                class.group("two", &["bob"]);
+                class.upload_by("bob", "a", -1);
+            },
+            "a 1, asks corrected/accept",
+        ),
+        (
+            "the partner leaves the class",
+            |class| {
+                class.group("one", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+                class.next_download();
+                class.group("one", &["ann"]);
+                class.students.truncate(1);
+                class.upload_by("bob", "a", -1);
+            },
+            "a 1",
+        ),
+    ]);
+}
+
+#[test]
+fn a_student_who_moves_keeps_the_earlier_work_until_the_instructor_answers() {
+    check(&[
+        (
+            "asked",
+            |class| {
+                ann_joins_cyd(class);
+            },
+            "bad 0, asks new/accept",
+        ),
+        (
+            "answered",
+            |class| {
+                ann_joins_cyd(class);
+                class.answer("new");
+            },
+            "a 1",
+        ),
+        (
+            "no earlier work",
+            |class| {
+                class.group("one", &["ann"]);
+                class.group("two", &["bob"]);
+                class.upload_by("bob", "a", -1);
+                class.next_download();
+                class.group("two", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+            },
+            "a 1",
+        ),
+        (
+            "the group is renamed",
+            |class| {
+                class.group("one", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+                class.next_download();
+                class.group("two", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+            },
+            "a 1",
+        ),
+        (
+            "the first list had no groups",
+            |class| {
+                class.upload_by("bob", "a", -1);
+                class.next_download();
+                class.group("one", &["ann", "bob"]);
+                class.upload_by("bob", "a", -1);
+            },
+            "a 1",
+        ),
+    ]);
+}
