@@ -155,6 +155,9 @@ impl LoadedClass {
                 let policy =
                     Policy { full_score: tests.full_score, takes_runs: tests.can_run, ..policy };
                 grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
+                if !tests.can_run {
+                    state.ledger.keep_tested_uploads();
+                }
                 repairs.record(&roster.members, &recorder, &plan, &mut state.ledger)?;
                 let decision = decide_until_stable(&policy, state, &recorder)?;
                 Ok((policy, decision))

@@ -66,6 +66,29 @@ pub struct Account {
     pub results: BTreeMap<String, TestResult>,
 }
 
+impl Account {
+    /// Returns the key of an untested upload in the download, and the key of a tested record of the
+    /// same upload that has another digest.
+    fn find_retested_upload(&self) -> Option<(String, String)> {
+        let is_tested =
+            |hand_in: &HandIn| hand_in.works().any(|work| self.results.contains_key(&work.digest));
+        for (current_key, current) in &self.hand_ins {
+            for (tested_key, tested) in &self.hand_ins {
+                if current.is_present
+                    && !tested.is_present
+                    && current.source == tested.source
+                    && current.is_same_upload(tested)
+                    && is_tested(tested)
+                    && !is_tested(current)
+                {
+                    return Some((current_key.clone(), tested_key.clone()));
+                }
+            }
+        }
+        None
+    }
+}
+
 /// A student to whom an account belongs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Owner {
@@ -161,6 +184,24 @@ impl Ledger {
                 history.position(commit).map(|index| history.commits[index].tree.clone());
         }
         hand_in
+    }
+
+    /// Replaces each untested upload in the download with an earlier record of the same upload that
+    /// has a test result.
+    ///
+    /// An update of the toolkit can change the starter, and therefore the digest of an upload that
+    /// is combined with the starter. A class that cannot run tests would otherwise lose its grades.
+    pub fn keep_tested_uploads(&mut self) {
+        for account in self.accounts.values_mut() {
+            while let Some((current_key, tested_key)) = account.find_retested_upload() {
+                let current = account.hand_ins.remove(&current_key).expect("it was just found");
+                let tested = account.hand_ins.get_mut(&tested_key).expect("it was just found");
+                tested.is_present = true;
+                tested.last_seen = current.last_seen;
+                tested.content = current.content;
+                tested.downloads.extend(current.downloads);
+            }
+        }
     }
 
     /// Adds another `reading` to the hand-in `id`.

@@ -159,6 +159,27 @@ fn another_assignment_is_questioned() {
 }
 
 #[test]
+fn a_new_starter_does_not_make_an_upload_new() {
+    fn read_with_two_starters(class: &mut Class) {
+        two_students(class);
+        class.upload("a", at(-1));
+        class.next_download();
+        class.upload("bad", at(-1));
+    }
+    check(&[
+        ("tests can run", read_with_two_starters, "bad 0"),
+        (
+            "the tested version is kept",
+            |class| {
+                read_with_two_starters(class);
+                class.ledger.keep_tested_uploads();
+            },
+            "a 1",
+        ),
+    ]);
+}
+
+#[test]
 fn a_new_maximum_under_a_manual_grade_is_questioned() {
     check(&[
         (
