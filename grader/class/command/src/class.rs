@@ -13,6 +13,7 @@ use class_ledger::hand_in::{HandIn, Source};
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
 
+use crate::copy_conversion::convert_and_save;
 use crate::exit::Result;
 use crate::intake::digests::Digests;
 use crate::intake::finder::Finder;
@@ -240,7 +241,7 @@ impl DecidedClass {
         }
         facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
         self.repairs.save(ledger)?;
-        self.state.save(&self.plan.out_folder)
+        convert_and_save(&self.recorder.copies, &mut self.state, &self.plan.out_folder)
     }
 }
 

@@ -1,41 +1,61 @@
 //! Stores a copy of each submission's files, so that the submission can still be tested after its
 //! upload has disappeared from the download.
 //!
-//! Each file is stored once in `OUT/ledger/files`, and is named after the hash of its content. The
-//! list of a submission's files is stored in the same way.
+//! Each file is stored once in `OUT/ledger/files`, and is named after the SHA-256 hash of its
+//! content. The list of a submission's files (its manifest) is stored in the same way. The whole
+//! class shares these files, so no student must be able to find two contents with the same name.
+//! Every file is checked against its name when it is read.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::fmt::Write;
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
 use std::{fs, io};
 
 use backend::work::{File, Files, Rules};
 use class_import_export::unpack::workspace::Workspace;
 use confine::walk;
 use grader_core::plan::submission::Source;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::exit::{Result, Stop, WRITE_FAILED};
+use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
+use crate::files::{self, Links};
 use crate::folders::LEDGER_FOLDER;
+use crate::snapshot::{Snapshot, root_folder};
+use crate::terminal;
 
-/// Extensions of files that are not copied, because no test reads them and they are often large.
-const DOCUMENT_EXTENSIONS: [&str; 9] =
-    ["pdf", "doc", "docx", "pptx", "png", "jpg", "jpeg", "mp4", "mov"];
+/// The list of the files in one copy.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Manifest {
+    /// Maps the path of each file to its name in the store and to whether it is executable.
+    pub(crate) files: BTreeMap<String, (String, bool)>,
+    /// The target of each symlink.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    links: BTreeMap<String, String>,
+    /// `None` if version 1.3 stored the files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    origin: Option<Origin>,
+}
 
-/// Maps the path of each file of a submission to its content hash and to whether it is executable.
-type Manifest = BTreeMap<String, (String, bool)>;
+/// Describes the package from which a copy was made.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    /// The digest under which the ledger records the package.
+    pub(crate) digest: String,
+    /// The package's folder within the copy.
+    pub(crate) package: String,
+    /// Whether the package is rejected before it is compiled.
+    pub(crate) is_rejected: bool,
+}
 
 #[derive(Debug)]
 pub(crate) struct CopyStore {
-    folder: PathBuf,
-    /// Names of the files that are already stored in `folder`.
-    stored_names: Mutex<BTreeSet<String>>,
-}
-
-/// Returns the folder that contains all files of the submission `source`. For a lab in Go, this is
-/// the root of the module around the package.
-pub(crate) fn root_folder(source: &Source) -> &Path {
-    source.go_package().and_then(|package| package.root.as_deref()).unwrap_or(source.path())
+    /// The folder of the stored files.
+    pub(crate) folder: PathBuf,
+    /// Names of the files that this invocation has written, or has checked against their names.
+    intact_names: Mutex<BTreeSet<String>>,
 }
 
 /// Reads the files of the submission `source` that `rules` accept.
@@ -47,87 +67,188 @@ pub(crate) fn read_source_files(source: &Source, rules: Rules<'_>) -> Files {
     files
 }
 
+/// Returns whether `name` is an XXH3 hash, with which version 1.3 named the stored files.
+pub(crate) fn is_xxh3_name(name: &str) -> bool {
+    name.len() == 32 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+fn sha256_name(bytes: &[u8]) -> String {
+    Sha256::digest(bytes).iter().fold(String::new(), |mut name, byte| {
+        let _ = write!(name, "{byte:02x}");
+        name
+    })
+}
+
 impl CopyStore {
     /// Opens the store of submission copies in the grades folder `out`.
     pub(crate) fn new(out: &Path) -> Self {
-        let folder = out.join(LEDGER_FOLDER).join("files");
-        let stored_names =
-            walk::entries(&folder).map(|entry| entry.name().to_string_lossy().into_owned());
-        Self { stored_names: Mutex::new(stored_names.collect()), folder }
+        Self { folder: out.join(LEDGER_FOLDER).join("files"), intact_names: Mutex::default() }
     }
 
-    /// Stores the files of the submission `source`. Returns the name of the copy, which `restore`
-    /// accepts.
-    pub(crate) fn store(&self, source: &Source) -> Result<String> {
-        let should_copy = |entry: &walk::Entry| {
-            let extension = entry.path.extension().unwrap_or_default();
-            (Rules::default().takes)(entry)
-                && !DOCUMENT_EXTENSIONS
-                    .iter()
-                    .any(|skipped| extension.eq_ignore_ascii_case(skipped))
+    /// Stores the files of the submission `source`, which has this `digest`. Returns the name of
+    /// the copy, which `restore` accepts. Replaces any damaged file that the copy needs.
+    pub(crate) fn store(&self, source: &Source, digest: &str) -> Result<String> {
+        let Snapshot { files, links, package } = Snapshot::from_source(source);
+        let text = |path: &Path| path.to_string_lossy().into_owned();
+        let mut manifest = Manifest {
+            files: BTreeMap::new(),
+            links: links.iter().map(|(path, target)| (text(path), text(target))).collect(),
+            origin: Some(Origin {
+                digest: digest.to_owned(),
+                package: text(&package),
+                is_rejected: source.is_rejected(),
+            }),
         };
-        let mut manifest = Manifest::new();
-        let mut rules = Rules::default();
-        rules.takes = &should_copy;
-        for (path, file) in read_source_files(source, rules).taken {
-            manifest.insert(
-                path.to_string_lossy().into_owned(),
-                (self.store_bytes(&file.bytes)?, file.is_program),
-            );
+        for (path, file) in files.taken {
+            manifest.files.insert(text(&path), (self.store_bytes(&file.bytes)?, file.is_program));
         }
-        self.store_bytes(&serde_json::to_vec(&manifest).expect("its keys are texts"))
+        self.store_manifest(&manifest)
     }
 
-    /// Writes the files of the stored copy `name` to a separate folder, and returns the path of
-    /// that folder.
-    pub(crate) fn restore(&self, name: &str) -> Result<PathBuf> {
-        let read = |name: &str| fs::read(self.folder.join(crate::files::folder_name(name)));
-        let fill = |to: &Path| {
-            let mut files = Files::default();
-            for (path, (hash, is_program)) in serde_json::from_slice::<Manifest>(&read(name)?)? {
-                let is_inside = Path::new(&path)
-                    .components()
-                    .all(|part| matches!(part, std::path::Component::Normal(_)));
-                let mut file = File::new(read(&hash)?);
-                file.is_program = is_program;
-                files.taken.extend(is_inside.then(|| (path.into(), file)));
-            }
-            files.write(to)
-        };
-        Ok(Workspace::new(&self.folder.with_file_name("work")).part(name).fill(name, fill)?.0)
+    /// Returns whether the copy `name` is undamaged, and was made from a package with this
+    /// `digest`. A copy of version 1.3 never qualifies, because it may contain a wrong file.
+    pub(crate) fn is_trusted(&self, name: &str, digest: &str) -> bool {
+        self.read_manifest(name).is_ok_and(|Manifest { files, origin, .. }| {
+            origin.is_some_and(|origin| origin.digest == digest)
+                && files.values().all(|(file_name, _)| self.is_intact(file_name))
+        })
     }
 
-    /// Imports the stored submission files from the grades folder `other`.
+    /// Checks the files of the copy `name`, and writes them to a separate folder. Returns that
+    /// folder and the origin of the copy. Replaces the folder if it exists with other content.
+    pub(crate) fn restore(&self, name: &str) -> Result<(PathBuf, Option<Origin>)> {
+        let manifest = self.read_manifest(name)?;
+        let mut snapshot = Snapshot::default();
+        for (path, (file_name, is_program)) in manifest.files {
+            let mut file = File::new(self.read(&file_name)?);
+            file.is_program = is_program;
+            snapshot.files.taken.insert(path.into(), file);
+        }
+        let links = manifest.links.into_iter();
+        snapshot.links = links.map(|(path, target)| (path.into(), target.into())).collect();
+
+        let workspace = self.workspace(name);
+        let folder = workspace.path();
+        // Several threads may restore the same copy, and none may remove the folder of another.
+        let _lock = self.lock();
+        if folder.is_dir() && !snapshot.matches(folder) {
+            fs::remove_dir_all(folder).map_err(|error| self.write_error(&error))?;
+            terminal::warn(&format!(
+                "the files in `{}` differed from the submission that was handed in, so `grader` \
+                 restores them. To change a submission, use `--repair`",
+                folder.display()
+            ));
+        }
+        Ok((workspace.fill(name, |to| snapshot.write(to))?.0, manifest.origin))
+    }
+
+    /// Returns the workspace into which the copy `name` is restored.
+    pub(crate) fn workspace(&self, name: &str) -> Workspace {
+        Workspace::new(&self.folder.with_file_name("work")).part(name)
+    }
+
+    /// Imports the stored files from the grades folder `other`, under the same names. Skips a
+    /// damaged file, which is reported later if a submission needs it.
     pub(crate) fn import_from(&self, other: &Path) -> Result<()> {
         let other = Self::new(other);
-        let names = other.stored_names.into_inner().expect("nothing panics under the lock");
-        for name in names.iter().filter(|name| !self.folder.join(name).exists()) {
-            self.store_bytes(
-                &fs::read(other.folder.join(name)).map_err(|error| self.write_error(&error))?,
-            )?;
+        for name in other.names().filter(|name| !self.is_intact(name)) {
+            if let Ok(bytes) = other.read(&name) {
+                self.write(&name, &bytes)?;
+            }
         }
         Ok(())
     }
 
-    fn store_bytes(&self, bytes: &[u8]) -> Result<String> {
-        let name = format!("{:032x}", xxh3_128(bytes));
-        let mut stored_names = self.stored_names.lock().expect("nothing panics under the lock");
-        if stored_names.is_empty() {
-            fs::create_dir_all(&self.folder).map_err(|error| self.write_error(&error))?;
-        }
-        if !stored_names.contains(&name) {
-            // Write to a temporary file and rename it, so that a full disk cannot leave a truncated
-            // file under the final name.
-            let temp_path = self.folder.with_file_name("draft");
-            let write_result = fs::write(&temp_path, bytes)
-                .and_then(|()| fs::rename(temp_path, self.folder.join(&name)));
-            write_result.map_err(|error| self.write_error(&error))?;
-            stored_names.insert(name.clone());
+    /// Returns the names of all stored files.
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+        walk::entries(&self.folder).map(|entry| entry.name().to_string_lossy().into_owned())
+    }
+
+    pub(crate) fn read_manifest(&self, name: &str) -> Result<Manifest> {
+        let bytes = self.read(name)?;
+        // A manifest of version 1.3 consists only of the map of files.
+        let manifest = if is_xxh3_name(name) {
+            serde_json::from_slice(&bytes).map(|files| Manifest { files, ..Manifest::default() })
+        } else {
+            serde_json::from_slice(&bytes)
+        };
+        let is_inside = |path: &String| {
+            Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
+        };
+        let is_valid =
+            |manifest: &Manifest| manifest.files.keys().chain(manifest.links.keys()).all(is_inside);
+        let error = || self.read_error(name, "is not a valid list of files");
+        manifest.ok().filter(is_valid).ok_or_else(error)
+    }
+
+    pub(crate) fn store_manifest(&self, manifest: &Manifest) -> Result<String> {
+        self.store_bytes(&serde_json::to_vec(manifest).expect("its keys are texts"))
+    }
+
+    /// Reads the stored file `name`. Fails if its content does not have that hash.
+    pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
+        let bytes = files::bytes(&self.path(name), Rules::default().bytes, Links::Followed)
+            .map_err(|error| self.read_error(name, &error.to_string()))?;
+        let hash = if is_xxh3_name(name) {
+            format!("{:032x}", xxh3_128(&bytes))
+        } else {
+            sha256_name(&bytes)
+        };
+        if hash == name { Ok(bytes) } else { Err(self.read_error(name, "has been changed")) }
+    }
+
+    /// Stores `bytes`, and returns the name of the file.
+    pub(crate) fn store_bytes(&self, bytes: &[u8]) -> Result<String> {
+        let name = sha256_name(bytes);
+        if !self.is_intact(&name) {
+            self.write(&name, bytes)?;
         }
         Ok(name)
     }
 
-    fn write_error(&self, error: &io::Error) -> Stop {
+    fn is_intact(&self, name: &str) -> bool {
+        if self.lock().contains(name) {
+            return true;
+        }
+        let is_intact = self.read(name).is_ok();
+        self.lock().extend(is_intact.then(|| name.to_owned()));
+        is_intact
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        let mut intact_names = self.lock();
+        // Write to a temporary file and rename it, so that a full disk cannot leave a truncated
+        // file under the final name.
+        let temp_path = self.folder.with_file_name("draft");
+        fs::create_dir_all(&self.folder)
+            .and_then(|()| fs::write(&temp_path, bytes))
+            .and_then(|()| fs::rename(temp_path, self.path(name)))
+            .map_err(|error| self.write_error(&error))?;
+        intact_names.insert(name.to_owned());
+        Ok(())
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.join(files::folder_name(name))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeSet<String>> {
+        self.intact_names.lock().expect("nothing panics under the lock")
+    }
+
+    fn read_error(&self, name: &str, problem: &str) -> Stop {
+        Stop::new(
+            SETUP,
+            format!(
+                "the upload is no longer in the download, and its stored copy is damaged: the file \
+                 `{}` {problem}. Restore that file from a backup, or run the command once with a \
+                 download that contains the upload",
+                self.path(name).display()
+            ),
+        )
+    }
+
+    pub(crate) fn write_error(&self, error: &io::Error) -> Stop {
         let folder = self.folder.display();
         Stop::new(
             WRITE_FAILED,

@@ -24,6 +24,7 @@ use crate::export::Exports;
 use crate::folders::ReportFolders;
 use crate::journal::{self, GradingParams, Journal, RecordedGrades};
 use crate::plan::ClassPlan;
+use crate::point_changes::EarlierScores;
 use crate::publish::{Publisher, is_entry_for_grade};
 use crate::redaction::PathRedactor;
 use crate::repairs::RepairContext;
@@ -33,7 +34,7 @@ use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, merge, overview, questions, summary, withdrawal};
+use crate::{checks, former_rows, merge, overview, questions, summary, withdrawal};
 
 /// Placeholder for the maximum score. It is used if the invocation builds nothing and the journal
 /// has no result from which the real maximum could be taken.
@@ -140,6 +141,7 @@ impl Invocation<'_> {
             )));
         }
         withdrawal::withdraw_results(&mut class, selection, examiner, interrupt, &mut journal)?;
+        let earlier_scores = (!can_run).then(|| EarlierScores::from_grades(&journal.grades));
         let rescored = self.update_rows(&class, redactor, &mut journal)?;
 
         let selected_grades =
@@ -153,6 +155,9 @@ impl Invocation<'_> {
         }
         Screen::Stdout.print(&opening_message(&class, selection, &journal, rescored))?;
         let mut error_code = self.write_rows(&class, redactor, selection, &mut journal);
+        if let Some(text) = earlier_scores.and_then(|old| old.warning(&class, &journal.grades)) {
+            terminal::warn(&text);
+        }
         if can_run {
             let jobs = class.plan.tests.jobs;
             let workers = WorkerPool {
@@ -180,6 +185,9 @@ impl Invocation<'_> {
         class.save()?;
         let mut summary =
             summary::build(&Publisher { class: &class, folders, redactor }, &journal.grades)?;
+        let shown_ids = summary.submissions.iter().map(|row| &*row.id);
+        let row_ids = shown_ids.chain(class.decision.grades.iter().map(|grade| &*grade.row));
+        former_rows::update_folders(folders.folder(), &journal.grades, &row_ids.collect())?;
         let export_has_questions = self.write_summary(&mut class, &mut summary)?;
         let selected_grades =
             || class.decision.grades.iter().filter(|grade| selection.includes(grade));
@@ -366,8 +374,9 @@ fn warn_of_other_grader<'a>(
     folders: &ReportFolders,
 ) {
     terminal::warn(&format!(
-        "another version of `grader` graded this class ({}). The existing grades are kept, and no \
-         tests will be run. To run this version's tests, choose a new folder with `--out`, and add \
+        "another version of `grader` graded this class ({}). Its test results are kept, and no \
+         tests will be run. The points are recomputed with this version's rules, and any change is \
+         listed below. To run this version's tests, choose a new folder with `--out`, and add \
          `--take-over {}`",
         journal.other_grader().unwrap_or_default(),
         folders.folder().display()
@@ -387,8 +396,8 @@ fn warn_of_other_grader<'a>(
 fn needs_runs_message<'a>(ids: impl Iterator<Item = &'a str>, folders: &ReportFolders) -> String {
     format!(
         "these submissions need new test runs: {}. This version of `grader` cannot add runs to \
-         `{}`, because another version graded that folder. Use that version, or grade into a new \
-         `--out` folder with `--take-over`. Add `--only` to test just these submissions",
+         `{}`, because another version graded that folder. Grade into a new `--out` folder with \
+         `--take-over`. Add `--only` to test just these submissions",
         ids.collect::<Vec<_>>().join(", "),
         folders.folder().display()
     )
@@ -468,6 +477,11 @@ fn opening_message(
     }
     let rescored = match rescored {
         0 => String::new(),
+        // If another version graded the class, the cause may be a new rule and not a new setting.
+        count if !class.policy.takes_runs => format!(
+            "recomputed the points of {}, without running any tests\n",
+            plural(count, "submission")
+        ),
         count => format!(
             "recomputed the points of {} with the new settings, without running any tests\n",
             plural(count, "submission")

@@ -21,15 +21,18 @@
 //! | [`stored_keys`] | strings that graded classes contain, and that must never change |
 //! | [`folders`], [`lock`] | the layout of the grades folder, and its lock |
 //! | [`journal`] | the log of test results and of the rows written for each student |
-//! | [`copies`], [`results`] | stored copies of submissions, and the reports for each result |
+//! | [`snapshot`], [`copies`], [`restore`] | selects, stores and verifies copies of submissions |
+//! | [`former_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
+//! | [`copy_conversion`] | converts the stored copies of version 1.3 |
 //! | [`record`] | records uploads and commits in the ledger |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
 //! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
 //! | [`class`] | a loaded class, and its computed grades |
+//! | [`point_changes`] | names the rows whose points differ from another version's |
 //! | [`selection`] | selects the rows that one invocation grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
 //! | [`student_view`], [`redaction`], [`writer`] | writes the reports for one row |
@@ -55,10 +58,12 @@ mod answers;
 mod checks;
 pub mod class;
 mod copies;
+mod copy_conversion;
 pub mod examiner;
 pub mod export;
 mod feedback;
 pub mod folders;
+mod former_rows;
 mod grace;
 mod grade;
 pub mod invocation;
@@ -67,6 +72,7 @@ pub mod lock;
 mod merge;
 mod overview;
 pub mod plan;
+mod point_changes;
 mod policy;
 mod progress;
 mod publish;
@@ -74,10 +80,12 @@ mod questions;
 mod record;
 mod redaction;
 mod repairs;
+mod restore;
 mod results;
 mod row_lookup;
 mod runs;
 mod selection;
+mod snapshot;
 mod state;
 mod stored_keys;
 mod student_view;
@@ -87,13 +95,19 @@ mod withdrawal;
 mod writer;
 
 #[cfg(test)]
+mod copy_tests;
+#[cfg(test)]
 mod histories;
 #[cfg(test)]
 mod roster_tests;
 #[cfg(test)]
+mod row_tests;
+#[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]
 mod terms;
+#[cfg(test)]
+mod test_class;
 
 use backend::{exit, files, machine, signals, terminal};
 use grader_core::{build, cli, grading, session, settings};

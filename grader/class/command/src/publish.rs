@@ -17,9 +17,11 @@ use crate::exit::Result;
 use crate::files::folder_name;
 use crate::folders::ReportFolders;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
+use crate::record::Recorder;
 use crate::redaction::PathRedactor;
-use crate::results;
+use crate::restore::{copy_names, restore_package};
 use crate::writer::ReportWriter;
+use crate::{former_rows, results};
 
 /// Writes the reports and journal entries for the graded rows of a class.
 #[derive(Clone, Copy)]
@@ -66,6 +68,7 @@ impl<'a> Publisher<'a> {
         journal: &mut Journal,
     ) -> Result<bool> {
         let out = self.folders.folder();
+        former_rows::bring_back(out, &grade.row)?;
         let grades = &journal.grades;
         let Some(result) =
             self.result_entry(grade, new_result, grades).filter(JournalEntry::can_be_rescored)
@@ -74,7 +77,7 @@ impl<'a> Publisher<'a> {
         };
         let old_entry = grades.get(&grade.row);
         let mut entry = JournalEntry { is_other: false, ..result.clone() };
-        self.fill_row_metadata(&mut entry, grade, old_entry)?;
+        self.fill_row_metadata(&mut entry, grade, old_entry);
         let writer = self.writer(grade, &grade.adjustment);
         let result_folder = results::storage_folder_for(out, &entry);
         let old_entry = match old_entry {
@@ -132,7 +135,7 @@ impl<'a> Publisher<'a> {
         entry: &mut JournalEntry,
         grade: &Grade,
         old_entry: Option<&JournalEntry>,
-    ) -> Result<()> {
+    ) {
         let DecidedClass { roster, policy, recorder, .. } = self.class;
         let member = &roster.members[grade.student];
         let student = &policy.students[grade.student];
@@ -148,33 +151,41 @@ impl<'a> Publisher<'a> {
             handed_in: submission_metadata(member, counted, old_entry),
             grace: grade.grace,
             path: match counted {
-                Some(counted) => self.submission_path(counted)?,
+                Some(counted) => self.submission_path(counted),
                 None => {
                     recorder.folder.join(folder_name(&member.id)).to_string_lossy().into_owned()
                 }
             },
             ..entry.row.clone()
         };
-        Ok(())
     }
 
     /// Returns the path of the folder with the graded submission `counted`. If the upload is
-    /// missing from the download, restores it from its stored copy first.
-    fn submission_path(&self, counted: &Counted) -> Result<String> {
-        let hand_in = self.class.state.ledger.hand_in(&counted.hand_in);
-        let is_gone = hand_in.is_some_and(|hand_in| {
+    /// missing from the download, restores it from its stored copy first. A damaged copy is not an
+    /// error here, because the row already has its test result.
+    fn submission_path(&self, counted: &Counted) -> String {
+        let (Recorder { copies, finder, .. }, ledger) =
+            (&self.class.recorder, &self.class.state.ledger);
+        let is_gone = ledger.hand_in(&counted.hand_in).is_some_and(|hand_in| {
             !hand_in.is_present && !matches!(hand_in.source, Source::Commit { .. })
         });
-        Ok(match counted.work.copy.as_ref().filter(|_| is_gone) {
-            Some(copy) => self.class.recorder.copies.restore(copy)?.to_string_lossy().into_owned(),
-            None => counted.work.path.clone(),
-        })
+        let (account, digest) = (&counted.hand_in.account, &counted.work.digest);
+        let Some(copy) = copy_names(ledger, account, digest).next().filter(|_| is_gone) else {
+            return counted.work.path.clone();
+        };
+        // Do not fall back to the upload's former path, because another upload may be there now.
+        let path = match restore_package(copies, finder, ledger, account, digest) {
+            Ok(package) => package.path().to_owned(),
+            Err(_) => copies.workspace(copy).path().to_owned(),
+        };
+        path.to_string_lossy().into_owned()
     }
 
     /// Updates a row whose new submission has not been tested yet. Applies the current settings for
     /// points and hidden tests to the row's previous result. Returns whether anything was written.
     pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<bool> {
         let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
+        former_rows::bring_back(self.folders.folder(), &grade.row)?;
         let exception = &self.class.policy.students[grade.student].exception;
         let grace_left = entry.row.grace.map_or(0, |days| days.used);
         let deadline = Deadline { late: self.class.policy.late.as_ref(), due: None, grace_left };
@@ -242,6 +253,7 @@ pub(crate) fn archive_and_clear(
     grades: &RecordedGrades,
     folders: &ReportFolders,
 ) -> Result<()> {
+    former_rows::bring_back(folders.folder(), id)?;
     let is_result = |entry: &&JournalEntry| {
         let result =
             entry.account.as_ref().and_then(|account| grades.result(account, &entry.digest));

@@ -24,8 +24,9 @@ use reports::class::{HandedIn, Topic};
 use runner::parallel;
 
 use crate::copies::CopyStore;
-use crate::exit::{Result, SETUP, Stop};
+use crate::exit::{Result, Stop};
 use crate::intake::finder::Finder;
+use crate::restore::{copy_names, restore_package};
 use crate::stored_keys;
 
 /// Name of the subfolder of the grades folder that contains the repairs (submissions edited by the
@@ -155,18 +156,7 @@ impl Recorder {
         {
             return Ok(package);
         }
-        let copy =
-            hand_in.works().find(|work| work.digest == digest).and_then(|work| work.copy.as_ref());
-        let folder = copy.map(|copy| self.copies.restore(copy)).transpose()?;
-        let contents = folder.map(|folder| self.open_folder(&folder, "kept", &Assumptions::new()));
-        let package = contents.transpose()?.and_then(|contents| packages(contents).next());
-        package.ok_or_else(|| {
-            Stop::new(
-                SETUP,
-                "the submission's files are no longer in the download. Put the files back, and run \
-                 the command again",
-            )
-        })
+        restore_package(&self.copies, &self.finder, ledger, &id.account, digest)
     }
 
     fn read_inbox(&self, account: &str, ledger: &Ledger) -> Result<InboxContents> {
@@ -411,7 +401,7 @@ impl Recorder {
     }
 
     /// Converts the package in `found` to a `Work` for the ledger. Stores a copy of the package's
-    /// files, unless `account` already has a copy with the same digest.
+    /// files, unless `account` already has an undamaged copy with the same digest.
     fn build_work(
         &self,
         account: &str,
@@ -437,11 +427,11 @@ impl Recorder {
         self.has_rust.fetch_or(package.package().is_some(), Ordering::Relaxed);
         self.has_servers.fetch_or(package.servers().is_some(), Ordering::Relaxed);
         let digest = self.finder.digest(package);
-        let mut known_works = ledger.hand_ins([account]).flat_map(HandIn::works);
-        let copy = known_works.find_map(|work| work.copy.clone().filter(|_| work.digest == digest));
+        let is_trusted = |name: &&String| self.copies.is_trusted(name, &digest);
+        let copy = copy_names(ledger, account, &digest).find(is_trusted).cloned();
         let is_starter = !is_work && self.finder.is_starter(package);
         Ok(Work {
-            copy: Some(copy.map_or_else(|| self.copies.store(package), Ok)?),
+            copy: Some(copy.map_or_else(|| self.copies.store(package, &digest), Ok)?),
             digest,
             kind: if is_starter { WorkKind::Starter } else { WorkKind::Solution },
             path: package.path().to_string_lossy().into_owned(),

@@ -7,7 +7,6 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use class_import_export::files::reports_of;
 use confine::files::Links;
 use confine::walk;
 use reports::Report;
@@ -15,6 +14,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::LEDGER_FOLDER;
+use crate::former_rows;
 use crate::journal::{JournalEntry, RecordedGrades};
 
 /// File name of the machine-readable report. It does not exist for a submission whose tests were
@@ -40,7 +40,7 @@ pub(crate) fn storage_folder_for(out: &Path, entry: &JournalEntry) -> PathBuf {
 pub(crate) fn locate(out: &Path, grades: &RecordedGrades, entry: &JournalEntry) -> Option<PathBuf> {
     let rows = grades.get(&entry.row.id).into_iter().chain(grades.rows());
     let mut rows = rows.filter(|row| row.is_same_result(entry));
-    let row_folder = || rows.next().map(|row| out.join(reports_of(&row.row.id)));
+    let row_folder = || rows.next().map(|row| former_rows::locate(out, &row.row.id));
     Some(storage_folder_for(out, entry)).filter(|folder| folder.is_dir()).or_else(row_folder)
 }
 

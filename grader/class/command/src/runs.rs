@@ -113,8 +113,12 @@ impl JobRunner<'_> {
                 needed_runs(class, grade, self.selection.explain_ids.contains(&grade.row));
             for need in row_needs.into_iter().take(if for_grades { 1 } else { usize::MAX }) {
                 let Need::Run { hand_in, assumptions, digest } = need else { continue };
-                let team = class.policy.students[grade.student].accounts.iter().min();
-                if tried.insert((team.cloned().unwrap_or_default(), digest.clone())) {
+                // A result is stored under the account of its hand-in, and serves every student who
+                // has that account. Teammates may also have accounts that they do not share.
+                let mut accounts = class.policy.students[grade.student].accounts.iter();
+                if !accounts.any(|account| tried.contains(&(account.clone(), digest.clone())))
+                    && tried.insert((hand_in.account.clone(), digest.clone()))
+                {
                     needs.push((grade, hand_in, assumptions, digest));
                 }
             }

@@ -21,7 +21,9 @@ use crate::files::{self, JOURNAL_CAP, Links};
 use crate::plan::{ClassPlan, TAKEN_OVER_FOLDER};
 
 pub(crate) const LEDGER_FILE: &str = "ledger.json";
-const SCHEMA: &str = "lab-class-ledger/1";
+const SCHEMA: &str = "lab-class-ledger/2";
+/// The format that version 1.3 wrote. Its copies of submissions are named by XXH3 hashes.
+const SCHEMA_1: &str = "lab-class-ledger/1";
 
 #[derive(Default, Serialize, Deserialize)]
 struct LedgerFile {
@@ -40,6 +42,9 @@ pub(crate) struct ClassState {
     pub(crate) answers: Answers,
     pub(crate) facts: Facts,
     pub(crate) earlier_labs: Vec<PathBuf>,
+    /// Whether a ledger file that was read has the format of version 1.3. This includes the files
+    /// in the `--take-over` and `--merge` folders.
+    pub(crate) is_from_version_1_3: bool,
 }
 
 impl ClassState {
@@ -47,9 +52,12 @@ impl ClassState {
     /// were passed with `--take-over` or `--merge`.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
         plan.take_over.iter().try_for_each(|from| take_over_class(from, &plan.out_folder))?;
-        let LedgerFile { mut ledger, mut earlier_labs, .. } = read_ledger_file(&plan.out_folder)?;
+        let LedgerFile { mut ledger, mut earlier_labs, schema } =
+            read_ledger_file(&plan.out_folder)?;
+        let mut is_from_version_1_3 = schema == SCHEMA_1;
         for folder in plan.take_over.iter().chain(&plan.merge) {
             let other_file = read_ledger_file(folder)?;
+            is_from_version_1_3 |= other_file.schema == SCHEMA_1;
             CopyStore::new(&plan.out_folder).import_from(folder)?;
             ledger.absorb(other_file.ledger);
             if earlier_labs.is_empty() {
@@ -65,7 +73,7 @@ impl ClassState {
         ledger.statements.clone_from(&facts.contents.given);
         ledger.answers = answers.stored();
         ledger.branch_answers = answers.branch_answers();
-        Ok(Self { ledger, answers, facts, earlier_labs })
+        Ok(Self { ledger, answers, facts, earlier_labs, is_from_version_1_3 })
     }
 
     /// Writes the ledger to the grades folder `out`, and saves `facts.json`.
@@ -106,11 +114,14 @@ fn read_ledger_file(out: &Path) -> Result<LedgerFile> {
             .map_err(|error| error.to_string())
     };
     let reason = match bytes.and_then(parse) {
-        Ok(file) if file.schema != SCHEMA => {
+        Ok(file) if ![SCHEMA, SCHEMA_1].contains(&&*file.schema) => {
             format!("the file does not have the expected format `{SCHEMA}`")
         }
         Ok(file) if !file.ledger.is_valid() => {
             "the file contains a damaged entry for a submission".to_owned()
+        }
+        Ok(file) if file.ledger.invocation == u64::MAX => {
+            "the file contains a damaged value for the counter `download`".to_owned()
         }
         Ok(file) => return Ok(file),
         Err(reason) => protocol::harmless::line(&reason),

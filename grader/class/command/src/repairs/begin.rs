@@ -24,7 +24,7 @@ use crate::files::{self, Links, folder_name};
 use crate::journal::RecordedGrades;
 use crate::record::Recorder;
 use crate::terminal::{self, Screen};
-use crate::{copies, row_lookup};
+use crate::{copies, row_lookup, snapshot};
 
 /// The class data that is needed to create a repair (the instructor's edited copy of a submission)
 /// for any student.
@@ -43,6 +43,8 @@ struct OriginalWork<'a> {
     counted: &'a Counted,
     /// The package of the submission. `None` if no package could be loaded.
     package: Option<Package>,
+    /// The reason why the submission's stored copy cannot be used, if that copy is needed.
+    copy_error: Option<Stop>,
 }
 
 impl<'a> RepairContext<'a> {
@@ -50,9 +52,10 @@ impl<'a> RepairContext<'a> {
     fn original_work(&self, grade: &'a Grade) -> Option<OriginalWork<'a>> {
         let counted = grade.counted.as_deref().filter(|counted| !counted.work.digest.is_empty())?;
         let Counted { hand_in, assumptions, work, .. } = counted;
-        let package =
-            self.recorder.load_package(self.ledger, hand_in, assumptions, &work.digest).ok();
-        Some(OriginalWork { grade, member: &self.members[grade.student], counted, package })
+        let package = self.recorder.load_package(self.ledger, hand_in, assumptions, &work.digest);
+        let copy_error = package.as_ref().err().filter(|_| work.copy.is_some()).cloned();
+        let member = &self.members[grade.student];
+        Some(OriginalWork { grade, member, counted, package: package.ok(), copy_error })
     }
 
     /// Reads the files of the submission `original`. If its upload could not be unpacked, returns
@@ -83,7 +86,8 @@ impl<'a> RepairContext<'a> {
         let readings = recorded_hand_in.into_iter().flat_map(|hand_in| &hand_in.readings);
         let file_doubts =
             readings.flat_map(|reading| reading.doubts.iter().chain(reading.which_work.as_deref()));
-        let branch_doubts = original.grade.doubts.iter().filter(|doubt| doubt.branches.is_some());
+        let branch_doubts =
+            original.grade.doubts.iter().filter(|doubt| doubt.branch_answer.is_some());
         let mut files = hashes(folder);
         // Remove the entry with an empty path, which `hashes` returns for an upload that could not
         // be unpacked.
@@ -103,7 +107,7 @@ impl<'a> RepairContext<'a> {
 impl OriginalWork<'_> {
     /// Returns the folder that contains all files of the submission.
     fn root(&self) -> &Path {
-        self.package.as_ref().map_or(self.counted.work.path.as_ref(), copies::root_folder)
+        self.package.as_ref().map_or(self.counted.work.path.as_ref(), snapshot::root_folder)
     }
 }
 
@@ -166,6 +170,10 @@ impl Repairs {
                     folder.display()
                 ),
                 None => {
+                    if let Some(stop) = &original.copy_error {
+                        let message = format!("cannot repair submission `{id}`: {}", stop.message);
+                        return Err(Stop::new(stop.code, message));
+                    }
                     let folder = self.write(&folder_name(id), &context.read_files(&original))?;
                     self.insert(folder_name(id), context.new_repair(&original, &folder));
                     self.save(context.ledger)?;
@@ -221,7 +229,7 @@ impl Repairs {
     ) -> Result<bool> {
         let mut remaining_paths = edit.changed.clone();
         let mut has_new = false;
-        for original in originals {
+        for original in originals.iter().filter(|original| original.copy_error.is_none()) {
             let (files, repair, used_paths) =
                 if let Some(subfolder) = edited_subfolder(original, &edit, context.grades) {
                     let used_paths =

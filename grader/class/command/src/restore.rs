@@ -1,0 +1,104 @@
+//! Restores a package from its stored copy, and checks that it is the package that was handed in.
+
+use class_import_export::package::finder::Finder as _;
+use class_ledger::hand_in::HandIn;
+use class_ledger::ledger::Ledger;
+use go_labs::plan::handed_in::DEPTH;
+use grader_core::plan::submission::Source as Package;
+
+use crate::build;
+use crate::copies::{CopyStore, Origin};
+use crate::exit::{Result, SETUP, Stop};
+use crate::intake::finder::Finder;
+
+/// Returns the names of the copies that `account` has of the package with this `digest`.
+pub(crate) fn copy_names<'a>(
+    ledger: &'a Ledger,
+    account: &'a str,
+    digest: &'a str,
+) -> impl Iterator<Item = &'a String> {
+    let works = ledger.hand_ins([account]).flat_map(HandIn::works);
+    works.filter(move |work| work.digest == digest).filter_map(|work| work.copy.as_ref())
+}
+
+/// Restores the package with this `digest` from the first good copy that `account` has. Fails if
+/// there is no copy, or if every copy is damaged or contains another package.
+pub(crate) fn restore_package(
+    store: &CopyStore,
+    finder: &Finder,
+    ledger: &Ledger,
+    account: &str,
+    digest: &str,
+) -> Result<Package> {
+    let mut first_error = None;
+    for name in copy_names(ledger, account, digest) {
+        match restore_copy(store, finder, name, digest) {
+            Ok(package) => return Ok(package),
+            Err(stop) => first_error = first_error.or(Some(stop)),
+        }
+    }
+    Err(first_error.unwrap_or_else(|| {
+        Stop::new(
+            SETUP,
+            "the submission's files are no longer in the download. Put the files back, and run the \
+             command again",
+        )
+    }))
+}
+
+fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) -> Result<Package> {
+    let (folder, origin) = store.restore(name)?;
+    let is_original = |package: &Package| match &origin {
+        Some(origin) => {
+            origin.digest == digest
+                && package.path() == folder.join(&origin.package)
+                && (is_like_origin(package, origin) || has_digest(finder, package, digest))
+        }
+        // Version 1.3 may have stored another student's file in place of the right one. Only the
+        // digest can show that this did not happen.
+        None => has_digest(finder, package, digest),
+    };
+    // Do not combine the copy with the starter. That was done before the package was stored, and
+    // the starter may have changed since.
+    let found = finder.all(&folder, &folder, DEPTH).found;
+    found.into_iter().flat_map(|found| found.package).find(is_original).ok_or_else(|| {
+        Stop::new(
+            SETUP,
+            format!(
+                "the upload is no longer in the download, and `grader` cannot confirm that the \
+                 stored copy in `{}` is what was handed in. Run the command once with a download \
+                 that contains the upload, or set the grade in the column `points` of the \
+                 exceptions file",
+                folder.display()
+            ),
+        )
+    })
+}
+
+/// Returns whether `package` has this `digest`, or had it in a class of version 1.1 or earlier.
+fn has_digest(finder: &Finder, package: &Package, digest: &str) -> bool {
+    let current = build::digest(Ok(package));
+    let is_legacy = || {
+        let legacy_digests = finder.digests.legacy_to_persist().remove(&current);
+        legacy_digests.is_some_and(|by_folder| by_folder.values().any(|legacy| legacy == digest))
+    };
+    current == digest || is_legacy()
+}
+
+/// Returns whether the restored `package` may be tested even if its digest differs from the digest
+/// in `origin`. The SHA-256 names already prove that its files were stored for that digest.
+///
+/// A correct copy can have another digest for these reasons:
+///
+/// - The digest of a server or of a rejected package covers files that the copy omits, such as
+///   videos and files over the size limit.
+/// - The packages of a Python virtual environment are ordinary files in the copy, so their line
+///   endings are normalized.
+/// - The digest of a Go lab depends on which files the course's tests replace.
+///
+/// None of this applies to a valid Rust package. A copy must also be rejected if and only if the
+/// original was.
+fn is_like_origin(package: &Package, origin: &Origin) -> bool {
+    let must_have_same_digest = package.package().is_some() && !origin.is_rejected;
+    !must_have_same_digest && package.is_rejected() == origin.is_rejected
+}

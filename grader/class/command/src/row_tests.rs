@@ -1,0 +1,126 @@
+//! Tests the reports and the warnings for rows that disappear, return or change.
+
+use std::fmt::Write;
+
+use crate::class::{LoadedClass, TestInfo};
+use crate::exit::PASSED;
+use crate::journal;
+use crate::point_changes::EarlierScores;
+use crate::test_class::TestClass;
+
+const WITH_LIST: &str = "--out @/grades --list @/list.csv";
+
+/// Writes Canvas's gradebook. Each character of `students` is a student.
+fn write_list(class: &TestClass, students: &str) {
+    let mut text = "Student,ID,SIS User ID,SIS Login ID,Section\n".to_owned();
+    for student in students.chars() {
+        let _ = writeln!(text, "student-{student},{},U{student},{student},S", u32::from(student));
+    }
+    class.write("list.csv", &text);
+}
+
+/// Writes a download of Gradescope. Each upload has a number and a team.
+fn write_download(class: &TestClass, uploads: &[(usize, &str)]) {
+    class.write("class/submission_metadata.yml", "");
+    class.remove("class");
+    let mut metadata = String::new();
+    for (number, team) in uploads {
+        class.add_package(&format!("class/submission_{number}"), *number);
+        let _ = writeln!(metadata, "submission_{number}:\n  :submitters:");
+        for student in team.chars() {
+            let _ = writeln!(
+                metadata,
+                "  - :name: student-{student}\n    :sid: U{student}\n    :email: {student}@x.org"
+            );
+        }
+        let _ = writeln!(metadata, "  :created_at: 2026-02-1{number} 10:00:00 Z");
+    }
+    class.write("class/submission_metadata.yml", &metadata);
+}
+
+/// Checks that each row has a folder with its current report, and that there is no other folder.
+fn assert_reports_match_rows(class: &TestClass, out: &str) {
+    let rows = reports::class::Class::read(&class.path(out)).expect("a summary").submissions;
+    assert_eq!(class.list(&format!("{out}/reports")).len(), rows.len());
+    for row in rows {
+        let report = class.read(&format!("{out}/{}/student.txt", row.reports));
+        let points = format!("{} of {} points", row.score.points, row.score.of);
+        assert!(report.contains(&points), "{report}");
+    }
+}
+
+#[test]
+fn a_late_upload_leaves_no_report_that_says_no_submission() {
+    let class = TestClass::new("");
+    write_list(&class, "ab");
+    let ids_of_b = [&[(1, "a")][..], &[(1, "a"), (2, "b")]].map(|uploads| {
+        write_download(&class, uploads);
+        assert_eq!(class.run(WITH_LIST).0, PASSED);
+        assert_reports_match_rows(&class, "grades");
+        class.row("grades", "Ub").is_some()
+    });
+    assert_eq!(ids_of_b, [true, false]);
+}
+
+#[test]
+fn rows_that_return_get_all_their_reports_back_without_a_test() {
+    // The students `b` and `c` are a team, and `d` has no upload.
+    for wrong_list in ["ae", "abe", "acde"] {
+        let class = TestClass::new("");
+        write_download(&class, &[(1, "a"), (2, "bc"), (3, "e")]);
+        write_list(&class, "abcde");
+        class.run(&format!("{WITH_LIST} --html"));
+        let files = || {
+            let folders = class.list("grades/reports").into_iter();
+            folders.map(|name| class.list(&format!("grades/reports/{name}"))).collect::<Vec<_>>()
+        };
+        let before = files();
+
+        write_list(&class, wrong_list);
+        class.write("grader.toml", "[points.suites]\ns = 10\n");
+        class.run(WITH_LIST);
+        assert!(files().len() < before.len());
+        assert_reports_match_rows(&class, "grades");
+
+        write_list(&class, "abcde");
+        let merge = "--out @/merged --list @/list.csv --merge @/grades";
+        for (args, out) in [(merge, "merged"), (WITH_LIST, "grades")] {
+            assert_eq!(class.run(args), (PASSED, Vec::new()));
+            assert_reports_match_rows(&class, out);
+        }
+        assert_eq!(files(), before);
+    }
+}
+
+#[test]
+fn students_who_join_up_share_one_test_result() {
+    for (alone, team) in [(&[(1, "a"), (2, "b")][..], "ab"), (&[(1, "ab"), (2, "c")], "abc")] {
+        let class = TestClass::new("");
+        write_list(&class, team);
+        write_download(&class, alone);
+        class.run(WITH_LIST);
+        write_download(&class, &[(3, team)]);
+        let (code, tested) = class.run(WITH_LIST);
+        assert_eq!((code, tested.len()), (PASSED, 1));
+        assert_reports_match_rows(&class, "grades");
+    }
+}
+
+#[test]
+fn each_row_whose_points_differ_from_the_other_version_is_named() {
+    let class = TestClass::from_version_1_3();
+    let read_grades = || journal::read_grades(&class.path("grades")).expect("a journal");
+    let warning = || {
+        let earlier_scores = EarlierScores::from_grades(&read_grades());
+        class.run("--out @/grades");
+        let loaded = LoadedClass::load(class.plan("--out @/grades"), false).expect("a class");
+        let mut grades = read_grades();
+        let decided = loaded.decide(&mut grades, TestInfo { full_score: 1.0, can_run: false });
+        earlier_scores.warning(&decided.expect("grades"), &grades)
+    };
+    assert_eq!(warning(), None);
+    class.write("grader.toml", &class.read("grader.toml").replace("03-01", "02-27"));
+    let text = warning().expect("a warning");
+    assert!(text.ends_with("`--explain ID`\n  bob: was 1 of 1, is now 0.9 of 1"), "{text}");
+    assert_eq!(warning(), None);
+}

@@ -1,0 +1,122 @@
+//! A class in a temporary folder, for tests that grade several downloads in turn.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::Mutex;
+
+use grader_core::plan::TestPlan;
+use grader_core::plan::submission::{Executable, Source};
+use protocol::Catalogue;
+use reports::Report;
+use reports::class::{Class, Row};
+
+use crate::examiner::Examiner;
+use crate::exit::Result;
+use crate::histories::course::MANIFEST;
+use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::plan::ClassPlan;
+use crate::workers::TaskContext;
+use crate::workers::environment::GradeOptions;
+
+/// A temporary folder with the download in `class`. As an `Examiner`, it lets every submission pass
+/// and records what was tested.
+pub(crate) struct TestClass {
+    folder: tempfile::TempDir,
+    tested: Mutex<Vec<Source>>,
+}
+
+impl TestClass {
+    pub(crate) fn new(settings: &str) -> Self {
+        let class =
+            Self { folder: tempfile::tempdir().expect("a folder"), tested: Mutex::default() };
+        class.write("grader.toml", settings);
+        class.write("passing/src/lib.rs", &library_source(2, 0));
+        class
+    }
+
+    /// Unpacks the class that release 1.3.0 has graded. See `fixtures/record-class-1.3.0`.
+    pub(crate) fn from_version_1_3() -> Self {
+        let class = Self::new("");
+        let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/class-1.3.0.tar.gz");
+        let status = Command::new("tar").args(["xzf", archive, "-C"]).arg(class.path("")).status();
+        assert!(status.expect("tar").success());
+        class
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).expect(name)
+    }
+
+    pub(crate) fn write(&self, name: &str, text: &str) {
+        let path = self.path(name);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
+        fs::write(path, text).expect("written");
+    }
+
+    pub(crate) fn remove(&self, folder: &str) {
+        fs::remove_dir_all(self.path(folder)).expect(folder);
+    }
+
+    /// Returns the sorted names of the entries in `folder`.
+    pub(crate) fn list(&self, folder: &str) -> Vec<String> {
+        let entries = confine::walk::entries(self.path(folder));
+        entries.map(|entry| entry.name().to_string_lossy().into_owned()).collect()
+    }
+
+    /// Writes a Rust package. Packages with different `version`s have different digests.
+    pub(crate) fn add_package(&self, folder: &str, version: usize) {
+        self.write(&format!("{folder}/Cargo.toml"), MANIFEST);
+        self.write(&format!("{folder}/src/lib.rs"), &library_source(2, version));
+    }
+
+    /// Parses `args`, in which `@` stands for the temporary folder.
+    pub(crate) fn plan(&self, args: &str) -> ClassPlan {
+        let args = format!("@/class --count 1 --seed 1 {args}");
+        let args = args.replace('@', &self.folder.path().to_string_lossy());
+        parse_plan(&args, &self.path("grader.toml")).expect("a plan")
+    }
+
+    /// Grades the class. Returns the exit code and the submissions that were tested.
+    pub(crate) fn run(&self, args: &str) -> (u8, Vec<Source>) {
+        let code = run_plan(self.plan(args), self).expect(args);
+        (code, std::mem::take(&mut self.tested.lock().expect("no panic")))
+    }
+
+    /// Returns the row `id` in the summary of the grades folder `out`.
+    pub(crate) fn row(&self, out: &str, id: &str) -> Option<Row> {
+        let rows = Class::read(&self.path(out)).expect("a summary").submissions;
+        rows.into_iter().find(|row| row.id == id)
+    }
+}
+
+impl Examiner for TestClass {
+    fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
+        Ok(Vec::new())
+    }
+
+    fn try_start(&self, _: &Source, _: &TestPlan) -> Result<()> {
+        Ok(())
+    }
+
+    fn validate_setup(&self, _: &ClassPlan, _: &Catalogue) -> Result<()> {
+        Ok(())
+    }
+
+    fn grade(
+        &self,
+        source: &Source,
+        plan: &TestPlan,
+        options: GradeOptions<'_>,
+        logs: PathBuf,
+        turn: TaskContext<'_>,
+    ) -> Result<Report> {
+        self.tested.lock().expect("no panic").push(source.clone());
+        let passing = Source::Harness(Executable(self.path("passing")));
+        FakeExaminer.grade(&passing, plan, options, logs, turn)
+    }
+}
