@@ -21,9 +21,11 @@
 //! | [`stored_keys`] | strings that graded classes contain, and that must never change |
 //! | [`folders`], [`lock`] | the layout of the grades folder, and its lock |
 //! | [`journal`] | the log of test results and of the rows written for each student |
-//! | [`copies`], [`results`] | stored copies of submissions, and the reports for each result |
+//! | [`snapshot`], [`copies`], [`restore`] | selects, stores and verifies copies of submissions |
+//! | [`former_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
+//! | [`copy_conversion`] | converts the stored copies of version 1.3 |
 //! | [`record`] | records uploads and commits in the ledger |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
 //! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
@@ -32,6 +34,7 @@
 //! | [`downloads`] | lists the downloads that were graded |
 //! | [`class`] | a loaded class, and its computed grades |
 //! | [`rulings`] | applies `--use`, `--ignore` and `--withdraw` |
+//! | [`point_changes`] | names the rows whose points differ from another version's |
 //! | [`selection`] | selects the rows that one invocation grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
 //! | [`student_view`], [`redaction`], [`writer`] | writes the reports for one row |
@@ -58,10 +61,12 @@ mod checks;
 pub mod class;
 mod copies;
 mod downloads;
+mod copy_conversion;
 pub mod examiner;
 pub mod export;
 mod feedback;
 pub mod folders;
+mod former_rows;
 mod grace;
 mod grade;
 pub mod invocation;
@@ -70,6 +75,7 @@ pub mod lock;
 mod merge;
 mod overview;
 pub mod plan;
+mod point_changes;
 mod policy;
 mod progress;
 mod publish;
@@ -77,11 +83,13 @@ mod questions;
 mod record;
 mod redaction;
 mod repairs;
+mod restore;
 mod results;
 mod row_lookup;
 mod rulings;
 mod runs;
 mod selection;
+mod snapshot;
 mod state;
 mod stored_keys;
 mod student_view;
@@ -91,15 +99,20 @@ mod withdrawal;
 mod writer;
 
 #[cfg(test)]
+mod copy_tests;
+#[cfg(test)]
 mod histories;
 #[cfg(test)]
 mod roster_tests;
 #[cfg(test)]
 mod ruling_tests;
+mod row_tests;
 #[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]
 mod terms;
+#[cfg(test)]
+mod test_class;
 
 use backend::{exit, files, machine, signals, terminal};
 use grader_core::{build, cli, grading, session, settings};
