@@ -102,8 +102,8 @@ impl Exceptions {
         let cells = |index| {
             table.rows.iter().map(|row| located_cell(table, row, index)).collect::<Vec<_>>()
         };
-        let times = column::times(&cells(submitted), calendar, Meaning::Submitted)?.into_iter();
-        let times = times.zip(column::deadlines(&cells(due), calendar, class_due)?);
+        let times = column::times_near(&cells(submitted), calendar, Meaning::Submitted, class_due)?;
+        let times = times.into_iter().zip(column::deadlines(&cells(due), calendar, class_due)?);
         let parse_line = |(row, (submitted, due)): (&Row, _)| {
             let (points_cell, bonus_cell) = (
                 parse_points(located_cell(table, row, points), " (0 or more)")?,

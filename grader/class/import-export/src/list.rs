@@ -263,7 +263,7 @@ pub fn listings(
         let cells: Vec<_> = cells.collect();
         let times = match meaning {
             Column::Due => column::deadlines(&cells, calendar, due),
-            _ => column::times(&cells, calendar, Meaning::Submitted),
+            _ => column::times_near(&cells, calendar, Meaning::Submitted, due),
         };
         for (listing, time) in listings.iter_mut().zip(times.map_err(Error::input)?) {
             match meaning {

@@ -115,8 +115,20 @@ pub fn times(
     calendar: &Calendar,
     meaning: Meaning,
 ) -> Result<Vec<Option<Zoned>>> {
+    times_near(cells, calendar, meaning, None)
+}
+
+/// Parses a column like [`times`]. A date without a year gets the year that puts the date closest
+/// to the deadline of the class (`due`).
+pub(crate) fn times_near(
+    cells: &[(String, &str)],
+    calendar: &Calendar,
+    meaning: Meaning,
+    due: Option<&Zoned>,
+) -> Result<Vec<Option<Zoned>>> {
+    let deadline = due.map(Zoned::date);
     let parse = |(place, text): &(String, &str)| {
-        let moment = (!is_blank(text)).then(|| text.parse::<Moment>()).transpose();
+        let moment = (!is_blank(text)).then(|| Moment::parse_near(text, deadline)).transpose();
         moment.map_err(|error| anyhow!("{place}: {error}, but found {text:?}"))
     };
     let moments = cells.iter().map(parse).collect::<Result<Vec<_>>>()?;
@@ -154,7 +166,7 @@ pub fn deadlines(
     }
     let dates = cells.iter().zip(&spans);
     let dates = dates.map(|((place, text), span)| (place.clone(), span.map_or(*text, |_| "")));
-    let mut times = times(&dates.collect::<Vec<_>>(), calendar, Meaning::Due)?;
+    let mut times = times_near(&dates.collect::<Vec<_>>(), calendar, Meaning::Due, due)?;
     for (index, span) in spans.into_iter().enumerate() {
         let (Some(span), (place, text)) = (span, &cells[index]) else { continue };
         let Some(due) = due else {

@@ -188,6 +188,34 @@ mod tests {
     }
 
     #[test]
+    fn a_date_without_a_year_is_closest_to_the_deadline() {
+        for (deadline, text, expected) in [
+            ("2026-09-19", "Sep 20 at 10:14pm", Some("2026-09-20 22:14")),
+            ("2026-09-19", "Oct 1 by 11pm", Some("2026-10-01 23:00")),
+            ("2026-09-19", "Sun, 20 September", Some("2026-09-20 23:59")),
+            ("2026-09-19", "Sep 20, 2025 at 10:14pm", Some("2025-09-20 22:14")),
+            ("2026-12-30", "Jan 2 at 1am", Some("2027-01-02 01:00")),
+            ("2027-01-02", "Dec 30 at 1am", Some("2026-12-30 01:00")),
+            ("2026-12-30", "Dec 31 24:00", Some("2027-01-01 00:00")),
+            ("2027-12-20", "Feb 29 at 1am", Some("2028-02-29 01:00")),
+            ("2027-03-01", "Feb 29 at 1am", None),
+            ("2026-09-19", "Sep 31", None),
+            ("2026-09-19", "Sep 2026", None),
+            ("2026-09-19", "9/20", None),
+        ] {
+            let moment = Moment::parse_near(text, Some(deadline.parse().expect("a date"))).ok();
+            let calendar = Calendar { zone: TimeZone::UTC, order: None };
+            let time = moment.map(|moment| calendar.resolve(&moment, Meaning::Due).expect(text));
+            let time = time.map(|time| time.strftime("%F %R").to_string());
+            assert_eq!(time.as_deref(), expected, "{text}");
+        }
+        for text in ["Jan 1", "Feb 29", "Dec 31 at 10:14pm"] {
+            let error = text.parse::<Moment>().expect_err(text).to_string();
+            assert!(error.contains("includes the year"), "{error}");
+        }
+    }
+
+    #[test]
     fn a_day_late_is_a_day_of_the_calendar() {
         for (due, time, days) in [
             ("2026-03-01T23:59Z", "2026-02-20T00:00Z", 0),

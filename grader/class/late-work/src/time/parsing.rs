@@ -5,7 +5,7 @@
 use std::str::FromStr;
 use std::sync::LazyLock;
 
-use anyhow::{Context, Error, Result};
+use anyhow::{Context, Error, Result, ensure};
 use jiff::civil::{Date, DateTime, Time, date};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{Timestamp, ToSpan, Zoned};
@@ -19,6 +19,13 @@ const MAX_BYTES: usize = 100;
 /// The range of plausible years. A date outside this range is rejected, because it must come from a
 /// misread number.
 const PLAUSIBLE_YEARS: std::ops::Range<i16> = 2001..2100;
+
+/// Maximum number of days between a date without a year and the deadline. Only 29 February can be
+/// further away, if the nearest February has no such day.
+const MAX_DAYS_FROM_DEADLINE: u32 = 183;
+
+/// A date from which every day of a leap year is at most `MAX_DAYS_FROM_DEADLINE` days away.
+const MIDDLE_OF_LEAP_YEAR: Date = date(2028, 7, 1);
 
 const MONTHS: &str = "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER \
                       NOVEMBER DECEMBER";
@@ -68,11 +75,27 @@ impl FromStr for Moment {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
+        Self::parse_near(text, None)
+    }
+}
+
+impl Moment {
+    /// Parses `text` like `from_str`. If there is a `deadline`, a date such as `Sep 20` gets the
+    /// year that puts the date closest to the deadline.
+    #[doc(hidden)]
+    pub fn parse_near(text: &str, deadline: Option<Date>) -> Result<Self> {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let parse = |text: &str| {
-            parse_number(text).or_else(|| parse_free_form(text)).or_else(|| parse_iso(text))
+        let parse = |deadline| {
+            let text = Some(&text).filter(|text| text.len() <= MAX_BYTES)?;
+            parse_number(text)
+                .or_else(|| parse_free_form(text, deadline))
+                .or_else(|| parse_iso(text))
         };
-        let moment = (text.len() <= MAX_BYTES).then(|| parse(&text)).flatten();
+        let moment = parse(deadline);
+        ensure!(
+            moment.is_some() || parse(Some(MIDDLE_OF_LEAP_YEAR)).is_none(),
+            "expected a date that includes the year, such as `2026-03-01 23:59`"
+        );
         let is_plausible = |moment: &Self| match moment.day {
             ParsedDate::Known(date, _) | ParsedDate::Ambiguous(date, _) => {
                 PLAUSIBLE_YEARS.contains(&date.year())
@@ -126,7 +149,7 @@ fn parse_number(text: &str) -> Option<Moment> {
 
 /// Parses a free-form date and time. First removes the time of day and the time zone from `text`,
 /// and then parses the rest as a date.
-fn parse_free_form(text: &str) -> Option<Moment> {
+fn parse_free_form(text: &str, deadline: Option<Date>) -> Option<Moment> {
     let mut rest = text.to_uppercase();
     let mut zone = match extract_match(&ZONE_NAME_PATTERN, &mut rest, |captures| {
         TimeZone::get(&captures[1]).ok()
@@ -156,7 +179,10 @@ fn parse_free_form(text: &str) -> Option<Moment> {
             zone = named_zone.filter(|_| zone == ParsedZone::Missing)?;
         }
     }
-    let mut day = parse_date(&numbers, month, rest.contains('.') && !rest.contains('/'))?;
+    let mut day = match (&numbers[..], month) {
+        ([day], Some(month)) => ParsedDate::Known(closest_date(month, day, deadline?)?, None),
+        _ => parse_date(&numbers, month, rest.contains('.') && !rest.contains('/'))?,
+    };
     let time = match clock {
         None => None,
         Some(Some((24, 0, 0))) => {
@@ -220,6 +246,15 @@ pub(super) fn zone_from_abbreviation(name: &str) -> Option<TimeZone> {
         TimeZone::get(NAMED_ZONES.iter().find(|(abbreviation, _)| *abbreviation == name)?.1).ok()
     };
     fixed.map(|(_, hours)| TimeZone::fixed(Offset::constant(*hours))).or_else(named_zone)
+}
+
+/// Returns the date with this `month` and `day` that is closest to `deadline`.
+fn closest_date(month: i8, day: &str, deadline: Date) -> Option<Date> {
+    let day = day.parse().ok()?;
+    let days_away = |date: &Date| (*date - deadline).get_days().unsigned_abs();
+    let years = deadline.year() - 1..=deadline.year() + 1;
+    let dates = years.filter_map(|year| Date::new(year, month, day).ok());
+    dates.min_by_key(days_away).filter(|date| days_away(date) <= MAX_DAYS_FROM_DEADLINE)
 }
 
 /// Builds a date from the numeric tokens `numbers`, and from `month` if the month was written as a
