@@ -50,6 +50,10 @@ pub struct GraceDays {
     pub used: u64,
     /// Number of grace days that remain for later labs.
     pub left: u64,
+    /// Number of additional grace days for the term that the exceptions of this lab give the
+    /// student. It replaces the number from any earlier lab. `None` if this lab states no number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extra: Option<u64>,
 }
 
 impl ListedHandIn {
@@ -92,7 +96,7 @@ impl GraceDays {
     /// Creates the record of a student who `used` this many grace days in this lab and has `left`
     /// days remaining.
     pub fn new(used: u64, left: u64) -> Self {
-        Self { used, left }
+        Self { used, left, extra: None }
     }
 }
 

@@ -1,193 +1,229 @@
 //! Computes how many grace days (free late days) each student has used in the earlier labs of the
-//! semester.
+//! semester, and describes the grace days to the instructor.
 //!
-//! The days are read from the summaries of those labs. A student may have a different ID in each
-//! lab, so rows are matched by every identifier from the student lists and the platforms.
+//! The days are read from the summaries of those labs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::fmt::Write;
 
-use class_import_export::lookup::{key, mailbox, name_keys};
 use class_import_export::member::Member;
-use class_import_export::table::column::Column;
+use class_import_export::names;
 use class_ledger::policy::{GraceDoubt, GraceProblem, GraceSpent};
-use reports::class::{Class, Row, Topic};
+use protocol::cut;
+use reports::Shard;
+use reports::class::Class;
+use reports::units::plural;
 
-use crate::exit::{Result, Stop};
+use crate::earlier_rows::{self, StudentKeys, StudentRows};
+use crate::exit::Result;
+use crate::plan::ClassPlan;
+use crate::term::{self, EarlierLab, GraceBalance, Term};
 use crate::terminal;
 
-/// The keys that identify a student in another lab. From most to least reliable, the three sets
-/// contain exact identifiers, possible logins (such as the part of an email address before the
-/// `@`), and the student's name.
-type StudentKeys = [BTreeSet<StudentKey>; 3];
+/// The grace days of one student in the earlier labs that have been read so far.
+#[derive(Clone, Default)]
+struct GraceHistory {
+    labs: Vec<DaysInLab>,
+    doubt: Option<GraceDoubt>,
+}
 
-/// A normalized identifier. An exact identifier also has its column, and matches only that column.
-type StudentKey = (Option<Column>, String);
+#[derive(Clone)]
+struct DaysInLab {
+    /// The [`EarlierLab::number`] of the lab.
+    lab: usize,
+    used: u64,
+    extra: Option<u64>,
+}
 
-/// Returns the number of grace days that each of `members` has used in other labs. `folders` lists
-/// the grades folders of those labs, and `out` is the grades folder of this lab. If `folders`
-/// contains `out`, only the folders before `out` are used.
+impl GraceHistory {
+    /// Returns the student's balance after the labs whose numbers `is_included` accepts.
+    fn balance(&self, is_included: impl Fn(usize) -> bool) -> GraceBalance {
+        let mut labs = self.labs.iter().filter(|days| is_included(days.lab));
+        let used = labs.clone().fold(0, |sum: u64, days| sum.saturating_add(days.used));
+        let latest_with_extra = labs.rfind(|days| days.extra.is_some());
+        GraceBalance { used, extra: latest_with_extra.and_then(|days| days.extra).unwrap_or(0) }
+    }
+
+    /// Returns whether the student has used more days than the student ever had.
+    fn is_over_limit(&self, allowed: u64) -> bool {
+        let extra = self.labs.iter().filter_map(|days| days.extra).max().unwrap_or(0);
+        self.balance(|_| true).used > allowed.saturating_add(extra)
+    }
+}
+
+/// Returns the grace days that each of `members` has used in the earlier labs of `term`. Also
+/// records these numbers in `term`, so that a later lab can detect that they have become outdated.
 pub(crate) fn used_grace_days(
     members: &[Member],
-    folders: &[PathBuf],
-    out: &Path,
+    term: &mut Term,
     allowed: u64,
 ) -> Result<Vec<GraceSpent>> {
-    let mut totals = vec![GraceSpent::default(); members.len()];
-    let prefix =
-        shared_prefix(members.iter().filter(|member| member.is_author).map(|member| &*member.id));
-    let keys_of_member =
-        |member: &Member| student_keys(&member.id, prefix, member.name.as_deref(), &member.columns);
-    let member_keys: Vec<StudentKeys> = members.iter().map(keys_of_member).collect();
-    let mut seen_folders = BTreeSet::new();
-    let folders =
-        folders.iter().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.clone()));
-    for folder in folders
-        .take_while(|folder| folder != out)
-        .filter(|folder| seen_folders.insert(folder.clone()))
-    {
-        let lab = Class::read(&folder).map_err(|error| {
-            Stop::usage(format!(
-                "cannot use a folder that was passed with `--earlier`: {error}. Pass the grades \
-                 folders of this semester's earlier labs"
-            ))
-        })?;
-        if lab.submissions.iter().all(|row| row.grace.is_none()) {
-            let folder = folder.display();
+    let mut histories = vec![GraceHistory::default(); members.len()];
+    let member_keys = earlier_rows::member_keys(members);
+    for lab in &term.labs {
+        if lab.has_grace_days {
+            add_days_of_lab(&mut histories, &member_keys, lab, &term::read_summary(&lab.folder)?);
+        } else {
             terminal::warn(&format!(
-                "the earlier lab in `{folder}` was graded without the setting `grace-days`, so no \
-                 grace days are counted for that lab"
+                "the earlier lab in `{}` was graded without the setting `grace-days`, so no grace \
+                 days are counted for that lab",
+                lab.folder.display()
             ));
-            continue;
         }
-        add_days_of_lab(
-            &mut totals,
-            &member_keys,
-            &lab,
-            &folder.file_name().unwrap_or_default().to_string_lossy(),
-        );
     }
-    let over_limit = members.iter().zip(&totals).filter(|(_, spent)| spent.days > allowed);
+    let students = || members.iter().zip(&histories);
+    let over_limit = students().filter(|(_, history)| history.is_over_limit(allowed));
     let over_limit_ids: Vec<&str> = over_limit.map(|(member, _)| &*member.id).collect();
     if !over_limit_ids.is_empty() {
         terminal::warn(&format!(
             "these students have used more than the allowed {allowed} grace days in the earlier \
              labs: {}. Grade the earlier labs again, from the first lab to the last",
-            protocol::cut(&over_limit_ids.join(", "))
+            cut(&over_limit_ids.join(", "))
         ));
     }
-    Ok(totals)
+    let balances =
+        students().map(|(member, history)| (member.id.clone(), history.balance(|_| true)));
+    term.stored.grace_before_lab =
+        Some(balances.filter(|(_, balance)| *balance != GraceBalance::default()).collect());
+    let to_spent = |history: GraceHistory| {
+        let GraceBalance { used, extra } = history.balance(|_| true);
+        GraceSpent { days: used, extra_days: extra, doubt: history.doubt }
+    };
+    Ok(histories.into_iter().map(to_spent).collect())
 }
 
-/// Adds the grace days that each student has used in `lab` to `totals`. `member_keys` identifies
-/// the students, in the same order as `totals`.
+/// Adds the grace days of each student in the `summary` of `lab` to `histories`. `member_keys`
+/// identifies the students, in the same order as `histories`.
 fn add_days_of_lab(
-    totals: &mut [GraceSpent],
+    histories: &mut [GraceHistory],
     member_keys: &[StudentKeys],
-    lab: &Class,
-    name: &str,
+    lab: &EarlierLab,
+    summary: &Class,
 ) {
-    let rows = &lab.submissions;
-
-    let student = |row: &'_ Row| row.id.split('/').next().unwrap_or_default().to_owned();
-    let with_work = rows.iter().filter(|row| !row.hand_ins.is_empty());
-    let prefix = shared_prefix(with_work.map(|row| &*row.id));
-    let mut index: [BTreeMap<StudentKey, Vec<&Row>>; 3] = Default::default();
-    for row in rows {
-        let keys = student_keys(&student(row), prefix, row.name.as_deref(), &row.columns);
-        for (index, keys) in index.iter_mut().zip(keys) {
-            for key in keys {
-                index.entry(key).or_default().push(row);
-            }
-        }
-    }
-    let used_days = |row: &Row| row.grace.map_or(0, |days| days.used);
-    let doubt = |problem| GraceDoubt { lab: name.to_owned(), problem };
-    let mut matched_ids = BTreeSet::new();
-    let mut not_in_lab = Vec::new();
-    for (spent, keys) in totals.iter_mut().zip(member_keys) {
-        let unique_match =
-            |(index, keys): (&BTreeMap<StudentKey, Vec<&Row>>, &BTreeSet<StudentKey>)| {
-                let matching_rows = keys.iter().filter_map(|key| index.get(key)).flatten();
-                let students: BTreeSet<String> = matching_rows.map(|row| student(row)).collect();
-                students.first().filter(|_| students.len() == 1).cloned()
-            };
-        let Some(student_id) = index.iter().zip(keys).find_map(unique_match) else {
-            not_in_lab.push(spent);
-            continue;
-        };
-        let student_rows =
-            || rows.iter().filter(|row| class_import_export::names::is_in(&row.id, &student_id));
-        spent.days += student_rows().map(used_days).max().unwrap_or(0);
-        let is_unsettled = |row: &Row| {
-            row.is_outdated
-                || row.questions.iter().any(|question| question.topic != Topic::Gradebook)
-        };
-        if student_rows().any(is_unsettled) {
-            spent.doubt = Some(doubt(GraceProblem::UnderReview));
-        }
-        matched_ids.insert(student_id);
-    }
-    let unmatched =
-        rows.iter().filter(|row| used_days(row) > 0 && !matched_ids.contains(&student(row)));
-    let unmatched: Vec<&str> = unmatched.map(|row| &*row.id).collect();
-    let reason = if unmatched.is_empty() {
-        (lab.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
+    let name = &lab.display_name;
+    let doubt = |problem| GraceDoubt {
+        lab: lab.folder.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+        display_name: name.clone(),
+        problem,
+    };
+    let students = StudentRows::from_summary(summary);
+    let matching = earlier_rows::match_students(member_keys, &students);
+    let matched: BTreeSet<usize> = matching.students.iter().flatten().copied().collect();
+    let unmatched = students.iter().enumerate().filter(|(index, student)| {
+        let has_days = student.used_days() > 0 || student.extra_days().is_some();
+        let may_get_days = matching.doubtful.contains(index) && student.is_unsettled();
+        !matched.contains(index) && (has_days || may_get_days)
+    });
+    let unmatched_ids: Vec<&str> = unmatched.map(|(_, student)| student.id).collect();
+    let doubt_without_row = if unmatched_ids.is_empty() {
+        (summary.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
     } else {
-        let ids = protocol::cut(&unmatched.join(", "));
         terminal::warn(&format!(
-            "these students used grace days in the earlier lab `{name}`, but match no student in \
-             this class: {ids}. If they have other IDs now, pass a student list with `--list` for \
-             both labs"
+            "these students used or received grace days in the earlier lab `{name}`, but do not \
+             clearly match one student in this class: {}. If they have other IDs now, pass a \
+             student list with `--list` for both labs",
+            cut(&unmatched_ids.join(", "))
         ));
         Some(doubt(GraceProblem::UnmatchedRows))
     };
-    for spent in not_in_lab {
-        spent.doubt = spent.doubt.take().or(reason.clone());
+    let mut outdated_ids = Vec::new();
+    for (history, index) in histories.iter_mut().zip(&matching.students) {
+        let Some(student) = index.map(|index| &students[index]) else {
+            history.doubt = history.doubt.take().or(doubt_without_row.clone());
+            continue;
+        };
+        let is_outdated = is_outdated(student, lab, history);
+        outdated_ids.extend(is_outdated.then_some(student.id));
+        if is_outdated || student.is_unsettled() {
+            history.doubt = Some(doubt(GraceProblem::UnderReview));
+        }
+        let (used, extra) = (student.used_days(), student.extra_days());
+        history.labs.push(DaysInLab { lab: lab.number, used, extra });
+    }
+    if !outdated_ids.is_empty() {
+        terminal::warn(&format!(
+            "the earlier lab `{name}` was graded with outdated grace days for these students: {}. \
+             Run that lab's `grader class` command again, and then repeat this command. If a lab \
+             before that one has a new grades folder, pass the new folder with `--earlier`",
+            cut(&outdated_ids.join(", "))
+        ));
     }
 }
 
-/// Returns the keys that identify the student `id` across labs. `prefix` is a lab-specific prefix
-/// that `id` may start with.
-fn student_keys(
-    id: &str,
-    prefix: &str,
-    name: Option<&str>,
-    columns: &BTreeMap<String, String>,
-) -> StudentKeys {
-    let mut exact_keys = BTreeSet::new();
-    let mut is_id_stable = true;
-    let cells = columns.iter().filter_map(|(heading, cell)| Some((Column::of(heading)?, cell)));
-    for (column, cell) in cells.filter(|(_, cell)| !cell.is_empty()) {
-        match column {
-            // Do not match by a Moodle participant number, because it is valid for only one
-            // assignment.
-            Column::Identifier if cell.starts_with("Participant ") => is_id_stable = false,
-            Column::Id | Column::Identifier | Column::Number | Column::Login | Column::Email => {
-                exact_keys.insert((Some(column), key(cell)));
-            }
-            _ => {}
+/// Returns whether the days that `student` used in `lab` may change if `lab` is graded again,
+/// because the labs before `lab` have changed.
+fn is_outdated(student: &StudentRows<'_>, lab: &EarlierLab, history: &GraceHistory) -> bool {
+    let Some(balances) = &lab.grace_before_lab else { return false };
+    let then = balances.get(student.id).or_else(|| balances.get(&student.rows[0].id));
+    let then = then.copied().unwrap_or_default();
+    let now = history.balance(|number| lab.earlier_numbers.contains(&number));
+    let has_other_extra_days = student.extra_days().is_none() && then.extra != now.extra;
+    student.has_late_work() && (then.used != now.used || has_other_extra_days)
+}
+
+/// Returns the extra grace days for the student `id`. `extra_days` is keyed by the IDs in the
+/// exceptions. A line for one of the student's packages also applies to the student.
+pub(crate) fn stated_extra_days(extra_days: &BTreeMap<String, u64>, id: &str) -> Option<u64> {
+    let is_for_student = |name: &str| names::means(name, id) || names::is_in(name, id);
+    extra_days.iter().filter(|(name, _)| is_for_student(name)).map(|(_, days)| *days).max()
+}
+
+/// Returns the lines of the overview that give the number of grace days and the labs that are
+/// counted. Returns `None` if the course has no grace days.
+pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
+    let mut text =
+        format!("each student has {} for the term", plural(plan.grace_days?, "grace day"));
+    if let Some(limit) = plan.grace_days_per_lab {
+        let _ = write!(text, ", and can use at most {limit} in this lab");
+    }
+    let counted = term.labs.iter().filter(|lab| lab.has_grace_days);
+    let names: Vec<String> = counted.map(|lab| format!("`{}`", lab.display_name)).collect();
+    if names.is_empty() {
+        text += ". No earlier lab is counted. If students could use grace days before this lab, \
+                 pass the grades folder of the previous lab with `--earlier`\n";
+    } else {
+        let _ = writeln!(text, ". These earlier labs are counted: {}", names.join(", "));
+    }
+    for (skipped, preferred) in &term.duplicates {
+        let _ = writeln!(
+            text,
+            "`{skipped}` is not counted, because it is another grading of the lab in `{preferred}`"
+        );
+    }
+    Some(text)
+}
+
+/// Returns a warning if the grace days in `summary` differ from those in the previous summary,
+/// because later labs depend on them.
+pub(crate) fn describe_changes(plan: &ClassPlan, summary: &Class) -> Option<String> {
+    let previous = plan.summary.as_ref().filter(|_| plan.shard == Shard::ALL)?;
+    let days = |student: &StudentRows<'_>| (student.used_days(), student.extra_days());
+    let previous_days: BTreeMap<&str, _> =
+        StudentRows::from_summary(previous).iter().map(|rows| (rows.id, days(rows))).collect();
+    let mut changes = Vec::new();
+    for student in StudentRows::from_summary(summary) {
+        let (old_used, old_extra) = previous_days.get(student.id).copied().unwrap_or_default();
+        let (used, extra) = days(&student);
+        if used != old_used {
+            changes.push(format!("{} ({used} used instead of {old_used})", student.id));
+        }
+        if extra != old_extra {
+            let extra = extra.map_or("no extra days stated".into(), |days| format!("{days} extra"));
+            changes.push(format!("{} (now {extra})", student.id));
         }
     }
-    let mut loose_keys = BTreeSet::new();
-    if is_id_stable {
-        exact_keys.insert((Some(Column::Id), key(id)));
-        loose_keys.extend([key(id.strip_prefix(prefix).unwrap_or(id)), mailbox(id)]);
+    if changes.is_empty() {
+        return None;
     }
-    let logins = columns
-        .iter()
-        .filter(|(heading, _)| matches!(Column::of(heading), Some(Column::Login | Column::Email)));
-    loose_keys.extend(logins.flat_map(|(_, cell)| [key(cell), mailbox(cell)]));
-    loose_keys.remove("");
-    let loose_keys = loose_keys.into_iter().map(|key| (None, key));
-    let name_keys = name_keys(name.unwrap_or_default()).into_iter().map(|key| (None, key));
-    [exact_keys, loose_keys.collect(), name_keys.collect()]
-}
-
-/// Returns the longest prefix of all `ids` that ends with `-` or `_`, such as `lab3-` for
-/// `lab3-ann`. Returns an empty string if there is no such prefix.
-fn shared_prefix<'a>(mut ids: impl Iterator<Item = &'a str> + Clone) -> &'a str {
-    let first = ids.next().unwrap_or_default();
-    let mut prefixes = first.rmatch_indices(['-', '_']).map(|(index, _)| &first[..=index]);
-    prefixes.find(|prefix| ids.clone().all(|id| id.starts_with(prefix))).unwrap_or_default()
+    let mut text = format!(
+        "the grace days of these students have changed: {}. If you have already graded later \
+         labs, run their `grader class` commands again, in the order of the labs",
+        cut(&changes.join(", "))
+    );
+    if plan.taken_over.is_some() {
+        let out = plan.out_folder.display();
+        let _ =
+            write!(text, ". Pass `--earlier {out}` to the next lab, so that it counts this folder");
+    }
+    Some(text)
 }

@@ -33,7 +33,7 @@ use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, merge, overview, questions, summary, withdrawal};
+use crate::{checks, grace, merge, overview, questions, summary, withdrawal};
 
 /// Placeholder for the maximum score. It is used if the invocation builds nothing and the journal
 /// has no result from which the real maximum could be taken.
@@ -55,7 +55,7 @@ pub fn load_class(plan: ClassPlan, may_run: bool) -> Result<LoadedClass> {
             summary::with_rows(plan, roster, roster.members.iter().map(row).collect());
         plan.exports.iter().try_for_each(|importer| importer.export(&blank_summary).map(drop))?;
     }
-    overview::print(plan, roster)?;
+    overview::print(plan, roster, &class.state.term)?;
     overview::warn_about_unused(plan, roster, leavers);
     Ok(class)
 }
@@ -340,6 +340,9 @@ impl Invocation<'_> {
         Screen::Stdout.print(&format!(
             "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
         ))?;
+        if let Some(message) = grace::describe_changes(plan, summary) {
+            terminal::warn(&message);
+        }
         let exports = exports?;
         exports.write(folders, &mut state.facts)?;
         if !plan.explain.is_empty() {

@@ -23,8 +23,9 @@
 //! | [`journal`] | the log of test results and of the rows written for each student |
 //! | [`copies`], [`results`] | stored copies of submissions, and the reports for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
-//! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
+//! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
 //! | [`record`] | records uploads and commits in the ledger |
+//! | [`earlier_rows`] | matches the students to their rows in an earlier lab |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
 //! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
 //! | [`checks`] | rejects likely mistakes of the instructor |
@@ -55,6 +56,7 @@ mod answers;
 mod checks;
 pub mod class;
 mod copies;
+mod earlier_rows;
 pub mod examiner;
 pub mod export;
 mod feedback;
@@ -82,10 +84,13 @@ mod state;
 mod stored_keys;
 mod student_view;
 pub mod summary;
+mod term;
 mod upgrade;
 mod withdrawal;
 mod writer;
 
+#[cfg(test)]
+mod grace_tests;
 #[cfg(test)]
 mod histories;
 #[cfg(test)]

@@ -8,7 +8,9 @@ use reports::class::Platform;
 use reports::units::plural;
 
 use crate::exit::Result;
+use crate::grace;
 use crate::plan::ClassPlan;
+use crate::term::Term;
 use crate::terminal::{self, Screen};
 use class_import_export::roster::Roster;
 use class_import_export::table::column::Column;
@@ -54,9 +56,9 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
     warnings.iter().chain(&plan.exceptions.remarks).for_each(|warning| terminal::warn(warning));
 }
 
-/// Prints the format of the download, how the columns of the student list are used, and the due
-/// date.
-pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
+/// Prints the format of the download, how the columns of the student list are used, the due date,
+/// and the grace days.
+pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()> {
     let mut text = String::new();
     let mut formats = BTreeMap::<UploadFormat, u64>::new();
     for upload in &roster.download.uploads {
@@ -107,6 +109,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
             plan.zone_source
         );
     }
+    text.extend(grace::describe_rules(plan, term));
     Screen::Stdout.print(&text)
 }
 

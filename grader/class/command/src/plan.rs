@@ -50,9 +50,10 @@ pub struct ClassPlan {
     pub(crate) calendar: Calendar,
     pub(crate) late: Option<Late>,
     pub(crate) grace_days: Option<u64>,
+    pub(crate) grace_days_per_lab: Option<u64>,
     /// The grades folders of the other labs of the semester, from which the used grace days are
-    /// read.
-    pub(crate) earlier_labs: Vec<PathBuf>,
+    /// read. `None` selects the folders that an earlier invocation stored.
+    pub(crate) earlier_labs: Option<Vec<PathBuf>>,
     /// Whether the latest or the best version of a student's work is graded. `None` selects the
     /// default rules.
     pub(crate) counts: Option<Counts>,
@@ -142,12 +143,29 @@ fn lab_from_settings(settings: &Settings) -> Result<SubmissionKind> {
     })
 }
 
-fn grace_days(settings: &Settings, has_due: bool, earlier_labs: &[PathBuf]) -> Result<Option<u64>> {
+/// Returns the folders from `--earlier`, or else from the settings. Returns `None` if neither names
+/// a folder, and an empty list for `--earlier none`.
+fn earlier_labs(from_flag: Vec<PathBuf>, settings: &Settings) -> Option<Vec<PathBuf>> {
+    match &from_flag[..] {
+        [] => Some(settings.class.earlier.clone()).filter(|folders| !folders.is_empty()),
+        [only] if only.as_os_str() == "none" => Some(Vec::new()),
+        _ => Some(from_flag),
+    }
+}
+
+fn grace_days(
+    settings: &Settings,
+    has_due: bool,
+    earlier_labs: Option<&[PathBuf]>,
+) -> Result<Option<u64>> {
     let days = settings.late.grace_days;
-    if (days.is_some() && !has_due) || (days.is_none() && !earlier_labs.is_empty()) {
+    let needs_days = earlier_labs.is_some_and(|folders| !folders.is_empty())
+        || settings.late.grace_days_per_lab.is_some();
+    if (days.is_some() && !has_due) || (days.is_none() && needs_days) {
         return Err(Stop::usage(
             "grace days need both `due` and `grace-days` under [late] in grader.toml. Add the \
-             missing setting",
+             missing setting. If students may use no grace days in this lab, also set \
+             `grace-days-per-lab = 0`",
         ));
     }
     Ok(days)
@@ -203,9 +221,8 @@ impl ClassPlan {
             let summary_list = summary.as_ref().and_then(|class| List::of_summary(class, &out));
             summary_list.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier_folder))
         };
-        let earlier_labs =
-            if args.earlier.is_empty() { class.earlier.clone() } else { args.earlier };
-        let grace_days = grace_days(settings, due.is_some(), &earlier_labs)?;
+        let earlier_labs = earlier_labs(args.earlier, settings);
+        let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
         Ok(Self {
             _lock: lock,
             download: args.folder,
@@ -216,6 +233,7 @@ impl ClassPlan {
             calendar,
             late,
             grace_days,
+            grace_days_per_lab: settings.late.grace_days_per_lab,
             earlier_labs,
             counts: class.counts.map(|counts| match counts {
                 cli::UploadSelection::Latest => Counts::Latest,

@@ -1,6 +1,7 @@
 //! Builds the grading rules (`Policy`) of a class from its settings, its student list and its
 //! exceptions table.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use class_import_export::exceptions::{self, Exception};
@@ -119,15 +120,13 @@ pub(crate) fn build(
     state: &mut ClassState,
     grades: &RecordedGrades,
 ) -> Result<Policy> {
-    let exceptions = checked_exceptions(plan, members, state, grades)?;
+    let (exceptions, extra_days) = checked_exceptions(plan, members, state, grades)?;
     let columns: Vec<_> =
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
     let listings =
         list::listings(&columns, &plan.calendar, plan.late.as_ref().map(|late| &late.due))?;
-    let out = plan.out_folder.canonicalize().unwrap_or_default();
-    let used_grace = plan
-        .grace_days
-        .map(|allowed| grace::used_grace_days(members, &state.earlier_labs, &out, allowed));
+    let used_grace =
+        plan.grace_days.map(|allowed| grace::used_grace_days(members, &mut state.term, allowed));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
     let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
     let is_only_in_earlier = |row: &&Row| {
@@ -156,6 +155,7 @@ pub(crate) fn build(
             has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
             grace: used_grace.next().unwrap_or_default(),
+            extra_grace_days: grace::stated_extra_days(&extra_days, &member.id),
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
@@ -177,6 +177,7 @@ pub(crate) fn build(
         full_score: 0.0,
         late: plan.late.clone(),
         grace_days: plan.grace_days,
+        grace_days_per_lab: plan.grace_days_per_lab,
         counts: plan.counts,
         branch: plan.branch.clone(),
         staff: plan.staff.clone(),
@@ -209,14 +210,14 @@ pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
 }
 
 /// Returns the exceptions that the instructor has granted to students (such as a later due date),
-/// keyed by row ID. Fails if an exception matches no student, or if an exception that was applied
-/// earlier is missing.
+/// and the extra grace days, both keyed by row ID. Fails if an exception matches no student, or if
+/// an exception that was applied earlier is missing.
 fn checked_exceptions(
     plan: &ClassPlan,
     members: &[Member],
     state: &ClassState,
     grades: &RecordedGrades,
-) -> Result<BTreeMap<String, Exception>> {
+) -> Result<(BTreeMap<String, Exception>, BTreeMap<String, u64>)> {
     let current_ids: names::Ids<'_> = members.iter().map(|member| &*member.id).collect();
     let leavers = state.facts.leavers();
     let leaver_ids: names::Ids<'_> = leavers.iter().map(|leaver| &*leaver.id).collect();
@@ -234,12 +235,19 @@ fn checked_exceptions(
     let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
     ids.extend(gone_ids.into_iter().filter(|id| !is_alias(id)).cloned());
     let without_row = leavers.iter().filter(|leaver| !current_ids.overlap(&leaver.id));
-    let exceptions = if leavers.is_empty() {
-        plan.exceptions.by_id(members, &ids)?
+    let students: Cow<'_, [Member]> = if leavers.is_empty() {
+        members.into()
     } else {
-        plan.exceptions
-            .by_id(&members.iter().chain(without_row).cloned().collect::<Vec<_>>(), &ids)?
+        members.iter().chain(without_row).cloned().collect()
     };
+    let exceptions = plan.exceptions.by_id(&students, &ids)?;
+    let extra_days = plan.exceptions.extra_grace_days_by_id(&students, &ids)?;
+    if plan.grace_days.is_none() && extra_days.values().any(|days| *days > 0) {
+        return Err(Stop::usage(
+            "the exceptions file gives extra grace days, but the class has no grace days. Set \
+             `grace-days` under [late] in grader.toml. The value may be 0",
+        ));
+    }
     if plan.late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
         return Err(Stop::usage(
             "the exceptions file has a column `due`, but the class has no deadline. Set `due` \
@@ -263,5 +271,5 @@ fn checked_exceptions(
     };
     let required_ids: BTreeSet<String> = exception_ids.filter(is_needed).cloned().collect();
     exceptions::check_kept(&exceptions, &Vec::from_iter(required_ids))?;
-    Ok(exceptions)
+    Ok((exceptions, extra_days))
 }

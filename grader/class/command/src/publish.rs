@@ -137,7 +137,8 @@ impl<'a> Publisher<'a> {
         let member = &roster.members[grade.student];
         let student = &policy.students[grade.student];
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
-        entry.is_exception = exceptions.any(|exception| *exception != Exception::default());
+        entry.is_exception = exceptions.any(|exception| *exception != Exception::default())
+            || student.extra_grace_days.is_some();
         let counted = grade.counted.as_deref();
         entry.row = Row {
             id: grade.row.clone(),

@@ -2,7 +2,7 @@
 //! `facts.json`.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use class_import_export::answers::{self, Answers};
 use class_import_export::facts::{self, Facts};
@@ -19,6 +19,7 @@ use crate::copies::CopyStore;
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
 use crate::plan::{ClassPlan, TAKEN_OVER_FOLDER};
+use crate::term::{StoredTerm, Term};
 
 pub(crate) const LEDGER_FILE: &str = "ledger.json";
 const SCHEMA: &str = "lab-class-ledger/1";
@@ -26,10 +27,8 @@ const SCHEMA: &str = "lab-class-ledger/1";
 #[derive(Default, Serialize, Deserialize)]
 struct LedgerFile {
     schema: String,
-    /// The grades folders of the earlier labs of the semester. They are stored so that later
-    /// invocations do not need `--earlier` again.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    earlier_labs: Vec<PathBuf>,
+    #[serde(flatten)]
+    term: StoredTerm,
     #[serde(default)]
     ledger: Ledger,
 }
@@ -39,7 +38,7 @@ pub(crate) struct ClassState {
     pub(crate) ledger: Ledger,
     pub(crate) answers: Answers,
     pub(crate) facts: Facts,
-    pub(crate) earlier_labs: Vec<PathBuf>,
+    pub(crate) term: Term,
 }
 
 impl ClassState {
@@ -47,35 +46,26 @@ impl ClassState {
     /// were passed with `--take-over` or `--merge`.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
         plan.take_over.iter().try_for_each(|from| take_over_class(from, &plan.out_folder))?;
-        let LedgerFile { mut ledger, mut earlier_labs, .. } = read_ledger_file(&plan.out_folder)?;
+        let LedgerFile { mut ledger, .. } = read_ledger_file(&plan.out_folder)?;
         for folder in plan.take_over.iter().chain(&plan.merge) {
             let other_file = read_ledger_file(folder)?;
             CopyStore::new(&plan.out_folder).import_from(folder)?;
             ledger.absorb(other_file.ledger);
-            if earlier_labs.is_empty() {
-                earlier_labs = other_file.earlier_labs;
-            }
         }
-        if !plan.earlier_labs.is_empty() {
-            earlier_labs = plan.earlier_labs.iter().map(|folder| files::absolute(folder)).collect();
-        }
+        let term = Term::open(plan)?;
         let facts = Facts::read(&plan.out_folder, &plan.merge)?;
         let answers = Answers::read(&plan.out_folder, &plan.merge, &plan.answers)?;
         ledger.invocation += 1;
         ledger.statements.clone_from(&facts.contents.given);
         ledger.answers = answers.stored();
         ledger.branch_answers = answers.branch_answers();
-        Ok(Self { ledger, answers, facts, earlier_labs })
+        Ok(Self { ledger, answers, facts, term })
     }
 
     /// Writes the ledger to the grades folder `out`, and saves `facts.json`.
     pub(crate) fn save(&mut self, out: &Path) -> Result<()> {
         let ledger = std::mem::take(&mut self.ledger);
-        let file = LedgerFile {
-            schema: SCHEMA.to_owned(),
-            earlier_labs: self.earlier_labs.clone(),
-            ledger,
-        };
+        let file = LedgerFile { schema: SCHEMA.to_owned(), term: self.term.stored.clone(), ledger };
         let bytes = serde_json::to_vec(&file);
         self.ledger = file.ledger;
         let bytes = bytes.map_err(|error| {

@@ -1,5 +1,5 @@
 //! Reads the table of exceptions, in which a course gives individual students a different deadline,
-//! submission time or score. The table has one line per student.
+//! submission time or score, or more grace days. The table has one line per student.
 //!
 //! A line applies to all submissions of its student, but not to the student's partners. A line is
 //! rejected if it matches no student. It is also rejected if it matches several students, unless it
@@ -44,11 +44,19 @@ struct ExceptionLine {
     /// rejected if the name belongs to a different student.
     person_name: Option<String>,
     exception: Exception,
+    /// This value is not a field of `Exception`, because that struct is released and exhaustive.
+    extra_grace_days: Option<u64>,
 }
 
-/// The columns that can change a grade. A table of exceptions must have at least one such column.
+/// The columns that can change a grade, except for the extra grace days.
 const EXCEPTION_COLUMNS: [Column; 4] =
     [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
+
+/// Returns the standard headings of all columns that can change a grade. A table of exceptions must
+/// have at least one such column.
+fn standard_headings() -> Vec<&'static str> {
+    EXCEPTION_COLUMNS.map(Column::heading).into_iter().chain([column::EXTRA_GRACE_DAYS]).collect()
+}
 
 /// If a column heading contains one of these substrings, the author of the table probably expects
 /// the column to change a grade.
@@ -91,12 +99,13 @@ impl Exceptions {
             |column| if is_summary { table.exactly(column) } else { table.first(column) };
         let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
         let reason = find_column(Column::Reason);
-        let used_columns = [submitted, due, points, bonus, reason];
+        let extra_grace_days = table.extra_grace_days();
+        let used_columns = [submitted, due, points, bonus, extra_grace_days, reason];
         let mut remarks = table.remarks.clone();
         remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);
-        let standard = EXCEPTION_COLUMNS.map(Column::heading).join("`, `");
+        let standard = standard_headings().join("`, `");
         ensure!(
-            used_columns[..4].iter().any(Option::is_some),
+            used_columns[..5].iter().any(Option::is_some),
             "the table has none of the columns `{standard}`. Add at least one of these columns"
         );
         let cells = |index| {
@@ -135,6 +144,7 @@ impl Exceptions {
                 has_id_cell: has_id,
                 person_name: table.name(row),
                 exception,
+                extra_grace_days: parse_days(located_cell(table, row, extra_grace_days))?,
             })
         };
         let lines = table.rows.iter().zip(times).map(parse_line).collect::<anyhow::Result<_>>()?;
@@ -152,6 +162,30 @@ impl Exceptions {
         entries: &[impl AsMember<S>],
         ids: &[String],
     ) -> Result<BTreeMap<String, Exception>> {
+        let lines = self.lines_by_id(entries, ids)?.into_iter();
+        Ok(lines.map(|(id, line)| (id, line.exception.clone())).collect())
+    }
+
+    /// Returns the extra grace days that the table states, with the same keys and errors as
+    /// [`by_id`](Self::by_id).
+    #[doc(hidden)]
+    pub fn extra_grace_days_by_id(
+        &self,
+        members: &[Member],
+        ids: &[String],
+    ) -> Result<BTreeMap<String, u64>> {
+        if self.lines.iter().all(|line| line.extra_grace_days.is_none()) {
+            return Ok(BTreeMap::new());
+        }
+        let lines = self.lines_by_id(members, ids)?.into_iter();
+        Ok(lines.filter_map(|(id, line)| Some((id, line.extra_grace_days?))).collect())
+    }
+
+    fn lines_by_id<S>(
+        &self,
+        entries: &[impl AsMember<S>],
+        ids: &[String],
+    ) -> Result<BTreeMap<String, &ExceptionLine>> {
         let mut exceptions = BTreeMap::new();
         if self.lines.is_empty() {
             return Ok(exceptions);
@@ -160,7 +194,7 @@ impl Exceptions {
         let students = StudentIndex::new(&members, ids);
         for line in &self.lines {
             for student in students.resolve_line(line)? {
-                if exceptions.insert(student.to_owned(), line.exception.clone()).is_some() {
+                if exceptions.insert(student.to_owned(), line).is_some() {
                     let (file, number, name) =
                         (self.file.display(), line.number, line.identifier());
                     return Err(Error::input(format!(
@@ -322,7 +356,7 @@ fn check_unused_columns(
         |index: &usize| !used_columns.contains(&Some(*index)) && !identifying.contains(index);
     let is_filled =
         |index: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*index]));
-    let standard = EXCEPTION_COLUMNS.map(Column::heading);
+    let standard = standard_headings();
     let mut names = Vec::new();
     for index in (0..table.headings.len()).filter(is_unused) {
         let (heading, lower) = (&table.headings[index], table.headings[index].to_lowercase());
@@ -368,6 +402,20 @@ fn parse_points(
     let Points(points) = points?;
     let is_negative = signed.starts_with(['-', '\u{2212}']);
     Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
+}
+
+/// Parses a whole number of days, such as `2`, `+2 days` or a spreadsheet's `2.0`. Returns `None`
+/// for a blank cell.
+fn parse_days((location, text): (String, &str)) -> anyhow::Result<Option<u64>> {
+    if column::is_blank(text) {
+        return Ok(None);
+    }
+    let lower = text.trim_start_matches(['\'', '=', '+']).to_lowercase();
+    let number = ["days", "day", "d", ".0"].iter().find_map(|suffix| lower.strip_suffix(suffix));
+    let days = number.unwrap_or(&lower).trim().parse::<u16>().map_err(|_| {
+        anyhow!("{location}: expected a whole number of days (0 or more), but found {text:?}")
+    })?;
+    Ok(Some(days.into()))
 }
 
 /// Returns `true` if `column` identifies a student by something other than the personal name.
@@ -430,6 +478,29 @@ mod tests {
         assert_eq!(reason("ann/b"), Some("ann/b"));
         assert_eq!(reason("@bob"), Some("'@bob"));
         assert_eq!(reason("anna"), None);
+    }
+
+    #[test]
+    fn extra_grace_days_are_read_in_several_spellings() {
+        for (heading, cell, expected) in [
+            ("extra-grace-days", "2", Ok(Some(2))),
+            ("Extra grace days", "+2 days", Ok(Some(2))),
+            ("additional_late_days", "2.0", Ok(Some(2))),
+            ("Slip days (extra)", "0", Ok(Some(0))),
+            ("extra grace", "-", Ok(None)),
+            ("extra-grace-days", "-1", Err("expected a whole number of days")),
+            ("extra-grace-days", "1.5", Err("expected a whole number of days")),
+            ("grace days", "2", Err("`extra-grace-days`, or remove it")),
+        ] {
+            let lines = [vec!["ann".to_owned(), cell.to_owned()]].into_iter();
+            let table = Table::from_lines(&["id".into(), heading.into()], lines).expect("a table");
+            let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
+            match (Exceptions::from_table(&table, &calendar, None), expected) {
+                (Ok(read), Ok(days)) => assert_eq!(read.lines[0].extra_grace_days, days),
+                (Err(error), Err(part)) => assert!(error.to_string().contains(part), "{error}"),
+                (read, _) => panic!("{heading}, {cell}: {read:?}"),
+            }
+        }
     }
 
     #[test]

@@ -21,6 +21,8 @@ pub struct Policy {
     pub late: Option<Late>,
     /// The number of free late days that each student has for the whole term.
     pub grace_days: Option<u64>,
+    /// The maximum number of grace days that a student can use in this lab.
+    pub grace_days_per_lab: Option<u64>,
     /// Selects among several hand-ins. `None` selects the latest upload, or the best commit.
     pub counts: Option<Counts>,
     /// The branch that the course grades.
@@ -75,6 +77,9 @@ pub struct Student {
     /// If the student has one row per package, the exceptions for these rows, keyed by folder.
     pub exceptions_by_folder: BTreeMap<String, Exception>,
     pub grace: GraceSpent,
+    /// The extra grace days that the exceptions of this lab state. They replace the extra days from
+    /// earlier labs.
+    pub extra_grace_days: Option<u64>,
     /// The student's score in the `--take-over` folder, if the student had work there.
     pub earlier_score: Option<Score>,
     /// The unanswered questions about which student an upload belongs to.
@@ -131,6 +136,8 @@ pub struct Exception {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GraceSpent {
     pub days: u64,
+    /// The extra grace days for the term, according to the latest earlier lab that states a number.
+    pub extra_days: u64,
     /// Why `days` may be wrong. `None` if the number is certain.
     pub doubt: Option<GraceDoubt>,
 }
@@ -138,8 +145,10 @@ pub struct GraceSpent {
 /// The reason why the grace days that a student used in an earlier lab are uncertain.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GraceDoubt {
-    /// The name of the earlier lab's grades folder.
+    /// The last component of the path of the earlier lab's grades folder. Question IDs hash it.
     pub lab: String,
+    /// The name of the earlier lab in messages, such as `lab1/grades`.
+    pub display_name: String,
     pub problem: GraceProblem,
 }
 
@@ -149,8 +158,23 @@ pub enum GraceProblem {
     UnderReview,
     /// The lab has no row for the student, and some of its submissions are not graded yet.
     Unfinished,
-    /// The lab has no row for the student, and has rows with grace days that match no student.
+    /// No row of the lab clearly belongs to the student, and some rows with grace days match no
+    /// student or several students.
     UnmatchedRows,
+}
+
+impl Policy {
+    /// Returns the grace days that `student` has for the rest of the term, if the student has
+    /// `spent` that many days in earlier labs.
+    pub(crate) fn grace_left_in_term(&self, student: &Student, spent: u64) -> u64 {
+        let extra = student.extra_grace_days.unwrap_or(student.grace.extra_days);
+        self.grace_days.map_or(0, |days| days.saturating_add(extra).saturating_sub(spent))
+    }
+
+    /// Returns how many of the [remaining days](Self::grace_left_in_term) can be used in this lab.
+    pub(crate) fn grace_left_in_lab(&self, student: &Student, spent: u64) -> u64 {
+        self.grace_left_in_term(student, spent).min(self.grace_days_per_lab.unwrap_or(u64::MAX))
+    }
 }
 
 impl Student {

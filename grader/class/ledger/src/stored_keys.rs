@@ -33,7 +33,7 @@ pub(crate) fn deleted_branch(name: &str) -> String {
     format!("gone {name}")
 }
 
-pub(crate) fn grace_doubt(GraceDoubt { lab, problem }: &GraceDoubt) -> String {
+pub(crate) fn grace_doubt(GraceDoubt { lab, problem, .. }: &GraceDoubt) -> String {
     match problem {
         GraceProblem::UnderReview => format!("{lab} is under review for the student"),
         GraceProblem::Unfinished => format!("{lab} is not graded to the end"),

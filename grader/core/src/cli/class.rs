@@ -45,7 +45,8 @@ pub struct ClassArgs {
     ///
     /// The table needs a column that identifies the student, such as `id`. The optional columns are
     /// `submitted` (the time of submission), `due` (an extended deadline), `points` (a final grade
-    /// that you set), `bonus` (extra points) and `reason` (a remark that the student sees).
+    /// that you set), `bonus` (extra points), `extra-grace-days` (more grace days for the term) and
+    /// `reason` (a remark that the student sees).
     #[arg(long, env = "GRADER_EXCEPTIONS", value_name = "FILE", hide_env_values = true)]
     pub exceptions: Option<PathBuf>,
     /// Grade only these submissions
@@ -65,8 +66,9 @@ pub struct ClassArgs {
     /// Grades folders of earlier labs, for counting grace days
     ///
     /// Grace days are late days without a penalty, which each student has for the whole term. The
-    /// days that a student used in these labs are not available for this lab. `grader` remembers
-    /// the folders, so you need this option only once.
+    /// days that a student used in these labs are not available for this lab. It is enough to name
+    /// the previous lab, because the labs that it counted are counted too. `grader` remembers the
+    /// folders, so you need this option only once. `--earlier none` makes `grader` forget them.
     #[arg(long, value_name = "DIR", value_delimiter = ',')]
     pub earlier: Vec<PathBuf>,
     /// Answer a question about a grade that is under review

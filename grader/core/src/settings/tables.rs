@@ -146,6 +146,8 @@ pub struct LateSettings {
     pub penalty: Option<Percent>,
     /// Number of penalty-free late days that each student has for all labs of the term together.
     pub grace_days: Option<u64>,
+    /// Maximum number of grace days that a student can use in this lab. Default: no limit.
+    pub grace_days_per_lab: Option<u64>,
 }
 
 /// A time zone that is parsed from the settings file.

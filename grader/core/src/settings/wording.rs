@@ -110,7 +110,7 @@ mod tests {
         assert_eq!(
             error_for("late = { xyzzy = 1 }"),
             ":1: unknown key `xyzzy` (the valid keys here are due, time-zone, date-order, days, \
-             penalty, grace-days). The line is `late = { xyzzy = 1 }`"
+             penalty, grace-days, grace-days-per-lab). The line is `late = { xyzzy = 1 }`"
         );
         let in_suite = error_for("[suites.part1]\nmarkdwon = 'b'");
         assert!(

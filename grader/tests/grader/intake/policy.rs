@@ -239,7 +239,6 @@ bob||4.0|submitted 1 day late, which uses 1 grace day (submitted 2026-12-02 10:0
         run_for_output(&dir, &format!("{second} --earlier lab0-grades"), 2),
         str![[r#"
 error: cannot use a folder that was passed with `--earlier`: the class summary `lab0-grades/summary.json` cannot be read: No such file or directory (os error 2). Pass the grades folders of this semester's earlier labs
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );

@@ -76,11 +76,29 @@ const HEADINGS: [(Column, &str); 15] = [
     (Column::Reason, "reason why note notes comment comments"),
 ];
 
+/// The standard heading of the column that gives a student more grace days. The column has no
+/// variant in [`Column`], because that enum is released and exhaustive.
+pub(crate) const EXTRA_GRACE_DAYS: &str = "extra-grace-days";
+
+/// Returns `true` if `heading` means [`EXTRA_GRACE_DAYS`]. A plain `grace days` is not accepted,
+/// because it could also mean the student's total or the days that were used.
+pub(crate) fn is_extra_grace_days(heading: &str) -> bool {
+    let heading = normalize_heading(heading);
+    let rest = ["extra", "additional", "added", "more", "bonus"]
+        .iter()
+        .find_map(|word| heading.strip_prefix(word).or_else(|| heading.strip_suffix(word)));
+    let kind = rest.map(|rest| rest.trim_end_matches('s'));
+    matches!(kind, Some("grace" | "graceday" | "lateday" | "slipday" | "freelateday"))
+}
+
+fn normalize_heading(heading: &str) -> String {
+    heading.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
 impl Column {
     /// Returns the meaning of `heading`, or `None` if the heading is not recognized.
     pub fn of(heading: &str) -> Option<Self> {
-        let letters = heading.chars().filter(|letter| letter.is_alphanumeric());
-        let normalized: String = letters.flat_map(char::to_lowercase).collect();
+        let normalized = normalize_heading(heading);
         let has_heading =
             |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == normalized);
         HEADINGS.iter().find(has_heading).map(|(column, _)| *column)

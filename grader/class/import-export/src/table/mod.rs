@@ -185,14 +185,20 @@ impl Table {
                 .all(|index| is_word(&row.cells[index]) || is_number(&row.cells[index]))
     }
 
-    /// Returns `true` if `row` has a submission time, a due date, points or a bonus. These values
-    /// can change a grade.
+    /// Returns `true` if `row` has a submission time, a due date, points, a bonus or extra grace
+    /// days. These values can change a grade.
     fn has_grade_values(&self, row: &Row) -> bool {
         let changes = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
         changes
             .iter()
             .flat_map(|column| self.all(*column))
+            .chain(self.extra_grace_days())
             .any(|index| !row.cells[index].is_empty())
+    }
+
+    /// Returns the index of the column that gives students more grace days.
+    pub(crate) fn extra_grace_days(&self) -> Option<usize> {
+        self.headings.iter().position(|heading| column::is_extra_grace_days(heading))
     }
 
     /// Removes the columns that have no heading and no content. Spreadsheets often leave such

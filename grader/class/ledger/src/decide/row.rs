@@ -52,7 +52,7 @@ impl<'a> RowContext<'a> {
         Deadline {
             late: self.policy.late.as_ref(),
             due: self.exception.due.as_ref().or(student.listing.due.as_ref()),
-            grace_left: self.policy.grace_days.unwrap_or(0).saturating_sub(student.grace.days),
+            grace_left: self.policy.grace_left_in_lab(student, student.grace.days),
         }
     }
 

@@ -36,8 +36,12 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     questions.extend(own_questions);
 
     let used = if is_manual { 0 } else { base.grace_days() };
-    let grace =
-        row.policy.grace_days.map(|_| GraceDays::new(used, base.deadline.grace_left - used));
+    let grace = base.basis.grace_spent.map(|spent| {
+        let mut days =
+            GraceDays::new(used, row.policy.grace_left_in_term(row.student, spent + used));
+        days.extra = row.student.extra_grace_days;
+        days
+    });
     let adjustment = explained_adjustment(row, &base);
     let mut basis = base.basis;
     if !is_final {

@@ -44,15 +44,15 @@ pub(crate) enum GraceUsed {
 
 /// An earlier lab does not show reliably how many grace days the student has used.
 pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoubt<GraceUsed> {
-    let lab = &cause.lab;
+    let lab = &cause.display_name;
     let reason = match cause.problem {
         GraceProblem::UnderReview => {
             format!("the student's grade in the earlier lab `{lab}` is outdated or under review")
         }
         GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
         GraceProblem::UnmatchedRows => format!(
-            "the student is missing from the earlier lab `{lab}`, and some students who used grace \
-             days in that lab cannot be found in this class"
+            "no row of the earlier lab `{lab}` clearly belongs to the student, and some rows with \
+             grace days in that lab cannot be matched to a student in this class"
         ),
     };
     let text = format!(

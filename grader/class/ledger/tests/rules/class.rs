@@ -67,6 +67,7 @@ impl Class {
             full_score: 1.0,
             late: Late::new(Some(zoned(0)), Some(3), Some(10.0)).expect("valid"),
             grace_days: None,
+            grace_days_per_lab: None,
             counts: None,
             branch: None,
             staff: Vec::new(),

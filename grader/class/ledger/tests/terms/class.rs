@@ -365,6 +365,7 @@ fn policy(settings: Settings, hour: i64, students: Vec<Student>) -> Policy {
         full_score: TESTS as f64,
         late: late.expect("valid"),
         grace_days: Some(settings.grace_days).filter(|days| *days > 0),
+        grace_days_per_lab: None,
         counts: settings.counts,
         branch: settings.names_branch.then(|| BRANCH.to_owned()),
         staff: Vec::from_iter(settings.names_staff.then(|| STAFF.to_owned())),

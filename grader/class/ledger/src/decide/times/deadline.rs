@@ -12,7 +12,9 @@ impl<'a> Scenario<'_, 'a> {
     pub(in crate::decide) fn settle_grace_days(&mut self) {
         let row = self.row;
         let student = row.student;
-        let Some(allowed) = row.policy.grace_days else { return };
+        if row.policy.grace_days.is_none() {
+            return;
+        }
         let mut spent = student.grace.days;
         if let Some(&old) = row.ledger.grace_spent.get(&student.id)
             && old != spent
@@ -25,10 +27,10 @@ impl<'a> Scenario<'_, 'a> {
             spent = match self.choose(grace::count_is_uncertain(&student.id, cause)) {
                 GraceUsed::AsShown => spent,
                 GraceUsed::Zero => 0,
-                GraceUsed::All => allowed,
+                GraceUsed::All => u64::MAX,
             };
         }
-        self.deadline.grace_left = allowed.saturating_sub(spent);
+        self.deadline.grace_left = row.policy.grace_left_in_lab(student, spent);
     }
 
     /// Raises a doubt if the student's own deadline conflicts with the student list or with the

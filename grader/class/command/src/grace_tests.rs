@@ -1,0 +1,272 @@
+//! Grades several labs of a term, and checks the grace days that carry over between them.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use reports::class::Class;
+use serde_json::{Value, json};
+
+use crate::class::LoadedClass;
+use crate::exit::Result;
+use crate::grace;
+use crate::histories::course::MANIFEST;
+use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::plan::ClassPlan;
+
+const SETTINGS: &str =
+    "[late]\ndue = '2026-03-01 12:00'\ntime-zone = 'UTC'\npenalty = 10\ngrace-days = 3\n";
+
+/// A temporary folder with a folder for each lab. The only student is `ann`. The grades folder of
+/// the lab `t/1` is `t/1/grades`.
+struct Course(tempfile::TempDir);
+
+impl Course {
+    fn new() -> Self {
+        Self(tempfile::tempdir().expect("a folder"))
+    }
+
+    /// Creates a term in which `ann` has used one day in each of the labs `t/1` and `t/2`, and is
+    /// two days late in `t/3`, which is not graded yet.
+    fn with_two_labs() -> Self {
+        let course = Self::new();
+        for (lab, days_late) in [("t/1", 1), ("t/2", 1), ("t/3", 2)] {
+            course.hand_in(lab, days_late, "");
+        }
+        assert_eq!(course.grade("t/1", ""), "2: 1 used, 2 left");
+        assert_eq!(course.grade("t/2", "--earlier @/t/1/grades"), "2: 1 used, 1 left");
+        course
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.path(name);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
+        fs::write(path, text).expect("written");
+    }
+
+    fn rename(&self, from: &str, to: &str) {
+        fs::rename(self.path(from), self.path(to)).expect("renamed");
+    }
+
+    fn copy(&self, from: &str, to: &str) {
+        let status = Command::new("cp").arg("-R").args([self.path(from), self.path(to)]).status();
+        assert!(status.expect("cp").success());
+    }
+
+    fn hand_in(&self, lab: &str, days_late: u8, extra_days: &str) {
+        self.write(&format!("{lab}/grader.toml"), SETTINGS);
+        self.write(&format!("{lab}/class/ann/Cargo.toml"), MANIFEST);
+        self.write(&format!("{lab}/class/ann/src/lib.rs"), &library_source(2, 1));
+        let line = format!("ann,Mar {} at 11am,{extra_days}", days_late + 1);
+        self.write(&format!("{lab}/ex.csv"), &format!("id,submitted,extra-grace-days\n{line}\n"));
+    }
+
+    /// Parses `args`, in which `@` stands for the course's folder.
+    fn plan(&self, lab: &str, args: &str) -> Result<ClassPlan> {
+        let mut args = format!("@/{lab}/class s --count 1 --seed 1 {args}");
+        for (flag, file) in [("--out", "grades"), ("--exceptions", "ex.csv")] {
+            if !args.contains(flag) {
+                args = format!("{args} {flag} @/{lab}/{file}");
+            }
+        }
+        let args = args.replace('@', &self.0.path().to_string_lossy());
+        parse_plan(&args, &self.path(&format!("{lab}/grader.toml")))
+    }
+
+    /// Grades `lab`, and describes the row of `ann` or the error.
+    fn grade(&self, lab: &str, args: &str) -> String {
+        let graded = self.plan(lab, args).and_then(|plan| {
+            let out = plan.out_folder.clone();
+            run_plan(plan, &FakeExaminer).map(|_| Class::read(&out).expect("a summary"))
+        });
+        let row = match graded {
+            Ok(mut summary) => summary.submissions.remove(0),
+            Err(stop) => return stop.message,
+        };
+        let days = row.grace.unwrap_or_default();
+        let asks = if row.questions.is_empty() { "" } else { ", asks" };
+        format!("{}: {} used, {} left{asks}", row.score.points, days.used, days.left)
+    }
+
+    fn overview(&self, lab: &str, args: &str) -> String {
+        match LoadedClass::load(self.plan(lab, args).expect("a plan"), false) {
+            Ok(class) => grace::describe_rules(&class.plan, &class.state.term).expect("grace days"),
+            Err(stop) => stop.message,
+        }
+    }
+
+    /// Rewrites the ledger of `lab` as version 1.3.0 stored it.
+    fn downgrade(&self, lab: &str, earlier_labs: &[&str]) {
+        let file = format!("{lab}/grades/ledger.json");
+        let old: Value = serde_json::from_slice(&fs::read(self.path(&file)).unwrap()).unwrap();
+        let paths: Vec<PathBuf> =
+            earlier_labs.iter().map(|lab| self.path(lab).join("grades")).collect();
+        let new =
+            json!({"schema": "lab-class-ledger/1", "earlier_labs": paths, "ledger": old["ledger"]});
+        self.write(&file, &new.to_string());
+    }
+}
+
+#[track_caller]
+fn assert_contains(text: &str, part: &str) {
+    assert!(text.contains(part), "`{part}` is missing from: {text}");
+}
+
+const BOTH_LABS: &str = "are counted: `1/grades`, `2/grades`\n";
+
+#[test]
+fn the_previous_lab_brings_all_earlier_labs() {
+    let course = Course::with_two_labs();
+    for (earlier, expected) in [
+        ("@/t/2/grades", BOTH_LABS),
+        ("@/t/1/grades,@/t/2/grades", BOTH_LABS),
+        ("@/t/2/grades,@/t/1/grades,@/t/1/grades", BOTH_LABS),
+        ("@/t/1/grades,@/t/2/grades,@/t/3/grades,@/t/4/grades", BOTH_LABS),
+        ("none", "3 grace days for the term. No earlier lab is counted"),
+        ("@/t/0/grades", "cannot use a folder that was passed with `--earlier`"),
+    ] {
+        assert_contains(&course.overview("t/3", &format!("--earlier {earlier}")), expected);
+    }
+    assert_eq!(course.grade("t/3", "--earlier @/t/2/grades"), "1.8: 1 used, 0 left");
+    assert_contains(&course.overview("t/3", ""), BOTH_LABS);
+    assert_contains(&course.grade("t/1", "--earlier @/t/3/grades"), "form a cycle");
+    assert_contains(&course.overview("t/1", ""), "No earlier lab");
+
+    course.write("t/2/grader.toml", &SETTINGS.replace("grace-days = 3\n", ""));
+    assert_eq!(course.grade("t/2", ""), "1.8: 0 used, 0 left");
+    assert_contains(&course.overview("t/3", ""), "are counted: `1/grades`\n");
+
+    course.grade("t/3", "--earlier none");
+    assert_contains(&course.overview("t/3", ""), "No earlier lab");
+}
+
+#[test]
+fn a_term_can_be_moved_or_copied() {
+    let course = Course::with_two_labs();
+    course.grade("t/3", "--earlier @/t/2/grades");
+    course.copy("t", "copy");
+    assert_contains(&course.overview("copy/3", ""), BOTH_LABS);
+    course.rename("t/3", "alone");
+    assert_contains(&course.overview("alone", ""), "`t/1/grades`, `t/2/grades`");
+    course.rename("t", "moved");
+    assert_eq!(course.grade("copy/3", ""), "1.8: 1 used, 0 left");
+
+    course.rename("copy/1", "copy/one");
+    assert_contains(&course.overview("copy/3", ""), "1/grades`, but that folder is missing");
+    let args = "--earlier @/copy/one/grades,@/copy/2/grades";
+    assert_eq!(course.grade("copy/3", args), "1.8: 1 used, 0 left");
+}
+
+#[test]
+fn ledgers_with_absolute_paths_are_followed() {
+    let all_labs = &["t/1", "t/2", "t/3"][..];
+    for lists in [[&[], &all_labs[..1]], [all_labs; 2]] {
+        let course = Course::with_two_labs();
+        course.downgrade("t/1", lists[0]);
+        course.downgrade("t/2", lists[1]);
+        assert_contains(&course.overview("t/3", "--earlier @/t/2/grades"), BOTH_LABS);
+        course.rename("t", "u");
+        assert_contains(&course.overview("u/3", "--earlier @/u/2/grades"), "folder is missing");
+        assert_contains(&course.overview("u/3", "--earlier @/u/1/grades,@/u/2/grades"), BOTH_LABS);
+        course.grade("u/1", "--out @/u/1/new --take-over @/u/1/grades");
+        let overview = course.overview("u/3", "--earlier @/u/1/grades,@/u/1/new");
+        assert_contains(&overview, "are counted: `1/new`\n");
+    }
+}
+
+#[test]
+fn no_lab_counts_twice() {
+    let course = Course::with_two_labs();
+    course.copy("t/1/grades", "t/1/copy");
+    course.grade("t/1", "--out @/t/1/regraded --take-over @/t/1/grades");
+    course.grade("t/1", "--out @/t/1/fresh");
+    for name in ["copy", "regraded", "fresh"] {
+        let overview = course.overview("t/3", &format!("--earlier @/t/1/{name},@/t/2/grades"));
+        assert_contains(&overview, &format!("`1/{name}`, `2/grades`\n`1/grades` is not counted"));
+    }
+    for (name, earlier) in [
+        ("a", ""),
+        ("b", "--earlier @/t/2/grades"),
+        ("c", "--earlier @/t/1/grades,@/t/2/grades,@/t/3/grades"),
+    ] {
+        let args = format!("--out @/t/{name} --take-over @/t/2/grades {earlier}");
+        assert_eq!(course.grade("t/2", &args), "2: 1 used, 1 left", "{earlier}");
+    }
+}
+
+#[test]
+fn a_lab_can_limit_the_days() {
+    let course = Course::new();
+    course.hand_in("1", 2, "");
+    for (limit, expected) in
+        [(0, "1.6: 0 used, 3 left"), (1, "1.8: 1 used, 2 left"), (5, "2: 2 used, 1 left")]
+    {
+        course.write("1/grader.toml", &format!("{SETTINGS}grace-days-per-lab = {limit}\n"));
+        assert_eq!(course.grade("1", ""), expected);
+        assert_contains(&course.overview("1", ""), &format!("at most {limit} in this lab"));
+    }
+    course.write("1/grader.toml", &SETTINGS.replace("grace-days", "grace-days-per-lab"));
+    assert_contains(&course.grade("1", ""), "need both `due` and `grace-days`");
+}
+
+#[test]
+fn the_latest_extra_days_hold() {
+    let course = Course::new();
+    let mut earlier = "none".to_owned();
+    for (lab, days_late, extra_days, expected) in [
+        ("1", 1, "2", "2: 1 used, 4 left"),
+        ("2", 0, "2", "2: 0 used, 4 left"),
+        ("3", 1, "", "2: 1 used, 3 left"),
+        ("4", 0, "0", "2: 0 used, 1 left"),
+        ("5", 2, "", "1.8: 1 used, 0 left"),
+    ] {
+        course.hand_in(lab, days_late, extra_days);
+        assert_eq!(course.grade(lab, &format!("--earlier {earlier}")), expected, "lab {lab}");
+        earlier = format!("@/{lab}/grades");
+    }
+    course.write("2/list.csv", "id,submitted\nann,Mar 1 at 11am\n");
+    course.write("2/ex.csv", "id,extra-grace-days\nann,2\n");
+    assert_eq!(course.grade("2", "--list @/2/list.csv"), "2: 0 used, 4 left");
+    course.write("2/ex.csv", "id,due\n");
+    assert_contains(&course.grade("2", "--list @/2/list.csv"), "had an exception earlier");
+}
+
+#[test]
+fn a_change_in_an_earlier_lab_is_noticed() {
+    let course = Course::with_two_labs();
+    let summary = || Class::read(&course.path("t/1/grades")).expect("a summary");
+    let old_summary = summary();
+    course.hand_in("t/1", 3, "1");
+    course.grade("t/1", "");
+    let mut plan = course.plan("t/1", "").expect("a plan");
+    assert_eq!(grace::describe_changes(&plan, &summary()), None);
+    plan.summary = Some(old_summary);
+    let warning = grace::describe_changes(&plan, &summary()).expect("a warning");
+    assert_contains(&warning, "ann (3 used instead of 1), ann (now 1 extra). If you have");
+
+    assert_eq!(course.grade("t/3", "--earlier @/t/2/grades"), "1.6: 0 used, 0 left, asks");
+    assert_eq!(course.grade("t/2", ""), "2: 1 used, 0 left");
+    assert_eq!(course.grade("t/3", ""), "1.6: 0 used, 0 left");
+}
+
+#[test]
+fn a_namesake_does_not_pay_for_the_days_of_another_student() {
+    let course = Course::new();
+    course.hand_in("1", 3, "");
+    course.write("1/list.csv", "login,name\nann,Ann Lee\n");
+    course.grade("1", "--list @/1/list.csv");
+    for (lab, others, expected) in
+        [("2", "ann,Ann Lee\n", "2: 2 used, 1 left"), ("3", "", "2: 2 used, 1 left, asks")]
+    {
+        course.hand_in(lab, 0, "");
+        course.rename(&format!("{lab}/class/ann"), &format!("{lab}/class/alee"));
+        course.write(&format!("{lab}/ex.csv"), "id,submitted\nalee,2026-03-03 11:00\n");
+        course.write(&format!("{lab}/list.csv"), &format!("login,name\nalee,Ann Lee\n{others}"));
+        let args = format!("--list @/{lab}/list.csv --earlier @/1/grades");
+        assert_eq!(course.grade(lab, &args), expected);
+    }
+}

@@ -1,0 +1,230 @@
+//! Reads and writes the part of `ledger.json` that identifies a lab and links it to earlier labs.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+
+use reports::class;
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::exit::{Result, Stop};
+use crate::files::{self, JOURNAL_CAP, Links};
+use crate::plan::TAKEN_OVER_FOLDER;
+use crate::state::LEDGER_FILE;
+
+/// The formats of `ledger.json` that contain a `StoredTerm`.
+const SCHEMAS: [&str; 2] = ["lab-class-ledger/1", "lab-class-ledger/2"];
+
+/// The fields of `ledger.json` that later labs read.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct StoredTerm {
+    /// Identifies the lab. Copies of the grades folder and regradings with `--take-over` have the
+    /// same ID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) lab_id: Option<String>,
+    /// The labs that were named with `--earlier` or in the settings. `None` if there was never such
+    /// a list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) earlier_labs: Option<Vec<StoredLink>>,
+    /// The balance that the earlier labs showed for each student when this lab was last graded.
+    /// Empty balances are omitted. `None` if the balances were not recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
+}
+
+/// The grace days that a student has used, and the extra days that the student was given.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct GraceBalance {
+    pub(crate) used: u64,
+    pub(crate) extra: u64,
+}
+
+/// The stored location of an earlier lab's grades folder.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum StoredLink {
+    /// An absolute path, as version 1.3.0 stored it.
+    Absolute(PathBuf),
+    Movable {
+        /// The path from the grades folder that contains the link.
+        relative: PathBuf,
+        /// The path to use if only the grades folder that contains the link was moved.
+        absolute: PathBuf,
+        lab_id: Option<String>,
+    },
+}
+
+/// The grades folder of an earlier lab. The folder may be missing.
+pub(super) struct Link {
+    pub(super) folder: PathBuf,
+    /// The ID of the lab in `folder`. If the folder is missing, this is the ID that was stored.
+    pub(super) lab_id: Option<String>,
+}
+
+impl StoredTerm {
+    /// Reads the stored fields of the grades folder `folder`, without building its ledger.
+    pub(super) fn read(folder: &Path) -> Result<Self> {
+        // `StoredTerm` is not flattened into this struct, because serde would then copy the whole
+        // ledger into a buffer.
+        #[derive(Deserialize)]
+        struct Header {
+            schema: String,
+            lab_id: Option<String>,
+            earlier_labs: Option<Vec<StoredLink>>,
+            grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
+        }
+
+        let path = folder.join(LEDGER_FILE);
+        if path.symlink_metadata().is_err() {
+            return Ok(Self { lab_id: id_from_summary(folder), ..Self::default() });
+        }
+        let parse = |bytes: Vec<u8>| {
+            serde_json::from_str::<Header>(&files::decoded(&bytes).0)
+                .map_err(|error| protocol::harmless::line(&error.to_string()))
+        };
+        let bytes = files::bytes(&path, JOURNAL_CAP, Links::Followed);
+        let reason = match bytes.map_err(|error| format!("the file {error}")).and_then(parse) {
+            Ok(header) if SCHEMAS.contains(&&*header.schema) => {
+                let Header { lab_id, earlier_labs, grace_before_lab, .. } = header;
+                let lab_id = lab_id.or_else(|| id_from_summary(folder));
+                return Ok(Self { lab_id, earlier_labs, grace_before_lab });
+            }
+            Ok(_) => "this version of `grader` does not know the file's format".to_owned(),
+            Err(reason) => reason,
+        };
+        Err(Stop::usage(format!(
+            "cannot read `{}`, which lists the earlier labs of the term: {reason}. Restore the \
+             file from a backup",
+            path.display()
+        )))
+    }
+
+    /// Returns the folders of the earlier labs. `owner` is the canonical path of the folder from
+    /// which `self` was read. `known` lists the grades folders that have been found so far.
+    pub(super) fn links(&self, owner: &Path, known: &[PathBuf]) -> Result<Vec<Link>> {
+        let stored = self.earlier_labs.as_deref().unwrap_or_default();
+        let own_position = own_position_in_old_list(stored, owner).unwrap_or(stored.len());
+        let mut links = Vec::new();
+        for link in &stored[..own_position] {
+            let link = match link {
+                StoredLink::Absolute(path) => {
+                    Link::to(find_moved(path, owner, known).as_deref().unwrap_or(path))?
+                }
+                StoredLink::Movable { relative, absolute, lab_id } => {
+                    let nearby = join_relative(owner, relative);
+                    let is_moved_alone =
+                        (!has_summary(&nearby) || nearby == owner) && has_summary(absolute);
+                    let link = Link::to(if is_moved_alone { absolute } else { &nearby })?;
+                    Link { lab_id: link.lab_id.or_else(|| lab_id.clone()), ..link }
+                }
+            };
+            if link.is_lab(owner, self.lab_id.as_deref()) {
+                break;
+            }
+            links.push(link);
+        }
+        Ok(links)
+    }
+}
+
+impl Link {
+    pub(super) fn to(folder: &Path) -> Result<Self> {
+        Ok(Self { lab_id: StoredTerm::read(folder)?.lab_id, folder: canonical(folder) })
+    }
+
+    /// Returns whether the link leads to `folder`, or to another grading of the lab `lab_id`.
+    pub(super) fn is_lab(&self, folder: &Path, lab_id: Option<&str>) -> bool {
+        self.folder == folder || (lab_id.is_some() && self.lab_id.as_deref() == lab_id)
+    }
+
+    /// Returns the form in which the grades folder `owner` stores the link.
+    pub(super) fn to_stored(&self, owner: &Path) -> StoredLink {
+        let ancestor = common_ancestor(owner, [&*self.folder]);
+        let steps_up = owner.components().count() - ancestor.components().count();
+        let steps_down = self.folder.components().skip(ancestor.components().count());
+        StoredLink::Movable {
+            relative: std::iter::repeat_n(Component::ParentDir, steps_up)
+                .chain(steps_down)
+                .collect(),
+            absolute: self.folder.clone(),
+            lab_id: self.lab_id.clone(),
+        }
+    }
+}
+
+/// Returns an ID for a lab that is graded for the first time, into `folder`.
+pub(super) fn new_lab_id(folder: &Path) -> String {
+    hash(format!("{} {}", folder.display(), jiff::Timestamp::now()).as_bytes())
+}
+
+/// Derives the ID of a lab that version 1.3.0 or earlier graded. A copy of the folder has the same
+/// summary, and a regrading contains the summary that it took over.
+fn id_from_summary(folder: &Path) -> Option<String> {
+    let read =
+        |folder: &Path| files::bytes(&folder.join(class::FILE), JOURNAL_CAP, Links::Followed);
+    read(&folder.join(TAKEN_OVER_FOLDER)).or_else(|_| read(folder)).ok().map(|bytes| hash(&bytes))
+}
+
+fn hash(bytes: &[u8]) -> String {
+    format!("{:016x}", xxh3_64(bytes))
+}
+
+/// Returns the position of `owner` in a list that version 1.3.0 stored. Such a list may contain all
+/// labs of the term. Only the ends of the paths are compared, because the term may have been moved.
+fn own_position_in_old_list(stored: &[StoredLink], owner: &Path) -> Option<usize> {
+    let paths = stored.iter().map(|link| match link {
+        StoredLink::Absolute(path) => Some(path.as_path()),
+        StoredLink::Movable { .. } => None,
+    });
+    let paths: Vec<&Path> = paths.collect::<Option<_>>()?;
+    let term_folder = common_ancestor(paths.first()?, paths.iter().copied());
+    let is_owner = |path: &&Path| {
+        path.strip_prefix(term_folder)
+            .is_ok_and(|end| end.file_name().is_some() && owner.ends_with(end))
+    };
+    paths
+        .iter()
+        .position(|path| canonical(path) == owner)
+        .or_else(|| paths.iter().position(is_owner))
+}
+
+/// Returns the folder among `known` that the absolute `old_path` would lead to, if it had been
+/// moved or copied together with `owner`.
+fn find_moved(old_path: &Path, owner: &Path, known: &[PathBuf]) -> Option<PathBuf> {
+    let parents = owner.ancestors().zip(old_path.ancestors()).skip(1);
+    parents
+        .filter_map(|(new, old)| Some(new.join(old_path.strip_prefix(old).ok()?)))
+        .find(|path| path != owner && known.contains(path))
+}
+
+/// Appends `relative` to the canonical path `folder`, and resolves each `..`.
+fn join_relative(folder: &Path, relative: &Path) -> PathBuf {
+    let mut path = folder.to_owned();
+    for component in relative.components() {
+        if component == Component::ParentDir {
+            path.pop();
+        } else {
+            path.push(component);
+        }
+    }
+    path
+}
+
+/// Returns the longest path that `first` and all `others` start with.
+pub(super) fn common_ancestor<'a>(
+    first: &'a Path,
+    others: impl IntoIterator<Item = &'a Path> + Clone,
+) -> &'a Path {
+    let is_common = |path: &&Path| others.clone().into_iter().all(|other| other.starts_with(path));
+    first.ancestors().find(is_common).unwrap_or(Path::new(""))
+}
+
+pub(super) fn has_summary(folder: &Path) -> bool {
+    folder.join(class::FILE).is_file()
+}
+
+/// Returns the canonical path of `folder`, or its absolute path if the folder is missing.
+pub(super) fn canonical(folder: &Path) -> PathBuf {
+    folder.canonicalize().unwrap_or_else(|_| files::absolute(folder))
+}
