@@ -35,7 +35,7 @@ use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, former_rows, merge, overview, questions, rulings, summary, withdrawal};
+use crate::{checks, former_rows, grace, merge, overview, questions, rulings, summary, withdrawal};
 
 /// Loads the class and prints an overview of the input. Also tries the requested exports, so that
 /// an invalid export fails now and not after all tests have run.
@@ -53,7 +53,7 @@ pub fn load_class(plan: ClassPlan, may_run: bool) -> Result<LoadedClass> {
             summary::with_rows(plan, roster, roster.members.iter().map(row).collect());
         plan.exports.iter().try_for_each(|importer| importer.export(&blank_summary).map(drop))?;
     }
-    overview::print(plan, roster)?;
+    overview::print(plan, roster, &class.state.term)?;
     overview::warn_about_unused(plan, roster, leavers);
     Ok(class)
 }
@@ -346,6 +346,9 @@ impl Invocation<'_> {
         Screen::Stdout.print(&format!(
             "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
         ))?;
+        if let Some(message) = grace::describe_changes(plan, summary) {
+            terminal::warn(&message);
+        }
         let exports = exports?;
         exports.write(folders, &mut state.facts)?;
         if !plan.explain.is_empty() {

@@ -24,9 +24,10 @@
 //! | [`snapshot`], [`copies`], [`restore`] | selects, stores and verifies copies of submissions |
 //! | [`former_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
-//! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
+//! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
 //! | [`copy_conversion`] | converts the stored copies of version 1.3 |
 //! | [`record`] | records uploads and commits in the ledger |
+//! | [`earlier_rows`] | matches the students to their rows in an earlier lab |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
 //! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
 //! | [`checks`] | rejects likely mistakes of the instructor |
@@ -62,6 +63,7 @@ pub mod class;
 mod copies;
 mod downloads;
 mod copy_conversion;
+mod earlier_rows;
 pub mod examiner;
 pub mod export;
 mod feedback;
@@ -94,12 +96,15 @@ mod state;
 mod stored_keys;
 mod student_view;
 pub mod summary;
+mod term;
 mod upgrade;
 mod withdrawal;
 mod writer;
 
 #[cfg(test)]
 mod copy_tests;
+#[cfg(test)]
+mod grace_tests;
 #[cfg(test)]
 mod histories;
 #[cfg(test)]

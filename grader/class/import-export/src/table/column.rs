@@ -76,11 +76,29 @@ const HEADINGS: [(Column, &str); 15] = [
     (Column::Reason, "reason why note notes comment comments"),
 ];
 
+/// The standard heading of the column that gives a student more grace days. The column has no
+/// variant in [`Column`], because that enum is released and exhaustive.
+pub(crate) const EXTRA_GRACE_DAYS: &str = "extra-grace-days";
+
+/// Returns `true` if `heading` means [`EXTRA_GRACE_DAYS`]. A plain `grace days` is not accepted,
+/// because it could also mean the student's total or the days that were used.
+pub(crate) fn is_extra_grace_days(heading: &str) -> bool {
+    let heading = normalize_heading(heading);
+    let rest = ["extra", "additional", "added", "more", "bonus"]
+        .iter()
+        .find_map(|word| heading.strip_prefix(word).or_else(|| heading.strip_suffix(word)));
+    let kind = rest.map(|rest| rest.trim_end_matches('s'));
+    matches!(kind, Some("grace" | "graceday" | "lateday" | "slipday" | "freelateday"))
+}
+
+fn normalize_heading(heading: &str) -> String {
+    heading.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
 impl Column {
     /// Returns the meaning of `heading`, or `None` if the heading is not recognized.
     pub fn of(heading: &str) -> Option<Self> {
-        let letters = heading.chars().filter(|letter| letter.is_alphanumeric());
-        let normalized: String = letters.flat_map(char::to_lowercase).collect();
+        let normalized = normalize_heading(heading);
         let has_heading =
             |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == normalized);
         HEADINGS.iter().find(has_heading).map(|(column, _)| *column)
@@ -115,8 +133,20 @@ pub fn times(
     calendar: &Calendar,
     meaning: Meaning,
 ) -> Result<Vec<Option<Zoned>>> {
+    times_near(cells, calendar, meaning, None)
+}
+
+/// Parses a column like [`times`]. A date without a year gets the year that puts the date closest
+/// to the deadline of the class (`due`).
+pub(crate) fn times_near(
+    cells: &[(String, &str)],
+    calendar: &Calendar,
+    meaning: Meaning,
+    due: Option<&Zoned>,
+) -> Result<Vec<Option<Zoned>>> {
+    let deadline = due.map(Zoned::date);
     let parse = |(place, text): &(String, &str)| {
-        let moment = (!is_blank(text)).then(|| text.parse::<Moment>()).transpose();
+        let moment = (!is_blank(text)).then(|| Moment::parse_near(text, deadline)).transpose();
         moment.map_err(|error| anyhow!("{place}: {error}, but found {text:?}"))
     };
     let moments = cells.iter().map(parse).collect::<Result<Vec<_>>>()?;
@@ -154,7 +184,7 @@ pub fn deadlines(
     }
     let dates = cells.iter().zip(&spans);
     let dates = dates.map(|((place, text), span)| (place.clone(), span.map_or(*text, |_| "")));
-    let mut times = times(&dates.collect::<Vec<_>>(), calendar, Meaning::Due)?;
+    let mut times = times_near(&dates.collect::<Vec<_>>(), calendar, Meaning::Due, due)?;
     for (index, span) in spans.into_iter().enumerate() {
         let (Some(span), (place, text)) = (span, &cells[index]) else { continue };
         let Some(due) = due else {
