@@ -162,12 +162,13 @@ fn write_clone(team: &Team, folder: &str, hour: i64) {
     let mut stream = String::new();
     for (index, commit) in team.commits.iter().enumerate() {
         let email = if commit.is_by_staff { STAFF } else { folder };
-        let committer = if commit.is_squash { "noreply@github.com" } else { email };
+        let (committer, committer_email) = commit.committer.unwrap_or((email, email));
         let [authored, date] = [commit.authored, commit.date].map(|hour| time(hour).as_second());
         let _ = write!(
             stream,
             "reset refs/heads/draft\ncommit refs/heads/draft\nmark :{}\n\
-             author {email} <{email}> {authored} +0000\ncommitter A <{committer}> {date} +0000\n{}",
+             author {email} <{email}> {authored} +0000\n\
+             committer {committer} <{committer_email}> {date} +0000\n{}",
             index + 1,
             data(&format!("Step {index}{}", if commit.is_squash { " (#2)" } else { "" }))
         );

@@ -39,6 +39,10 @@ pub struct Commit {
     pub author: String,
     /// The author's e-mail address.
     pub email: String,
+    /// The committer's name.
+    pub committer: String,
+    /// The committer's e-mail address.
+    pub committer_email: String,
     /// The ID of the commit's git tree.
     pub tree: String,
     pub parents: Vec<usize>,

@@ -27,7 +27,8 @@ const MAX_COMPARED_BRANCHES: usize = 10;
 
 /// The output format for `git log`. A zero byte separates the fields of a commit, and the subject
 /// is truncated to its last characters.
-const LOG_FORMAT: &str = "--format=%ct %at %T %H %P%x00%D%x00%an%x00%ae%x00%<(12,ltrunc)%s";
+const LOG_FORMAT: &str =
+    "--format=%ct %at %T %H %P%x00%D%x00%an%x00%ae%x00%cn%x00%ce%x00%<(12,ltrunc)%s";
 
 /// Reads the history of `repository`. The history is empty if git cannot read the repository.
 ///
@@ -85,15 +86,15 @@ pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
 
 /// Parses the output of `git log` in the [`LOG_FORMAT`].
 fn parse_log(text: &str) -> History {
-    let fields = |line| <[&str; 5]>::try_from(str::splitn(line, 5, '\0').collect::<Vec<_>>()).ok();
-    let lines: Vec<[&str; 5]> = text.lines().filter_map(fields).collect();
+    let fields = |line| <[&str; 7]>::try_from(str::splitn(line, 7, '\0').collect::<Vec<_>>()).ok();
+    let lines: Vec<[&str; 7]> = text.lines().filter_map(fields).collect();
     let ids = lines
         .iter()
         .enumerate()
         .filter_map(|(index, line)| Some((line[0].split(' ').nth(3)?, index)));
     let indices: BTreeMap<&str, usize> = ids.collect();
     let mut history = History::default();
-    for (index, [ids, references, author, email, subject]) in lines.into_iter().enumerate() {
+    for (index, [ids, references, people @ .., subject]) in lines.into_iter().enumerate() {
         let mut words = ids.split(' ');
         let [time, authored] = [words.next(), words.next()].map(|word| {
             let time = word.and_then(|word| Timestamp::from_second(word.parse().ok()?).ok());
@@ -103,13 +104,15 @@ fn parse_log(text: &str) -> History {
             [words.next(), words.next()].map(|word| word.unwrap_or_default().to_owned());
         let parents: Vec<usize> = words.filter_map(|id| indices.get(id).copied()).collect();
         let is_squash = parents.len() == 1 && is_squash_subject(subject);
-        let [author, email] = [author, email].map(sanitize_name);
+        let [author, email, committer, committer_email] = people.map(sanitize_name);
         history.commits.push(Commit {
             id,
             time,
             authored,
             author,
             email,
+            committer,
+            committer_email,
             tree,
             parents,
             is_squash,

@@ -104,19 +104,21 @@ pub(crate) fn older_than_parent(repository: &str, commit: &Commit) -> TypedDoubt
         )
 }
 
-/// The `commit` is a late squash merge, and the original commits are unknown.
+/// The `commit` is or may be a late squash merge, and the original commits are unknown.
 pub(crate) fn squashed(repository: &str, commit: &Commit) -> TypedDoubt<CommitDate> {
     const ADVICE: &str = "Was the work finished on time? To let `grader` check the original \
-                          commits, run `git fetch origin '+refs/pull/*/head:refs/remotes/pull/*'` \
-                          in each clone. You can also set `submitted` in the `--exceptions` file.";
+        commits, fetch them in each clone. For GitHub, run \
+        `git fetch origin '+refs/pull/*/head:refs/remotes/pull/*'`. For GitLab, run \
+        `git fetch origin '+refs/merge-requests/*/head:refs/remotes/merge-requests/*'`. You can \
+        also set `submitted` in the `--exceptions` file.";
     let id = short(&commit.id);
     let text = format!(
-        "Commit {id} is a pull request that was squash-merged after the deadline. The clone does \
-         not contain the original commits. {ADVICE}"
+        "Commit {id} looks like a pull request or merge request that was squashed after the \
+         deadline. The clone does not contain the original commits. {ADVICE}"
     );
     let for_many = format!(
-        "Pull requests of {{}} students were squash-merged after the deadline. The clones do not \
-         contain the original commits. {ADVICE}"
+        "{{}} students have commits that look like pull requests or merge requests that were \
+         squashed after the deadline. The clones do not contain the original commits. {ADVICE}"
     );
     TypedDoubt::new(Doubt::new(Topic::Commit, &[repository, "squashed", id], &text))
         .with_answer(

@@ -153,6 +153,8 @@ impl Class {
                     authored: time(hour),
                     author: account.to_owned(),
                     email: account.to_owned(),
+                    committer: account.to_owned(),
+                    committer_email: account.to_owned(),
                     tree: id.to_owned(),
                     parents: (index + 1..commits.len()).take(1).collect(),
                     is_squash: false,

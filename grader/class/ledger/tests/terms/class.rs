@@ -95,12 +95,15 @@ fn clone(team: &Team, name: &str, hour: i64) -> Option<History> {
     let commit = |at: &usize| {
         let commit = &team.commits[*at];
         let email = if commit.is_by_staff { STAFF } else { name };
+        let (committer, committer_email) = commit.committer.unwrap_or((email, email));
         Commit {
             id: at.to_string(),
             time: time(commit.date),
             authored: time(commit.authored),
             author: email.to_owned(),
             email: email.to_owned(),
+            committer: committer.to_owned(),
+            committer_email: committer_email.to_owned(),
             tree: format!("{} {}", commit.version.number, commit.notes),
             parents: commit.parents.iter().map(place).collect(),
             is_squash: commit.is_squash,

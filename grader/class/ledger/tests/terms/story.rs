@@ -18,6 +18,8 @@ const TOO_LATE: i64 = 12 * 24 + 6;
 const END: i64 = 20 * 24;
 pub(super) const STAFF: &str = "ta@example.edu";
 pub(super) const BRANCH: &str = "lab3";
+/// The committer of every change that is made on GitHub's website.
+const GITHUB: (&str, &str) = ("GitHub", "noreply@github.com");
 
 pub(super) fn time(hour: i64) -> Timestamp {
     // 2026-03-01 23:59 UTC.
@@ -66,7 +68,10 @@ pub(super) struct Commit {
     pub(super) date: i64,
     pub(super) authored: i64,
     pub(super) is_by_staff: bool,
+    /// Whether the message identifies the commit as a squash.
     pub(super) is_squash: bool,
+    /// The committer's name and address, if the committer is not the author.
+    pub(super) committer: Option<(&'static str, &'static str)>,
     /// The content of a file that is no source.
     pub(super) notes: usize,
 }
@@ -365,6 +370,7 @@ impl Dice {
             team.commit(branch, meant.hour - 1, self.any_version());
         }
         let commit = team.commit(branch, meant.hour, meant.version);
+        commit.committer = self.one_in(4).then_some(GITHUB);
         if self.one_in(12) {
             (commit.date, commit.authored) = self.one_of(&[(-200_000, -200_000), (80_000, 80_000)]);
             team.is_in_doubt = true;
@@ -395,7 +401,7 @@ impl Dice {
         let tips = team.branches_at(END - 1);
         let tip = tips[BRANCH];
         let notes = team.commits[tip].notes;
-        let way = self.below(4);
+        let way = self.below(6);
         match way {
             0 => team.pushes.push(Push { hour, branch: "main", commit: Some(tip) }),
             1 | 2 => {
@@ -404,7 +410,21 @@ impl Dice {
                 merge.is_by_staff = is_by_staff;
                 merge.notes = notes;
                 merge.is_squash = way == 2;
+                merge.committer = merge.is_squash.then_some(GITHUB);
                 merge.parents.extend((way == 1).then_some(tip));
+            }
+            // GitLab squashes, and then fast-forwards (3) or adds a merge commit (4). Only the
+            // staff fast-forward, because a student's own squash could not be detected.
+            3 | 4 => {
+                let is_by_staff = way == 3 || self.one_in(2);
+                let squash = team.commit("main", hour, meant.version);
+                squash.notes = notes;
+                squash.committer = is_by_staff.then_some((STAFF, STAFF));
+                if way == 4 {
+                    let merge = team.commit("main", hour, meant.version);
+                    merge.is_by_staff = is_by_staff;
+                    merge.parents.insert(0, tips["main"]);
+                }
             }
             _ => {
                 let own = std::iter::successors(Some(tip), |at| {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
+use super::squashes::looks_like_squash;
 use crate::decide::candidate::Candidate;
 use crate::decide::scenario::Scenario;
 use crate::hand_in::Kind;
@@ -181,8 +182,10 @@ impl<'a> Scenario<'_, 'a> {
         let mut squashes: Vec<usize> = (0..history.commits.len()).rev().collect();
         squashes.retain(|index| {
             let commit = &history.commits[*index];
-            commit.is_squash
-                && self.cost_at(commit.time).is_late
+            // A commit that the staff wrote is a repair, even if it looks like a squash.
+            self.cost_at(commit.time).is_late
+                && (commit.is_squash
+                    || (!self.is_by_staff(commit) && looks_like_squash(history, *index)))
                 && !has_known_original(history, *index, gone)
         });
         for index in squashes.into_iter().take(MAX_SQUASHES) {

@@ -7,6 +7,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `dating` | determines the time of each commit |
+//! | `squashes` | finds squash merges that their commit message does not identify |
 //! | `frontier` | finds the last commit of each late day |
 //! | `lines` | builds the lines of work from the checked-out branch and the working tree |
 //! | `branches` | adds the other branches, including deleted branches |
@@ -17,6 +18,7 @@ mod dating;
 mod frontier;
 mod line_choice;
 mod lines;
+mod squashes;
 
 use jiff::Timestamp;
 
