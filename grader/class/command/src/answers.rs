@@ -70,12 +70,19 @@ fn chosen_line(
     legacy_answer: impl FnOnce() -> Option<ChosenLine>,
 ) -> Option<ChosenLine> {
     // The instructor may change an earlier answer from which the stored branch choice was made. In
-    // such a changed answer, `accept` selects the checked-out branch.
+    // such a changed answer, `accept` selects the line that is graded without any answer.
     if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
         && let Some(new_answer) =
             answers.typed(id).filter(|new_answer| *new_answer != stored_answer)
     {
-        let line = if new_answer == ACCEPT { Some(Line::Head) } else { doubt.line_for(new_answer) };
+        let line = match &offer.configured_branch {
+            _ if new_answer != ACCEPT => doubt.line_for(new_answer),
+            None => Some(Line::Head),
+            Some(_) => {
+                let mut lines = doubt.choices.iter().filter_map(|choice| choice.line.clone());
+                lines.find(|line| *line != Line::Head)
+            }
+        };
         return Some((new_answer.to_owned(), line?));
     }
     let is_answered = answers.decision(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);

@@ -419,7 +419,9 @@ pub(crate) fn former_branch_answer(
     answers: &Answers,
     ledger: &Ledger,
 ) -> Option<(String, Line)> {
-    let is_ruled = answers.decision(&doubt.branch_answer.as_ref()?.repository).is_some();
+    // Version 1.1 never asked about work after the merge of the configured branch.
+    let offer = doubt.branch_answer.as_ref().filter(|offer| offer.configured_branch.is_none())?;
+    let is_ruled = answers.decision(&offer.repository).is_some();
     let answer_to = |id: &str| if is_ruled { answers.typed(id) } else { answers.former(id) };
     let mut accounts = ledger
         .accounts_of(&policy.students[grade.student])

@@ -16,6 +16,10 @@ pub struct BranchAnswer {
     /// The digests and the branch tips of all lines that the instructor could choose from.
     #[serde(rename = "weighed")]
     pub offered: BTreeSet<String>,
+    /// The value of the setting `branch`, if the choice was only between that branch and later work
+    /// on the checked-out branch. Such an answer applies only while the setting has this value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub configured_branch: Option<String>,
 }
 
 /// A line of work in a repository.

@@ -34,7 +34,7 @@ const LOG_FORMAT: &str =
 ///
 /// `known` lists commit IDs and branch names. A listed commit is included as long as git still
 /// stores it, even if its branch was deleted. A listed branch is included even if the repository
-/// has too many branches.
+/// has too many branches, and is always compared with the checked-out branch.
 pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
     let is_id = |id: &&str| id.len() >= 40 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let max_count = format!("--max-count={MAX_COMMITS}");
@@ -69,7 +69,11 @@ pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
         let is_merged = history.ancestors(head);
         let mut tips: Vec<usize> = history.branches.iter().map(|branch| branch.tip).collect();
         tips.dedup();
-        for tip in tips.into_iter().filter(|tip| !is_merged[*tip]).take(MAX_COMPARED_BRANCHES) {
+        tips.retain(|tip| !is_merged[*tip]);
+        let older_tips = tips.split_off(tips.len().min(MAX_COMPARED_BRANCHES));
+        let known_tips = history.branches.iter().filter(|branch| is_known(branch));
+        tips.extend(known_tips.map(|branch| branch.tip).filter(|tip| older_tips.contains(tip)));
+        for tip in tips {
             let merging_commit = merged::find_merging_commit(
                 repository,
                 &history.commits[head].id,

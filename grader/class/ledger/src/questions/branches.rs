@@ -86,7 +86,11 @@ impl BranchFacts<'_> {
             Some(_) => stored_keys::deleted_branch(""),
             None => String::new(),
         };
-        [self.if_accepted.repository.clone(), "lines".to_owned(), digests.join(" "), lost]
+        let kind = match &self.if_accepted.configured_branch {
+            Some(name) => format!("merged {name}"),
+            None => "lines".to_owned(),
+        };
+        [self.if_accepted.repository.clone(), kind, digests.join(" "), lost]
     }
 
     /// Returns the name of the other branch, if the choice is between the checked-out branch and
@@ -103,6 +107,14 @@ impl BranchFacts<'_> {
     }
 
     fn text(&self) -> String {
+        if let Some(name) =
+            self.if_accepted.configured_branch.as_ref().filter(|_| !self.was_answered)
+        {
+            return format!(
+                "The setting `branch` selects `{name}`. That branch was merged into the \
+                 checked-out branch, which has newer work. Which version should be graded?"
+            );
+        }
         let has_only_uncommitted_files =
             matches!(self.lines[..], [_, OfferedLine { line: Line::Files, .. }]);
         let text = match (self.lost_choice, self.lines[self.provisional].line) {

@@ -1,5 +1,6 @@
 //! Examples for repositories. Commits are listed newest first.
 
+use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::history::{Branch, History};
 
 use crate::check;
@@ -270,6 +271,99 @@ fn one_branch_is_selected() {
                 class.clone_repository(&[("bad", -1), ("a", -2), ("starter", -99)], fork);
             },
             "bad 0",
+        ),
+    ]);
+}
+
+/// Creates a repository from `commits`, and sets `branch` to the branch that ends at `bad`.
+fn configured_branch(class: &mut Class, commits: &[(&str, i64)], change: impl Fn(&mut History)) {
+    class.policy.branch = Some("lab".to_owned());
+    class.clone_repository(commits, |history| {
+        let tip = history.position("bad").expect("a commit");
+        history.branches.push(Branch { name: "lab".to_owned(), tip, ..Branch::default() });
+        change(history);
+    });
+}
+
+/// The commit `fix` follows the merged branch.
+const FIXED: &[(&str, i64)] = &[("fix", -1), ("bad", -2), ("starter", -99)];
+
+/// With [`fork`], the commit `other` is on a third branch.
+const FIXED_WITH_OTHER: &[(&str, i64)] =
+    &[("other", -1), ("fix", 25), ("bad", -2), ("starter", -99)];
+
+fn fork_other(history: &mut History) {
+    fork(history);
+    "other".clone_into(&mut history.branches[1].name);
+}
+
+#[test]
+fn better_work_after_the_merge_of_the_configured_branch_is_questioned() {
+    check(&[
+        ("a fix", |class| configured_branch(class, FIXED, |_| {}), "bad 0, asks fix/accept"),
+        (
+            "a fix after a squash",
+            |class| {
+                let commits = [("fix", -1), ("bad copy", -2), ("bad", -3), ("starter", -99)];
+                configured_branch(class, &commits, |history| {
+                    history.commits[1].parents = vec![3];
+                    history.branches[0].copied_by = Some(1);
+                });
+            },
+            "bad 0, asks fix/accept",
+        ),
+        (
+            "a fix without a deadline",
+            |class| {
+                class.policy.late = None;
+                configured_branch(class, FIXED, |_| {});
+            },
+            "bad 0, asks fix/accept",
+        ),
+        (
+            "a late fix, and another branch",
+            |class| configured_branch(class, FIXED_WITH_OTHER, fork_other),
+            "bad 0, asks fix/accept",
+        ),
+        (
+            "a fix that is too late",
+            |class| configured_branch(class, &[("fix", 99), ("bad", -2), ("starter", -99)], |_| {}),
+            "bad 0",
+        ),
+        (
+            "later work that is no better",
+            |class| configured_branch(class, &[("bad2", -1), ("bad", -2), ("starter", -9)], |_| {}),
+            "bad 0",
+        ),
+        (
+            "a tag",
+            |class| configured_branch(class, FIXED, |history| history.branches[0].is_tag = true),
+            "bad 0",
+        ),
+    ]);
+}
+
+/// Answers the question about [`FIXED_WITH_OTHER`] with `choice`.
+fn answer_about_fix(class: &mut Class, choice: &str) {
+    configured_branch(class, FIXED_WITH_OTHER, fork_other);
+    let doubt = class.grade().grades.remove(0).doubts.remove(0);
+    let chosen = doubt.line_for(choice).expect("a line");
+    let answer = BranchAnswer { chosen, ..*doubt.branch_answer.expect("a doubt about branches") };
+    class.ledger.branch_answers.insert(answer.repository.clone(), answer);
+}
+
+#[test]
+fn an_answer_about_work_after_a_merge_leaves_other_branches_ignored() {
+    check(&[
+        ("the fix counts", |class| answer_about_fix(class, "fix"), "fix 0.8"),
+        ("the branch counts", |class| answer_about_fix(class, "accept"), "bad 0"),
+        (
+            "the setting has changed since the answer",
+            |class| {
+                answer_about_fix(class, "fix");
+                class.policy.branch = Some("other".to_owned());
+            },
+            "other 1",
         ),
     ]);
 }

@@ -380,6 +380,16 @@ impl Dice {
         if branch != "main" && !self.one_in(3) {
             self.merge(team, meant, hour);
             last = "main";
+            // The student fixes a bug on `main`, on the same day as the work that was merged.
+            if hour == meant.hour + 2
+                && meant.version.passes == 1
+                && !team.is_in_doubt
+                && self.one_in(2)
+            {
+                team.commit("main", hour + 1, self.version(TESTS));
+                team.meant.0 = TESTS;
+                team.is_in_doubt = settings.names_branch;
+            }
         }
         if self.one_in(4) {
             team.commit(last, TOO_LATE + 24, self.any_version());

@@ -4,6 +4,9 @@
 //! the checked-out branch. If the checked-out branch has only the starter, the newest branch with a
 //! solution is selected.
 //!
+//! If the branch in the setting `branch` has a solution, the other branches are ignored. The only
+//! exception is work that the checked-out branch received after that branch was merged into it.
+//!
 //! A chosen branch stays selected when it gets new commits. The instructor is asked again only if
 //! other new work could change the choice, or if the branch is deleted.
 
@@ -25,7 +28,8 @@ const HEAD: usize = 0;
 impl<'a> Scenario<'_, 'a> {
     /// Selects a line of `repository`, and returns its commits.
     pub(super) fn choose_line(&mut self, repository: &Repository<'a>) -> OrNeeds<Commits<'a>> {
-        let answer = self.row.ledger.branch_answers.get(&repository.name());
+        let stored = self.row.ledger.branch_answers.get(&repository.name());
+        let answer = stored.filter(|answer| answer.configured_branch.is_none());
         let mut lines = self.lines(repository, answer)?;
         let mut sightings = Vec::new();
         for line in lines.all.iter().filter(|line| line.line != Line::Files) {
@@ -33,8 +37,10 @@ impl<'a> Scenario<'_, 'a> {
         }
         let configured = self.add_configured_branch(repository, &mut lines)?;
         let selected = match configured {
-            Some(index) if answer.is_none() && lines.all[index].has_solution() => index,
-            _ => self.ask_for_line(repository, &lines, configured, answer),
+            Some(index) if answer.is_none() && lines.all[index].has_solution() => {
+                self.doubt_work_after_merge(repository, &lines, index, stored)
+            }
+            _ => self.ask_for_line(repository, &lines, configured, answer, None),
         };
         let has_changes = lines.all.iter().any(|line| line.line == Line::Files && !line.is_gone);
         let mut line = lines.all.swap_remove(selected);
@@ -74,13 +80,65 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Some(lines.all.len() - 1))
     }
 
+    /// Selects between the `configured` line and the checked-out branch, and returns the index of
+    /// the selected line. Raises a doubt only if the student continued to work after a merge.
+    fn doubt_work_after_merge(
+        &mut self,
+        repository: &Repository<'a>,
+        lines: &Lines<'a>,
+        configured: usize,
+        answer: Option<&BranchAnswer>,
+    ) -> usize {
+        let name = self.row.policy.branch.as_deref();
+        let answer = answer.filter(|answer| answer.configured_branch.as_deref() == name);
+        let (head, own) = (&lines.all[HEAD], &lines.all[configured]);
+        let is_head_chosen = answer.is_some_and(|answer| answer.chosen == Line::Head);
+        if configured == HEAD
+            || !(is_head_chosen || self.has_work_after_merge(repository, head, own))
+        {
+            return configured;
+        }
+        let pair = Lines { all: vec![head.clone(), own.clone()], has_more: false };
+        match self.ask_for_line(repository, &pair, Some(HEAD + 1), answer, name) {
+            HEAD => HEAD,
+            _ => configured,
+        }
+    }
+
+    /// Returns whether the branch `configured` was merged into `head`, and `head` has a different
+    /// solution since then that can get points. A tag is never treated as merged, because it marks
+    /// the version that the student chose to submit.
+    fn has_work_after_merge(
+        &self,
+        repository: &Repository<'a>,
+        head: &LineOfWork<'a>,
+        configured: &LineOfWork<'a>,
+    ) -> bool {
+        let history = repository.history;
+        let Line::Branch { name, .. } = &configured.line else { return false };
+        let Some(branch) = history.branch(name).filter(|branch| !branch.is_tag) else {
+            return false;
+        };
+        let merged = branch.copied_by.unwrap_or(branch.tip);
+        head.candidates.iter().any(|candidate| {
+            // Without commit dates, the candidate is the working tree of the checked-out commit.
+            let index = candidate.commit().map_or(Some(repository.head), |id| history.position(id));
+            candidate.is_solution()
+                && (!repository.uses_commit_dates || self.cost(candidate.when).is_accepted())
+                && configured.candidates.iter().all(|own| own.digest() != candidate.digest())
+                && index.is_some_and(|index| history.ancestors(index)[merged])
+        })
+    }
+
     /// Raises the doubt about which of `lines` to grade, and returns the index of that line.
+    /// `merged_branch` is the setting `branch`, if the doubt is about work after its merge.
     fn ask_for_line(
         &mut self,
         repository: &Repository<'a>,
         lines: &Lines<'a>,
         configured: Option<usize>,
         answer: Option<&BranchAnswer>,
+        merged_branch: Option<&str>,
     ) -> usize {
         let standing = Standing::new(&lines.all, configured, answer);
         let provisional = standing.provisional;
@@ -104,7 +162,7 @@ impl<'a> Scenario<'_, 'a> {
             lost_choice: standing.lost_choice.map(|index| &lines.all[index].line),
             was_answered: answer.is_some(),
             has_unexamined: lines.has_more,
-            if_accepted: standing.answer_if_accepted(repository),
+            if_accepted: standing.answer_if_accepted(repository, merged_branch),
         }
         .into_doubt();
         let has_unexamined = lines.has_more && answer.is_none();
@@ -187,7 +245,11 @@ impl<'l, 'a> Standing<'l, 'a> {
             .any(|index| matches!(self.role(index), Role::IfBetter | Role::IfDifferent))
     }
 
-    fn answer_if_accepted(&self, repository: &Repository<'_>) -> BranchAnswer {
+    fn answer_if_accepted(
+        &self,
+        repository: &Repository<'_>,
+        merged_branch: Option<&str>,
+    ) -> BranchAnswer {
         let mut offered = self.answer.map(|answer| answer.offered.clone()).unwrap_or_default();
         for line in self.lines {
             offered.extend(line.digests.iter().cloned());
@@ -199,7 +261,8 @@ impl<'l, 'a> Standing<'l, 'a> {
             }
         }
         let chosen = self.lines[self.provisional].line.clone();
-        BranchAnswer { repository: repository.name(), chosen, offered }
+        let configured_branch = merged_branch.map(str::to_owned);
+        BranchAnswer { repository: repository.name(), chosen, offered, configured_branch }
     }
 }
 
