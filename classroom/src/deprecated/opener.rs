@@ -181,7 +181,7 @@ impl<F: Finder> Opener<'_, F> {
 /// The answer that `asker` has for `doubt`.
 fn answer(asker: Asker<'_>, doubt: &Doubt) -> Option<String> {
     let shown_as = Some(doubt.id.as_str()).filter(|_| !doubt.is_silent);
-    asker.supposed(&doubt.question()).or_else(|| asker.answers.ruling(doubt, shown_as))
+    asker.supposed(&doubt.question()).or_else(|| asker.answers.answer_to(doubt, shown_as))
 }
 
 /// The work that the answers to `doubt` would let count, which came with `attempt`.
