@@ -126,7 +126,8 @@ impl<F: Finder> Chooser<'_, F> {
                 weighed.extend(line.keys.iter().chain([&commits[line.tip].id]).cloned());
             }
             let (repository, chosen) = (self.name(), lines[at].which.clone());
-            answers.decide(&asked, &choice, Decision { repository, chosen, offered: weighed });
+            let decision = Decision { repository, chosen, offered: weighed, ..Decision::default() };
+            answers.decide(&asked, &choice, decision);
             return at;
         }
         for (at, line) in lines.iter().enumerate() {
