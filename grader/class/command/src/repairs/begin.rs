@@ -83,7 +83,8 @@ impl<'a> RepairContext<'a> {
         let readings = recorded_hand_in.into_iter().flat_map(|hand_in| &hand_in.readings);
         let file_doubts =
             readings.flat_map(|reading| reading.doubts.iter().chain(reading.which_work.as_deref()));
-        let branch_doubts = original.grade.doubts.iter().filter(|doubt| doubt.branches.is_some());
+        let branch_doubts =
+            original.grade.doubts.iter().filter(|doubt| doubt.branch_answer.is_some());
         let mut files = hashes(folder);
         // Remove the entry with an empty path, which `hashes` returns for an upload that could not
         // be unpacked.
