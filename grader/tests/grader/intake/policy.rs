@@ -137,7 +137,9 @@ fn the_late_work_of_a_team_stays_late_whoever_commits_it() {
     run_git(&dir, "ann", "merge -q --squash lab3", "03T09:00");
     run_git(&dir, "ann", "commit -q -m Lab(#1) --author=T<ta@example.edu>", "20T09:00");
     write_files(&dir, &[package_files("class/bob/", "good")]);
-    run_git(&dir, "bob", "commit -q -a -m more --author=C<7+cy@users.example>", "02T20:00");
+    // With equal dates, a commit of another author would look like a squash on GitLab.
+    let commit = "commit -q -a -m x --author=C<7+cy@users.example> --date=2026-12-02T19:00-05:00";
+    run_git(&dir, "bob", commit, "02T20:00");
     dir.write("grader.toml", &format!("{LATE_SETTINGS}[class]\nstaff = ['ta@example.edu']\n"));
     dir.write("list.csv", "login,group\nann,\nbob,one\ncy,one\n");
     run_for_output(&dir, "class class --list list.csv", 0);

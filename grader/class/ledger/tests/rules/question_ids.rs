@@ -187,6 +187,7 @@ const REPOSITORY_CASES: &[Case] = &[
         class.clone_repository(&[("a", 1), ("starter", -5), ("root", -9)], |history| {
             "ta".clone_into(&mut history.commits[0].author);
             "ta@example.edu".clone_into(&mut history.commits[0].email);
+            "ta".clone_into(&mut history.commits[0].committer);
         });
     }),
     ("rewritten history", |class| {
