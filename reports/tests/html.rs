@@ -8,7 +8,8 @@ use std::path::Path;
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use reports::audit::Audit;
-use reports::class::{Class, Status, Topic};
+use reports::class::{Class, GraceDays, ListedHandIn, Status, Topic};
+use reports::html::student::{self, Heading};
 use reports::html::timelines::Timelines;
 use reports::html::{self, Run};
 use reports::model::{ComparedRun, Seed, TestReport};
@@ -126,6 +127,50 @@ fn a_class_leads_to_the_pages_of_its_submissions() {
     assert_eq!(everybody.len(), class.submissions.len());
     let everybody = attribute_values(&page, "#submissions a", "href");
     assert_eq!(everybody.len(), class.submissions.len());
+}
+
+#[test]
+fn the_grades_come_first_with_late_days_and_without_routine_notes() {
+    let mut class = classes::sample_class();
+    let note = "these uploaded files were combined with the course's starter code: lib.rs";
+    for (row, remark) in class.submissions.iter_mut().zip(["", "submitted 2 days late; "]) {
+        row.handed_in.notes = vec![note.to_owned()];
+        row.reason = Some(format!("{remark}{note}"));
+        row.hand_ins = vec![ListedHandIn::new("upload lib.rs", "it is the latest")];
+    }
+    let mut grace = GraceDays::default();
+    (grace.used, grace.left) = (1, 4);
+    (class.submissions[0].days_late, class.submissions[0].grace) = (Some(2), Some(grace));
+
+    let page = html::class::render(&class, &classes::sample_survey(&class));
+    assert_eq!(attribute_values(&page, "main > section", "id")[0], "submissions");
+    let text = visible_text(&page);
+    assert!(text.contains("points\ndays late\ngrace days used\ngrace days left\n"), "{text}");
+    assert!(text.contains("ann (Ann, \"A.\")\n33\n2\n1\n4\n33\n"), "{text}");
+    let (overview, uploads) = text.split_once("All uploads").unwrap();
+    assert!(overview.contains("bob\nsubmitted 2 days late\n") && !overview.contains(note));
+    assert_eq!(uploads.matches(note).count(), 2);
+}
+
+#[test]
+fn a_students_page_begins_with_the_graded_version_and_ends_with_the_seed() {
+    let heading = Heading {
+        id: "ann".to_owned(),
+        name: None,
+        points: "3 of 4 points".to_owned(),
+        status: Status::Graded,
+        reasons: Vec::new(),
+    };
+    let version = "Graded version: upload <b>.zip";
+    let graded =
+        student::graded_with_version(&heading, Some(version), &flaky_report(), &Timelines::none());
+    for page in [&graded, &student::ungraded_with_version(&heading, Some(version), "error")] {
+        let text = visible_text(page);
+        let mut lines = text.lines().skip_while(|line| !line.starts_with("3 of 4 points"));
+        assert_eq!(lines.nth(1), Some(version), "{text}");
+    }
+    assert!(attribute_values(&graded, "header .facts", "class").is_empty());
+    assert_eq!(attribute_values(&graded, "main > :last-child .facts", "class").len(), 1);
 }
 
 fn render_class_page(folder: &Path, class: &Class) -> String {

@@ -1,5 +1,5 @@
-//! Renders the instructors' overview page for a class. The page shows the distribution of points
-//! and the most common failures, with links to the reports of the affected submissions.
+//! Renders the instructors' overview page for a class. The page shows the grades, the
+//! distribution of points and the most common failures, with links to the submissions' reports.
 
 mod links;
 mod questions;
@@ -12,8 +12,8 @@ use super::bundle::{self, Bundle};
 use super::head::{Badge, FailedTests, Footer, Header, Remark, VerdictCount};
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, ListedHandIn, Row, Status, TestCounts, review_status_summary,
-    sandbox_warnings, score_spread, status_summary,
+    Class, FlakyTest, ListedHandIn, Row, Status, review_status_summary, sandbox_warnings,
+    score_spread, status_summary,
 };
 use crate::plain_text::sanitize_line;
 use crate::score::Score;
@@ -39,6 +39,8 @@ struct ClassPage {
     /// Links to the submissions that have a remark for the instructor. Each link's note is the
     /// remark.
     remarkable: Vec<Link>,
+    /// The headings for [`ScoreRow::numbers`].
+    columns: Vec<&'static str>,
     submissions: Vec<ScoreRow>,
     explained: Vec<UploadHistory>,
     written: Footer,
@@ -57,13 +59,15 @@ struct SubmissionGroup {
     submissions: Vec<Link>,
 }
 
-/// A row in the table of all submissions. `numbers` contains the points, followed by the numbers of
-/// passed, flaky, failed and other tests.
+/// A row in the table of all submissions. `numbers` contains one cell for each [`Column`].
 #[derive(Serialize)]
 struct ScoreRow {
     submission: Link,
-    numbers: [String; 5],
+    numbers: Vec<String>,
 }
+
+/// The heading of a column in the table of all submissions, and a function that formats its cells.
+type Column = (&'static str, fn(&Row) -> String);
 
 /// A submission, with a list of all uploads by its student or team.
 #[derive(Serialize)]
@@ -100,16 +104,7 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
     let head = class_header(class, survey);
     let rows = &class.submissions;
     let flaky_rows = rows.iter().filter(|row| !row.flaky.is_empty());
-    // A note about which commit or attempt is graded is routine. It appears in the list of uploads,
-    // so it is not repeated among the remarks.
-    let is_routine = |row: &Row| {
-        row.reason.as_ref().is_none_or(|reason| {
-            !row.hand_ins.is_empty()
-                && row.handed_in.repaired.is_empty()
-                && *reason == row.handed_in.notes.join("; ")
-        })
-    };
-    let remarkable = rows.iter().filter(|row| !is_routine(row));
+    let columns = score_columns(class);
     let page = ClassPage {
         title: head.title(),
         head,
@@ -122,13 +117,15 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
             .map(|common| affected_group(common, rows, links))
             .collect(),
         flaky: flaky_rows.map(|row| links.row_link(row, &format_flaky_tests(&row.flaky))).collect(),
-        remarkable: remarkable
-            .map(|row| links.row_link(row, row.reason.as_deref().unwrap_or_default()))
+        remarkable: rows
+            .iter()
+            .filter_map(|row| Some(links.row_link(row, &remark_without_notes(row)?)))
             .collect(),
+        columns: columns.iter().map(|(heading, _)| *heading).collect(),
         submissions: class
             .rows_by_urgency()
             .into_iter()
-            .map(|row| ScoreRow::new(row, links))
+            .map(|row| ScoreRow::new(row, &columns, links))
             .collect(),
         explained: rows
             .iter()
@@ -139,6 +136,43 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
         bundle: Bundle::from_assets(&bundle::CLASS_ASSETS),
     };
     super::render_template("class.html", page)
+}
+
+/// Returns the columns of the table of all submissions. Late days and grace days are included only
+/// if the class has them.
+fn score_columns(class: &Class) -> Vec<Column> {
+    fn days(number: Option<u64>) -> String {
+        number.map(count).unwrap_or_default()
+    }
+    let rows = &class.submissions;
+    let mut columns: Vec<Column> = vec![("points", |row| row.score.points.to_string())];
+    // The summary has a time zone only if the class has a deadline.
+    if class.time_zone.is_some() || rows.iter().any(|row| row.days_late.is_some()) {
+        columns.push(("days late", |row| days(row.days_late)));
+    }
+    if rows.iter().any(|row| row.grace.is_some()) {
+        columns.push(("grace days used", |row| days(row.grace.map(|grace| grace.used))));
+        columns.push(("grace days left", |row| days(row.grace.map(|grace| grace.left))));
+    }
+    columns.push(("tests passed", |row| count(row.tests.pass)));
+    columns.push(("flaky", |row| count(row.tests.flaky)));
+    columns.push(("failed", |row| count(row.tests.fail)));
+    columns.push(("other", |row| count(row.tests.not_implemented + row.tests.undetermined)));
+    columns
+}
+
+/// Returns the reason for the points of `row`, without the notes about its upload. These notes are
+/// routine, and appear in the list of uploads. They are kept if the staff repaired the work, or if
+/// the row has no list of uploads. Returns `None` if nothing remains.
+fn remark_without_notes(row: &Row) -> Option<String> {
+    let reason = row.reason.as_deref()?;
+    let notes = row.handed_in.notes.join("; ");
+    if row.hand_ins.is_empty() || !row.handed_in.repaired.is_empty() {
+        return Some(reason.to_owned());
+    }
+    // The notes are the last part of the reason.
+    let remark = reason.strip_suffix(&format!("; {notes}")).unwrap_or(reason);
+    (reason != notes).then(|| remark.to_owned())
 }
 
 fn class_header(class: &Class, survey: &Survey) -> Header {
@@ -270,11 +304,8 @@ impl UploadHistory {
 }
 
 impl ScoreRow {
-    fn new(row: &Row, links: &LinkBuilder) -> Self {
-        let TestCounts { pass, flaky, fail, not_implemented, undetermined } = row.tests;
-        let tests = [pass, flaky, fail, not_implemented + undetermined].map(count);
-        let [pass, flaky, fail, other] = tests;
-        let numbers = [row.score.points.to_string(), pass, flaky, fail, other];
+    fn new(row: &Row, columns: &[Column], links: &LinkBuilder) -> Self {
+        let numbers = columns.iter().map(|(_, cell)| cell(row)).collect();
         let statuses = [row.status].into_iter().chain(row.provisional);
         let statuses = statuses.filter(|status| *status != Status::Graded);
         let note = statuses.map(|status| status.to_string()).collect::<Vec<_>>().join(", ");

@@ -1,5 +1,5 @@
-//! Renders the HTML page for one submission of a class. The page starts with the student and the
-//! points.
+//! Renders the HTML page for one submission of a class. The page starts with the student, the
+//! points and the graded version. Technical details such as the seed are at the end.
 
 use serde::Serialize;
 
@@ -36,6 +36,7 @@ pub struct Heading {
 struct UngradedPage {
     title: String,
     head: Header,
+    version: Option<String>,
     details: String,
     bundle: Bundle,
 }
@@ -68,16 +69,34 @@ impl Heading {
 
 /// Renders the HTML page for a submission whose tests were run.
 pub fn graded(heading: &Heading, report: &Report, timelines: &Timelines) -> String {
+    graded_with_version(heading, None, report, timelines)
+}
+
+/// Like [`graded`], but shows `version` below the points. `version` is a line that says which
+/// upload or commit was graded.
+pub fn graded_with_version(
+    heading: &Heading,
+    version: Option<&str>,
+    report: &Report,
+    timelines: &Timelines,
+) -> String {
     let mut page = ReportView::from_report(report, timelines);
     let review = if heading.status == Status::Review { "under review; " } else { "" };
     let verdicts = format!("{review}{}", page.head.headline);
     let adjusted = report.score.as_ref().and_then(|score| score.adjusted.as_ref());
     heading.apply_to_header(&mut page.head, &verdicts, adjusted);
+    page.version = version.map(sanitize_line);
+    page.closing_facts = std::mem::take(&mut page.head.facts);
     render_report_page(page, report)
 }
 
 /// Renders the HTML page for a submission that has no report. `details` is the compiler output.
 pub fn ungraded(heading: &Heading, details: &str) -> String {
+    ungraded_with_version(heading, None, details)
+}
+
+/// Like [`ungraded`], but shows `version` below the points. See [`graded_with_version`].
+pub fn ungraded_with_version(heading: &Heading, version: Option<&str>, details: &str) -> String {
     let mut head = Header {
         brand: "report",
         subject: String::new(),
@@ -96,8 +115,9 @@ pub fn ungraded(heading: &Heading, details: &str) -> String {
         shown_lines.push(format!("… and {} more lines", lines.len() - MAX_COMPILER_LINES));
     }
     let (title, bundle) = (head.title(), Bundle::from_assets(&bundle::CLASS_ASSETS));
+    let version = version.map(sanitize_line);
     render_template(
         "ungraded.html",
-        UngradedPage { title, head, details: shown_lines.join("\n"), bundle },
+        UngradedPage { title, head, version, details: shown_lines.join("\n"), bundle },
     )
 }

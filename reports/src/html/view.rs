@@ -36,6 +36,10 @@ const MAX_EXPANDED_TESTS: usize = 10;
 #[derive(Debug, Serialize)]
 pub(super) struct ReportView<'a> {
     pub(super) head: Header,
+    /// For a submission of a class, a line that says which upload or commit was graded.
+    pub(super) version: Option<String>,
+    /// Facts about the session that are shown at the end of the page instead of in the header.
+    pub(super) closing_facts: Vec<(&'static str, String)>,
     /// The labs that do not build. The page lists these labs first.
     unbuilt: Vec<UnbuiltLab>,
     /// The tests that need the reader's attention, such as failed or flaky tests (see
@@ -180,6 +184,8 @@ impl<'a> ReportView<'a> {
                 facts: header_facts(report),
                 remarks: header_remarks(report),
             },
+            version: None,
+            closing_facts: Vec::new(),
             unbuilt,
             failed,
             suites,

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
+use crate::graded_version::GradedVersion;
 use crate::stored_keys;
 use class_ledger::ledger::TestResult;
 
@@ -98,6 +99,9 @@ pub struct JournalEntry {
     /// The time zone of the class. `None` if the class has no due date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) time_zone: Option<String>,
+    /// The upload or commit that the row's reports name. `None` if nothing was submitted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) graded_version: Option<GradedVersion>,
     /// A hash of the settings and other inputs from which the points and reports were generated. If
     /// the hash changes, the points and reports are regenerated.
     #[serde(default)]
@@ -120,6 +124,7 @@ impl JournalEntry {
             is_exception: false,
             is_verified: true,
             time_zone: None,
+            graded_version: None,
             marked: String::new(),
             row,
         }

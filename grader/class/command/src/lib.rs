@@ -61,6 +61,7 @@ mod feedback;
 pub mod folders;
 mod grace;
 mod grade;
+mod graded_version;
 pub mod invocation;
 pub mod journal;
 pub mod lock;

@@ -16,6 +16,7 @@ use crate::class::DecidedClass;
 use crate::exit::Result;
 use crate::files::folder_name;
 use crate::folders::ReportFolders;
+use crate::graded_version::GradedVersion;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
 use crate::redaction::PathRedactor;
 use crate::results;
@@ -138,6 +139,7 @@ impl<'a> Publisher<'a> {
         let student = &policy.students[grade.student];
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
         entry.is_exception = exceptions.any(|exception| *exception != Exception::default());
+        entry.graded_version = GradedVersion::from_grade(self.class, grade);
         let counted = grade.counted.as_deref();
         entry.row = Row {
             id: grade.row.clone(),

@@ -118,17 +118,13 @@ impl ReportWriter<'_> {
         let Row { name, columns, path, handed_in, grace, .. } = &entry.row;
         let flags = [self.is_provisional, self.overrules_real_clock, entry.is_exception];
         let adjustment = class_ledger::stored_keys::adjustment(self.adjustment);
-        self.settings_hash()
-            + &hash_json(&json!([
-                name,
-                columns,
-                path,
-                handed_in,
-                grace,
-                self.time_zone,
-                flags,
-                adjustment
-            ]))
+        let inputs =
+            json!([name, columns, path, handed_in, grace, self.time_zone, flags, adjustment]);
+        let inputs = match &entry.graded_version {
+            Some(version) => json!([inputs, version]),
+            None => inputs,
+        };
+        self.settings_hash() + &hash_json(&inputs)
     }
 
     /// Returns whether the points and the report files for `entry` are up to date. `stored_hash` is
@@ -208,14 +204,20 @@ impl ReportWriter<'_> {
             .map(|report| (GROUP_PAGE, report, self.heading_for_group(entry, marks)));
         write(JSON_REPORT, &reports::json::render(&full_report))?;
         for (name, report, heading) in versions.into_iter().chain(group) {
+            let version = version_line(entry, name);
             write(
                 &format!("{name}.txt"),
-                &(heading_to_text(&heading) + &reports::terminal::render(report, options)),
+                &(opening_text(&heading, version) + &reports::terminal::render(report, options)),
             )?;
             if self.writes_html(id) {
                 write(
                     &format!("{name}.html"),
-                    &student::graded(&heading, report, &Timelines::read(report)),
+                    &student::graded_with_version(
+                        &heading,
+                        version,
+                        report,
+                        &Timelines::read(report),
+                    ),
                 )?;
             }
         }
@@ -234,16 +236,17 @@ impl ReportWriter<'_> {
         let group =
             is_shared(row).then(|| (GROUP_PAGE, redacted, self.heading_for_group(entry, None)));
         for (name, details, heading) in versions.into_iter().chain(group) {
+            let version = version_line(entry, name);
             self.folders.write(
                 &row.id,
                 &format!("{name}.txt"),
-                &(heading_to_text(&heading) + details),
+                &(opening_text(&heading, version) + details),
             )?;
             if self.writes_html(&row.id) {
                 self.folders.write(
                     &row.id,
                     &format!("{name}.html"),
-                    &student::ungraded(&heading, details),
+                    &student::ungraded_with_version(&heading, version, details),
                 )?;
             }
         }
@@ -382,6 +385,18 @@ fn replace_path(report: Report, from: &str, to: &str) -> Report {
 
 fn hash_json(value: &Value) -> String {
     format!("{:016x}", xxh3_64(value.to_string().as_bytes()))
+}
+
+/// Returns the line that names the graded upload or commit in the report `page`.
+fn version_line<'a>(entry: &'a JournalEntry, page: &str) -> Option<&'a str> {
+    let version = entry.graded_version.as_ref()?;
+    Some(if page == GROUP_PAGE { &version.for_group } else { &version.for_student })
+}
+
+/// Formats the beginning of a text report. The graded `version` gets its own paragraph, because
+/// exports quote the first paragraph in a short comment.
+fn opening_text(heading: &Heading, version: Option<&str>) -> String {
+    heading_to_text(heading) + &version.map(|line| format!("{line}\n\n")).unwrap_or_default()
 }
 
 /// Formats a report heading as one paragraph of plain text.
