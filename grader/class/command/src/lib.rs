@@ -8,10 +8,10 @@
 //!               └──────────────────┘  commits and versions that were not read yet
 //! ```
 //!
-//! `class-import-export` reads the uploads, and `class-ledger` computes the grades. This crate stores
-//! the ledger on disk. It also reads and tests the submissions that `class-ledger` still needs for
-//! a grade. The reports for a test result are written before the result is added to the journal, so
-//! the next invocation can resume after any interruption.
+//! `class-import-export` reads the uploads, and `class-ledger` computes the grades. This crate
+//! stores the ledger on disk. It also reads and tests the submissions that `class-ledger` still
+//! needs for a grade. The reports for a test result are written before the result is added to the
+//! journal, so the next invocation can resume after any interruption.
 //!
 //! This crate is internal to the `grader` command and is not a public API. Each module uses only
 //! the modules above it in this table.
@@ -61,8 +61,8 @@ mod answers;
 mod checks;
 pub mod class;
 mod copies;
-mod downloads;
 mod copy_conversion;
+mod downloads;
 mod earlier_rows;
 pub mod examiner;
 pub mod export;
@@ -71,6 +71,7 @@ pub mod folders;
 mod former_rows;
 mod grace;
 mod grade;
+mod graded_version;
 pub mod invocation;
 pub mod journal;
 pub mod lock;
@@ -109,9 +110,9 @@ mod grace_tests;
 mod histories;
 #[cfg(test)]
 mod roster_tests;
+mod row_tests;
 #[cfg(test)]
 mod ruling_tests;
-mod row_tests;
 #[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]

@@ -212,10 +212,8 @@ impl ClassPlan {
             .chain([&out])
             .filter_map(|path| path.canonicalize().ok())
             .collect();
-        let zone_from_journal = |folder: &PathBuf| {
-            journal::read_grades(folder).ok()?.rows().find_map(|entry| entry.time_zone.clone())
-        };
-        let zones = [&out].into_iter().chain(&args.merge).filter_map(zone_from_journal);
+        let zones =
+            [&out].into_iter().chain(&args.merge).filter_map(|folder| recorded_zone(folder));
         let zones = zones.chain(taken_over.iter().filter_map(|class| class.time_zone.clone()));
         let (zone, zone_source) = resolve_time_zone(settings, zones)?;
         let calendar = Calendar { zone, order: settings.late.date_order };
@@ -241,19 +239,12 @@ impl ClassPlan {
             grace_days,
             grace_days_per_lab: settings.late.grace_days_per_lab,
             earlier_labs,
-            counts: class.counts.map(|counts| match counts {
-                cli::UploadSelection::Latest => Counts::Latest,
-                cli::UploadSelection::Best => Counts::Best,
-            }),
+            counts: class.counts.map(selection_rule),
             branch: class.branch.clone(),
             staff: class.staff.clone(),
             answers: args.answer,
             explain: args.explain,
-            rulings: RulingArgs {
-                uses: args.use_submission,
-                ignores: args.ignore,
-                withdrawals: args.withdraw,
-            },
+            rulings: RulingArgs::new(args.use_submission, args.ignore, args.withdraw),
             is_preview,
             list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
             summary: summary.or_else(|| taken_over.clone()),
@@ -320,6 +311,18 @@ impl ClassPlan {
         let Self { late, calendar, .. } = self;
         late.as_ref().map(|late| time::zone_name(&calendar.zone, late.due.timestamp()))
     }
+}
+
+fn selection_rule(setting: cli::UploadSelection) -> Counts {
+    match setting {
+        cli::UploadSelection::Latest => Counts::Latest,
+        cli::UploadSelection::Best => Counts::Best,
+    }
+}
+
+/// Returns the time zone with which the class in the grades folder `folder` was graded.
+fn recorded_zone(folder: &Path) -> Option<String> {
+    journal::read_grades(folder).ok()?.rows().find_map(|entry| entry.time_zone.clone())
 }
 
 /// Returns the importers for the platforms in `gradebooks`, which come from a flag or a setting.

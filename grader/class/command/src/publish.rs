@@ -16,6 +16,7 @@ use crate::class::DecidedClass;
 use crate::exit::Result;
 use crate::files::folder_name;
 use crate::folders::ReportFolders;
+use crate::graded_version::GradedVersion;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
 use crate::record::Recorder;
 use crate::redaction::PathRedactor;
@@ -143,6 +144,7 @@ impl<'a> Publisher<'a> {
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
         entry.is_exception = exceptions.any(|exception| *exception != Exception::default())
             || student.extra_grace_days.is_some();
+        entry.graded_version = GradedVersion::from_grade(self.class, grade);
         let counted = grade.counted.as_deref();
         let mut handed_in = submission_metadata(member, counted, old_entry);
         handed_in.notes.extend_from_slice(&grade.ruling_notes);

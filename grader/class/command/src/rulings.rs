@@ -29,9 +29,9 @@ const MIN_COMMIT_CHARS: usize = 7;
 /// The values of the options that make or withdraw rulings.
 #[derive(Debug, Default)]
 pub(crate) struct RulingArgs {
-    pub(crate) uses: Vec<String>,
-    pub(crate) ignores: Vec<String>,
-    pub(crate) withdrawals: Vec<String>,
+    uses: Vec<String>,
+    ignores: Vec<String>,
+    withdrawals: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,6 +56,10 @@ impl Action {
 }
 
 impl RulingArgs {
+    pub(crate) fn new(uses: Vec<String>, ignores: Vec<String>, withdrawals: Vec<String>) -> Self {
+        Self { uses, ignores, withdrawals }
+    }
+
     /// Returns each value with its action. Withdrawals come first, so that one command can withdraw
     /// a ruling and replace it.
     fn values(&self) -> impl Iterator<Item = (Action, &str)> {
@@ -82,8 +86,8 @@ pub(crate) fn apply_to_downloads(plan: &ClassPlan, ledger: &mut Ledger) -> Resul
             let Some(index) = download::parse_label(label).filter(|_| action != Action::Use) else {
                 let download = if action == Action::Use { "" } else { " or `download-N`" };
                 let problem = format!(
-                    "expected `STUDENT=SUBMISSION`{download}. Add `--explain STUDENT` to your usual \
-                     command to see the possible values"
+                    "expected `STUDENT=SUBMISSION`{download}. Add `--explain STUDENT` to your \
+                     usual command to see the possible values"
                 );
                 return Err(action.error(value, &problem));
             };

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::history::local;
+
 /// The line of work that the instructor chose in one repository.
 ///
 /// Other answers stop applying when the ID of their question changes. This answer survives new
@@ -16,6 +18,10 @@ pub struct BranchAnswer {
     /// The digests and the branch tips of all lines that the instructor could choose from.
     #[serde(rename = "weighed")]
     pub offered: BTreeSet<String>,
+    /// The value of the setting `branch`, if the choice was only between that branch and later work
+    /// on the checked-out branch. Such an answer applies only while the setting has this value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub configured_branch: Option<String>,
 }
 
 /// A line of work in a repository.
@@ -29,4 +35,11 @@ pub enum Line {
     Files,
     /// Another branch or a tag, with the ID of its last commit.
     Branch { name: String, commit: String },
+}
+
+impl Line {
+    /// Returns whether this line is the local or remote branch that is called `branch`.
+    pub(crate) fn is_branch(&self, branch: &str) -> bool {
+        matches!(self, Self::Branch { name, .. } if local(name) == local(branch))
+    }
 }

@@ -46,8 +46,8 @@ impl SubmissionKind {
     }
 }
 
-/// Finds the submissions in a folder for `class-import-export`, and combines incomplete submissions with
-/// a starter.
+/// Finds the submissions in a folder for `class-import-export`, and combines incomplete
+/// submissions with a starter.
 #[derive(Debug)]
 pub struct Finder {
     pub kind: SubmissionKind,

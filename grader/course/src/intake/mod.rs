@@ -1,5 +1,5 @@
-//! Finds the submissions in a student's upload. The crate `class-import-export` reads downloads, archives
-//! and repositories, and calls the [`finder`] to identify the submissions in them.
+//! Finds the submissions in a student's upload. The crate `class-import-export` reads downloads,
+//! archives and repositories, and calls the [`finder`] to identify the submissions in them.
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -80,8 +80,8 @@ impl Answers {
         })
     }
 
-    /// Records that `question` was answered with `choice`, which resulted in `branch_answer`. Replaces any
-    /// earlier branch choice for the same repository.
+    /// Records that `question` was answered with `choice`, which resulted in `branch_answer`.
+    /// Replaces any earlier branch choice for the same repository.
     pub fn decide(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
         if let Some((earlier_id, ..)) = self.decision(&branch_answer.repository) {
             self.add_former_id(question, earlier_id);

@@ -13,7 +13,7 @@ use crate::decide::scenario::{OrNeeds, Scenario};
 use crate::doubt::Doubt;
 use crate::grade::Need;
 use crate::hand_in::{Kind, commit_key};
-use crate::history::{Branch, History, local, short};
+use crate::history::{Branch, History, short};
 use crate::penalty::When;
 
 /// The answer that selects the working tree.
@@ -225,7 +225,7 @@ fn find_joins(history: &History, answer: Option<&BranchAnswer>) -> Vec<Join> {
     for branch in &history.branches {
         let was_offered = answer.is_some_and(|answer| {
             answer.offered.contains(&history.commits[branch.tip].id)
-                || matches!(&answer.chosen, Line::Branch { name, .. } if local(name) == local(&branch.name))
+                || answer.chosen.is_branch(&branch.name)
         });
         if let Some(merge) = branch.copied_by.filter(|_| !was_offered) {
             joins.push(Join { merge, tip: branch.tip });
