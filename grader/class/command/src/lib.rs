@@ -103,22 +103,15 @@ mod withdrawal;
 mod writer;
 
 #[cfg(test)]
-mod copy_tests;
-#[cfg(test)]
-mod grace_tests;
-#[cfg(test)]
 mod histories;
 #[cfg(test)]
 mod roster_tests;
-mod row_tests;
-#[cfg(test)]
-mod ruling_tests;
 #[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]
 mod terms;
 #[cfg(test)]
-mod test_class;
+mod tests;
 
 use backend::{exit, files, machine, signals, terminal};
 use grader_core::{build, cli, grading, session, settings};

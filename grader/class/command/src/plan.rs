@@ -36,6 +36,7 @@ pub(crate) const TAKEN_OVER_FOLDER: &str = "earlier";
 
 /// The resolved flags and settings of one `grader class` invocation.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each bool is an independent option")]
 pub struct ClassPlan {
     /// Path of the folder or archive with the submissions, as given on the command line.
     pub download: PathBuf,

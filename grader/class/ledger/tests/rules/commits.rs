@@ -76,7 +76,7 @@ fn uncertain_dates_are_questioned() {
             "rebased",
             |class| {
                 class.clone_repository(&[("a", 25), ("starter", -99)], |history| {
-                    history.commits[0].authored = time(-1)
+                    history.commits[0].authored = time(-1);
                 });
             },
             "a 0.8, asks written/accept",
@@ -85,7 +85,7 @@ fn uncertain_dates_are_questioned() {
             "squashed",
             |class| {
                 class.clone_repository(&[("a", 25), ("starter", -99)], |history| {
-                    history.commits[0].is_squash = true
+                    history.commits[0].is_squash = true;
                 });
             },
             "a 0.8, asks earlier/accept",

@@ -2,11 +2,11 @@
 
 use std::fmt::Write;
 
+use super::test_class::TestClass;
 use crate::class::{LoadedClass, TestInfo};
 use crate::exit::PASSED;
 use crate::journal;
 use crate::point_changes::EarlierScores;
-use crate::test_class::TestClass;
 
 const WITH_LIST: &str = "--out @/grades --list @/list.csv";
 

@@ -8,13 +8,13 @@ use grader_core::plan::submission::Source;
 use reports::class::Status;
 use serde_json::Value;
 
+use super::test_class::TestClass;
 use crate::copies::{CopyStore, is_xxh3_name};
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{library_source, run_plan};
 use crate::snapshot::root_folder;
 use crate::state::ClassState;
-use crate::test_class::TestClass;
 
 const SETTINGS: &str = "[late]\ndue = '2026-03-01 23:59'\ntime-zone = 'UTC'\npenalty = 10\n\
                         days = 1\n[class]\nfile-names = '{login}+%Y-%m-%d %H.%M+{file}'\n";

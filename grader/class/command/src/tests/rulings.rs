@@ -1,4 +1,4 @@
-//! Tests rulings, wrong downloads and `--no-run` with real files. Only the test runs are faked.
+//! Tests rulings, wrong downloads and `--no-run` with real files.
 
 use std::fs;
 use std::path::PathBuf;
