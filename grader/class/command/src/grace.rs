@@ -193,6 +193,23 @@ pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
     Some(text)
 }
 
+/// Returns a warning if students use grace days in `summary`, and the instructor has never stated
+/// which labs came before this one.
+pub(crate) fn describe_missing_earlier_labs(term: &Term, summary: &Class) -> Option<String> {
+    let students = StudentRows::from_summary(summary);
+    let ids: Vec<&str> =
+        students.iter().filter(|student| student.used_days() > 0).map(|rows| rows.id).collect();
+    (!term.stored.states_earlier_labs() && !ids.is_empty()).then(|| {
+        format!(
+            "these students use grace days, but no earlier lab is counted: {}. Their grades are \
+             too high if they already used the days in an earlier lab. Run the command again with \
+             `--earlier` and the previous lab's grades folder. If this is the first lab of the \
+             term, add `--earlier none` once to hide this warning",
+            cut(&ids.join(", "))
+        )
+    })
+}
+
 /// Returns a warning if the grace days in `summary` differ from those in the previous summary,
 /// because later labs depend on them.
 pub(crate) fn describe_changes(plan: &ClassPlan, summary: &Class) -> Option<String> {

@@ -349,6 +349,9 @@ impl Invocation<'_> {
         if let Some(message) = grace::describe_changes(plan, summary) {
             terminal::warn(&message);
         }
+        if let Some(message) = grace::describe_missing_earlier_labs(&state.term, summary) {
+            terminal::warn(&message);
+        }
         let exports = exports?;
         exports.write(folders, &mut state.facts)?;
         if !plan.explain.is_empty() {

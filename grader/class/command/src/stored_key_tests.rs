@@ -316,7 +316,10 @@ const GRADING_CASES: &[Case] = &[
     ("many foreign grades", |course| course.export(1, ["1", "1"])),
     ("another assignment", |course| {
         course.export(1, ["", ""]);
-        course.export(3, ["", ""])
+        // The question about the download comes before the question about the export.
+        let about_download = course.export(3, ["", ""]);
+        course
+            .grade(&format!("--answer {}=accept --export canvas --assignment 1", about_download[0]))
     }),
 ];
 

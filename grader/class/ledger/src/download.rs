@@ -103,9 +103,11 @@ impl Ledger {
         let ids: BTreeSet<String> = in_series.map(|(_, download)| download.id.clone()).collect();
         // The key is an account in the current download, so that partners count once.
         let mut is_continued_by_team = BTreeMap::<&str, bool>::new();
+        let mut current_teams = BTreeSet::new();
         for accounts in teams {
             let is_current = |account: &&String| self.present([account]).any(is_submitted_solution);
             let Some(team) = accounts.iter().filter(is_current).min() else { continue };
+            current_teams.insert(team);
             for account in *accounts {
                 for earlier in self.hand_ins([account]) {
                     if is_submitted_solution(earlier) && !earlier.downloads.is_disjoint(&ids) {
@@ -115,8 +117,29 @@ impl Ledger {
                 }
             }
         }
-        let replaced = is_continued_by_team.values().filter(|is_continued| !**is_continued).count();
-        replaced < 2 || replaced * 4 <= is_continued_by_team.len() * 3
+        // Another platform or student list gives the students other accounts. The old work then
+        // belongs to nobody, and the current teams seem to have no earlier work.
+        let new_teams = current_teams.len() - is_continued_by_team.len();
+        let renamed = new_teams.min(self.count_abandoned_accounts(&ids, teams));
+        let continued = is_continued_by_team.values().filter(|is_continued| **is_continued).count();
+        let replaced = is_continued_by_team.len() - continued + renamed;
+        replaced < 2 || replaced * 4 <= (replaced + continued) * 3
+    }
+
+    /// Counts the accounts that had solutions in the downloads `ids`, but belong to none of the
+    /// current `teams`. Skips an account if the current download has its work under another name.
+    fn count_abandoned_accounts(&self, ids: &BTreeSet<String>, teams: &[&[String]]) -> usize {
+        let owned: BTreeSet<&String> = teams.iter().copied().flatten().collect();
+        let current_digests: BTreeSet<&String> =
+            self.present(self.accounts.keys()).map(|hand_in| &hand_in.work().digest).collect();
+        let is_abandoned = |account: &&String| {
+            let mut earlier = self.hand_ins([account]).filter(|hand_in| {
+                is_submitted_solution(hand_in) && !hand_in.downloads.is_disjoint(ids)
+            });
+            earlier.clone().next().is_some()
+                && earlier.all(|hand_in| !current_digests.contains(&hand_in.work().digest))
+        };
+        self.accounts.keys().filter(|name| !owned.contains(name)).filter(is_abandoned).count()
     }
 
     /// Returns whether the current download still contains the `earlier` hand-in from `account`, in

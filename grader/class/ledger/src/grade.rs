@@ -103,6 +103,8 @@ pub struct Basis {
     pub stated_times: Vec<(HandInId, Option<Timestamp>)>,
     /// The grace days used in earlier labs. `None` while the grade is not final.
     pub grace_spent: Option<u64>,
+    /// Whether the grade is not final, and uses a group that the earlier student list did not have.
+    pub has_unconfirmed_group: bool,
 }
 
 /// Returns the name of the instructor's report on the ungraded version with this `digest`.

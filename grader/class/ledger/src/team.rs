@@ -1,13 +1,14 @@
 //! Records which team made each upload, so that a later change of teams does not move the upload.
 //!
-//! Teams are recorded only while the student list has groups. Without groups, an upload belongs to
-//! the students that the current download, the list and the instructor's answers assign it to.
+//! While the student list has no groups, the teams are provisional. An upload then belongs to the
+//! students that the current download, the list and the instructor's answers assign it to.
 
 use std::collections::BTreeMap;
 
 use reports::class::Topic;
 use serde::{Deserialize, Serialize};
 
+use crate::grade::Grade;
 use crate::hand_in::{HandIn, HandInId, Kind};
 use crate::ledger::{Ledger, Owner};
 use crate::policy::{Student, Students};
@@ -18,6 +19,10 @@ pub struct Team {
     /// The name of the group in the student list. `None` for a student without a group.
     pub group: Option<String>,
     pub members: Vec<Owner>,
+    /// Whether the student list had no groups at all. The team is kept only to show which grades
+    /// change if a later list has groups.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_provisional: bool,
 }
 
 impl Team {
@@ -36,13 +41,10 @@ impl Ledger {
     /// with their [`former_accounts`](Student::former_accounts) filled in.
     pub fn assign_teams(&mut self, students: Vec<Student>) -> Students {
         let mut students = Students::new(students);
-        if students.iter().any(|student| student.group_name.is_some()) {
-            for (id, team) in self.missing_teams(&students) {
-                if let Some(hand_in) = self.hand_in_mut(&id) {
-                    hand_in.team = Some(Box::new(team));
-                }
-            }
+        if !has_groups(&students) {
+            self.forget_provisional_teams();
         }
+        self.record_missing_teams(&students);
         let accounts_by_maker = self.accounts_by_maker();
         for student in students.iter_mut() {
             let ids = [Some(&student.id), student.listed_as.as_ref()].into_iter().flatten();
@@ -56,8 +58,26 @@ impl Ledger {
         students
     }
 
-    /// Returns the team for each upload and working tree that has none.
-    fn missing_teams(&self, students: &Students) -> Vec<(HandInId, Team)> {
+    /// Replaces the provisional teams with the groups of the student list, unless one of the
+    /// `grades` still waits for the instructor to confirm these groups.
+    pub fn confirm_groups(&mut self, students: &Students, grades: &[Grade]) {
+        if has_groups(students) && grades.iter().all(|grade| !grade.basis.has_unconfirmed_group) {
+            self.forget_provisional_teams();
+            self.record_missing_teams(students);
+        }
+    }
+
+    fn forget_provisional_teams(&mut self) {
+        for account in self.accounts.values_mut() {
+            for hand_in in account.hand_ins.values_mut() {
+                hand_in.team.take_if(|team| team.is_provisional);
+            }
+        }
+    }
+
+    /// Records the team of each upload and working tree that has none.
+    fn record_missing_teams(&mut self, students: &Students) {
+        let is_provisional = !has_groups(students);
         let mut teams = Vec::new();
         for (name, account) in &self.accounts {
             let members: Vec<&Student> = students.of_account(name).collect();
@@ -66,13 +86,19 @@ impl Ledger {
             }
             for (key, hand_in) in &account.hand_ins {
                 if hand_in.team.is_none() && has_team(hand_in) {
-                    let team = self.team_of_original(name, hand_in, members[0]).cloned();
-                    let id = HandInId { account: name.clone(), key: key.clone() };
-                    teams.push((id, team.unwrap_or_else(|| current_team(&members))));
+                    let team = match self.team_of_original(name, hand_in, members[0]) {
+                        Some(original) if !is_provisional => original.clone(),
+                        _ => current_team(&members, is_provisional),
+                    };
+                    teams.push((HandInId { account: name.clone(), key: key.clone() }, team));
                 }
             }
         }
-        teams
+        for (id, team) in teams {
+            if let Some(hand_in) = self.hand_in_mut(&id) {
+                hand_in.team = Some(Box::new(team));
+            }
+        }
     }
 
     /// Returns the recorded team if `hand_in` is not really new. Moodle lists a group's old upload
@@ -108,8 +134,8 @@ impl Ledger {
             if account.owners.iter().any(|owner| owner.listed_as.is_none()) {
                 continue;
             }
-            let team =
-                Team { group: groups.get(&*first.id).cloned(), members: account.owners.clone() };
+            let group = groups.get(&*first.id).cloned();
+            let team = Team { group, members: account.owners.clone(), is_provisional: false };
             for hand_in in account.hand_ins.values_mut().filter(|hand_in| has_team(hand_in)) {
                 hand_in.team = Some(Box::new(team.clone()));
             }
@@ -119,8 +145,13 @@ impl Ledger {
     /// Returns whether `student` is a recorded member of the team of any upload.
     pub fn remembers_team_of(&self, student: &str) -> bool {
         let teams = self.hand_ins(self.accounts.keys()).filter_map(|hand_in| hand_in.team.as_ref());
-        teams.flat_map(|team| &team.members).any(|member| member.id == student)
+        let mut members = teams.filter(|team| !team.is_provisional).flat_map(|team| &team.members);
+        members.any(|member| member.id == student)
     }
+}
+
+fn has_groups(students: &Students) -> bool {
+    students.iter().any(|student| student.group_name.is_some())
 }
 
 /// Returns whether a team is recorded for this kind of hand-in. A commit belongs to the team of its
@@ -135,11 +166,12 @@ fn is_certain_owner(student: &Student) -> bool {
         && student.questions.iter().all(|question| question.topic != Topic::Student)
 }
 
-fn current_team(members: &[&Student]) -> Team {
+fn current_team(members: &[&Student], is_provisional: bool) -> Team {
     let group = &members[0].group_name;
     let has_one_group = members.iter().all(|member| member.group_name == *group);
     Team {
         group: group.clone().filter(|_| has_one_group),
         members: members.iter().map(|member| member.to_owner()).collect(),
+        is_provisional,
     }
 }

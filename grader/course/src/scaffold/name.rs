@@ -122,7 +122,9 @@ mod tests {
         assert!(crates.contains("harness"), "{crates:?}");
         // Packages may use these names, because only the `grader` command links these crates.
         let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
-        let is_free = |name: &str| free.contains(&name) || name.starts_with("grader-");
+        let is_free = |name: &str| {
+            free.contains(&name) || name.starts_with("grader-") || name.starts_with("class-")
+        };
         for name in crates.iter().filter(|name| !is_free(name)) {
             assert!(package_name(Some(name), Path::new("")).is_err(), "{name}");
         }

@@ -63,6 +63,11 @@ pub(super) struct Link {
 }
 
 impl StoredTerm {
+    /// Returns whether the instructor has ever named the earlier labs, even as `none`.
+    pub(crate) fn states_earlier_labs(&self) -> bool {
+        self.earlier_labs.is_some()
+    }
+
     /// Reads the stored fields of the grades folder `folder`, without building its ledger.
     pub(super) fn read(folder: &Path) -> Result<Self> {
         // `StoredTerm` is not flattened into this struct, because serde would then copy the whole

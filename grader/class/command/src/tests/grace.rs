@@ -270,3 +270,17 @@ fn a_namesake_does_not_pay_for_the_days_of_another_student() {
         assert_eq!(course.grade(lab, &args), expected);
     }
 }
+
+#[test]
+fn using_grace_days_without_naming_the_earlier_labs_gives_a_warning() {
+    let course = Course::with_two_labs();
+    let warning = |lab: &str| {
+        let class = LoadedClass::load(course.plan(lab, "").expect("a plan"), false).expect("read");
+        let summary = Class::read(&class.plan.out_folder).expect("a summary");
+        grace::describe_missing_earlier_labs(&class.state.term, &summary)
+    };
+    assert_contains(&warning("t/1").expect("a warning"), "no earlier lab is counted: ann.");
+    assert_eq!(warning("t/2"), None);
+    course.grade("t/1", "--earlier none");
+    assert_eq!(warning("t/1"), None);
+}

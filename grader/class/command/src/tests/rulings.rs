@@ -64,7 +64,7 @@ impl Course {
     fn offered(&self, upload: usize, option: &str) -> String {
         let options = self.rows().remove(0).hand_ins.remove(upload).options;
         let offered = options.into_iter().find(|offered| offered.arguments.starts_with(option));
-        offered.expect("the option is offered").arguments
+        offered.expect("the option is offered").arguments.replace('\'', "")
     }
 
     fn error(&self, args: &str) -> String {
@@ -193,5 +193,5 @@ fn a_partner_keeps_the_upload_of_a_student_who_leaves() {
     assert_eq!(course.points("--list COURSE/list.csv"), [2.0, 1.0, 2.0, 0.0]);
     course.write("list.csv", &format!("id,name,group\n{others}"));
     assert_eq!(course.points("--list COURSE/list.csv"), [1.0, 2.0, 0.0]);
-    assert_eq!(course.points(""), [1.0, 2.0, 0.0]);
+    assert_eq!(course.points("--list COURSE/list.csv"), [1.0, 2.0, 0.0], "the second time");
 }

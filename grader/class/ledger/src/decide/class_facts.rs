@@ -57,7 +57,8 @@ fn most_groups_are_divided(ledger: &Ledger, policy: &Policy) -> bool {
         let Some(group) = &student.group else { continue };
         for hand_in in current_packages(ledger, student) {
             // An upload that a new member made in another team does not divide the group.
-            if hand_in.team.as_ref().is_some_and(|team| !team.is_group_of(student)) {
+            let team = hand_in.team.as_ref().filter(|team| !team.is_provisional);
+            if team.is_some_and(|team| !team.is_group_of(student)) {
                 continue;
             }
             digests_by_group.entry(&group.name).or_default().insert(&hand_in.work().digest);

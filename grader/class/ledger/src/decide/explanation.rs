@@ -157,6 +157,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
         let teams =
             candidate.hand_in.team.as_ref().zip(graded.and_then(|graded| graded.team.as_ref()));
         teams.is_some_and(|(team, graded_team)| team.group != graded_team.group)
+            || matches!(self.row.relation(candidate), Relation::BroughtByPartner | Relation::Joined)
     }
 
     /// Returns a clause that explains why `candidate` is not graded.

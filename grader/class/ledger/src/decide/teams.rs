@@ -37,9 +37,8 @@ pub(super) enum Membership {
     /// All hand-ins in the accounts of the student's team.
     #[default]
     Unchanged,
-    /// The hand-ins that the student made. A student who made none in another team also gets the
-    /// hand-ins of the group that the student has joined.
-    AsMade { has_moved: bool },
+    /// The hand-ins that the student made.
+    AsMade,
     /// The hand-ins that the current list and the current download assign to the student.
     AsListed,
 }
@@ -127,19 +126,31 @@ impl<'a> Scenario<'_, 'a> {
         }
         let mut contested = BTreeSet::new();
         let mut has_moved = false;
+        let mut are_groups_new = true;
         for candidate in student.all_accounts().flat_map(|account| row.recorded_hand_ins(account)) {
             let Some(team) = &candidate.hand_in.team else { continue };
             if row.ledger.ignores(candidate.account, candidate.hand_in) {
                 continue;
             }
             match row.relation(&candidate) {
-                Relation::Own | Relation::Joined | Relation::Foreign => continue,
-                Relation::MadeBeforeMove => has_moved = true,
+                Relation::Own | Relation::Foreign => continue,
+                Relation::MadeBeforeMove | Relation::Joined => has_moved = true,
                 Relation::TakenByPartner | Relation::BroughtByPartner => {}
             }
+            are_groups_new &= team.is_provisional;
             contested.insert((candidate.account, team.group.as_deref()));
         }
-        self.membership = Membership::AsMade { has_moved };
+        if !contested.is_empty() && are_groups_new {
+            self.basis.has_unconfirmed_group = true;
+            // The question about tutorials already asks whether the groups are teams.
+            if row.facts.may_have_tutorials
+                || self.choose(teams::groups_added(student)) == Teams::AsListed
+            {
+                return student.accounts.iter().collect();
+            }
+            contested.clear();
+        }
+        self.membership = Membership::AsMade;
         if !contested.is_empty()
             && self.choose(teams::changed(student, &contested, has_moved)) == Teams::AsListed
         {
@@ -154,9 +165,8 @@ impl<'a> Scenario<'_, 'a> {
         match (self.membership, row.relation(candidate)) {
             (Membership::Unchanged, _)
             | (_, Relation::Own)
-            | (Membership::AsMade { .. }, Relation::MadeBeforeMove | Relation::TakenByPartner)
+            | (Membership::AsMade, Relation::MadeBeforeMove | Relation::TakenByPartner)
             | (Membership::AsListed, Relation::Joined | Relation::BroughtByPartner) => true,
-            (Membership::AsMade { has_moved }, Relation::Joined) => !has_moved,
             (Membership::AsListed, Relation::MadeBeforeMove) => row
                 .team_of(candidate)
                 .is_some_and(|team| row.is_listed_for_student(candidate.account, team)),

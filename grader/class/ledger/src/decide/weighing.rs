@@ -44,7 +44,9 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     });
     let adjustment = explained_adjustment(row, &base);
     let mut basis = base.basis;
-    if !is_final {
+    if is_final {
+        basis.has_unconfirmed_group = false;
+    } else {
         basis.grace_spent = None;
     }
     Grade {

@@ -37,16 +37,16 @@ pub(crate) fn changed(
         };
         let text = format!(
             "The student list now has this student {group}, but the student was in a different \
-             team when the graded work was submitted. {QUESTION}"
+             team, or in none, when the work was submitted. {QUESTION}"
         );
         let for_many = format!(
-            "According to the student list, {{}} students have changed teams since their graded \
+            "According to the student list, {{}} students have changed teams since the \
              work was submitted. {QUESTION} To decide for a single student, add `--explain` with \
              the student's ID."
         );
         TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
             .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
-            .with_accept(Teams::AsMade, "keep grading the work of the earlier team")
+            .with_accept(Teams::AsMade, "grade the earlier team's work, if there is any")
             .shared_as(&["team-moved"], &for_many)
     } else {
         const QUESTION: &str = "An upload normally stays with the team that made it. Was the \
@@ -69,4 +69,18 @@ pub(crate) fn changed(
             .with_accept(Teams::AsMade, "no, each upload stays with the earlier team")
             .shared_as(&["partner-moved"], &for_many)
     }
+}
+
+/// The student list has groups now, but had none when the work of `student` was first graded.
+pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
+    const QUESTION: &str = "Did these groups work together in this lab? If not, run the command \
+                            again with the correct --list.";
+    const CHANGE: &str = "The student list now has groups, but the earlier list had none.";
+    let facts = ["groups added", &student.id, student.group_name.as_deref().unwrap_or_default()];
+    let text = format!("{CHANGE} That changes the grade of this student. {QUESTION}");
+    let for_many = format!("{CHANGE} That changes the grades of {{}} students. {QUESTION}");
+    TypedDoubt::new(Doubt::new(Topic::Class, &facts, &text))
+        .with_possibility(Teams::AsMade, Role::IfDifferent)
+        .with_accept(Teams::AsListed, "yes, grade each group as one team")
+        .shared_as(&["groups-added"], &for_many)
 }

@@ -238,6 +238,7 @@ impl Class {
                 for grade in &decision.grades {
                     self.ledger.record_basis(&self.students[grade.student], grade);
                 }
+                self.ledger.confirm_groups(&self.policy.students, &decision.grades);
                 return decision;
             }
             for need in decision.grades.iter().flat_map(|grade| &grade.needs) {

@@ -125,6 +125,18 @@ fn another_assignment_is_questioned() {
             "a 1",
         ),
         (
+            "another platform names the students differently",
+            |class| {
+                two_students(class);
+                class.upload("a", at(-9));
+                class.next_download();
+                class.each_student(|student| student.accounts = vec![student.id.to_uppercase()]);
+                class.upload_by("ANN", "bad", -1);
+                class.upload_by("BOB", "b", -1);
+            },
+            "bad 0, asks accept",
+        ),
+        (
             "only one upload is new",
             |class| {
                 two_students(class);

@@ -119,7 +119,7 @@ fn a_student_who_moves_keeps_the_earlier_work_until_the_instructor_answers() {
                 class.group("two", &["ann", "bob"]);
                 class.upload_by("bob", "a", -1);
             },
-            "a 1",
+            "nothing 0, asks new/accept",
         ),
         (
             "the group is renamed",
@@ -132,15 +132,54 @@ fn a_student_who_moves_keeps_the_earlier_work_until_the_instructor_answers() {
             },
             "a 1",
         ),
+    ]);
+}
+
+/// Ann and Bob are graded with a list that has no groups. The next list puts them into one group.
+fn groups_appear(class: &mut Class) {
+    class.group("two", &["bob"]);
+    class.each_student(|student| student.group_name = None);
+    class.upload_by("ann", "a", -9);
+    class.upload_by("bob", "bad", -1);
+    class.next_download();
+    class.group("one", &["ann", "bob"]);
+    class.upload_by("ann", "a", -9);
+    class.upload_by("bob", "bad", -1);
+}
+
+#[test]
+fn groups_that_an_earlier_list_lacked_must_be_confirmed() {
+    check(&[
+        ("asked", groups_appear, "bad 0, asks accept"),
         (
-            "the first list had no groups",
+            "confirmed",
             |class| {
-                class.upload_by("bob", "a", -1);
-                class.next_download();
-                class.group("one", &["ann", "bob"]);
-                class.upload_by("bob", "a", -1);
+                groups_appear(class);
+                class.answer("accept");
+            },
+            "bad 0",
+        ),
+        (
+            "the list with groups was the wrong one",
+            |class| {
+                groups_appear(class);
+                class.grade();
+                class.group("one", &["ann"]);
+                class.group("two", &["bob"]);
+                class.each_student(|student| student.group_name = None);
             },
             "a 1",
+        ),
+        (
+            "confirmed groups are remembered",
+            |class| {
+                groups_appear(class);
+                class.answer("accept");
+                class.grade();
+                class.group("one", &["ann"]);
+                class.group("two", &["bob"]);
+            },
+            "bad 0, asks corrected/accept",
         ),
     ]);
 }

@@ -335,6 +335,7 @@ impl<'a> Class<'a> {
         for grade in &self.grades {
             self.ledger.record_basis(&self.policy.students[grade.student], grade);
         }
+        self.ledger.confirm_groups(&self.policy.students, &self.grades);
     }
 
     /// The repairs that the instructor makes after the call at `hour`, of the work that counts.

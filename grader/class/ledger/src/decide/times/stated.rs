@@ -81,7 +81,7 @@ fn first_excepted_time<'a>(
     row: &RowContext<'_>,
     upload: &Candidate<'_>,
 ) -> Option<&'a Zoned> {
-    let team = upload.hand_in.team.as_deref();
+    let team = upload.hand_in.team.as_deref().filter(|team| !team.is_provisional);
     let mut makers = students.iter().filter(|student| {
         student.id == row.student.id || team.is_none_or(|team| team.includes(student))
     });
@@ -107,6 +107,13 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         let is_for_these_files = self.tie_time_to_upload(upload, time, stated);
+        // An old download has brought back an upload, and the table has a newer upload's time.
+        if !is_for_these_files
+            && let Some(own) = upload.hand_in.stated_time.filter(|own| *own < time.timestamp())
+        {
+            upload.when = When::At(own);
+            return;
+        }
         let typed = self.timed_upload(upload, stated).has_time_of_other_files(time);
         if is_for_these_files || self.row.ledger.answers.contains_key(&typed.doubt.id) {
             self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
