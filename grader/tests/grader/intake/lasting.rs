@@ -158,8 +158,10 @@ fn accepting_the_column_replaces_no_grade_unseen() {
     run_for_output(&dir, CANVAS_ARGS, 0);
     hand_in("half");
     write_gradebook(&dir, &[("ann", "3.5"), ("bob", "3.7")]);
-    assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("2 of 2 uploads have changed"));
-    let asked = run_for_output(&dir, &format!("{CANVAS_ARGS} --answer all=accept"), 124);
+    let accepting = format!("{CANVAS_ARGS} --answer all=accept");
+    assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("--ignore download-2"));
+    assert!(run_for_output(&dir, &accepting, 124).contains("2 of 2 uploads have changed"));
+    let asked = run_for_output(&dir, &accepting, 124);
     paste_answer(&dir, &asked, "keep", 0);
     assert_eq!(exported_grades(&dir), "");
     let text = paste_answer(&dir, &asked, "accept", 0);

@@ -55,12 +55,18 @@ ann: 2.7 of 4 points, graded
 - upload ann+2026-12-01 10.00+raft
     2026-12-01 10:00 EST, on time; 4 points
     not used for the grade: a later submission is graded instead
+    to grade it for the whole team: --use 'ann=[..]' --use 'bob=[..]'
+    to ignore it: --ignore 'ann=[..]'
 * upload bob+2026-12-02 10.00+raft
     2026-12-02 10:00 EST, 1 day late; 2.7 points (3 before the late penalty)
     used for the grade: this is the latest submission that can get points
+    to ignore it: --ignore 'ann=[..]'
 - upload ann+2026-12-09 10.00+raft
     2026-12-09 10:00 EST, 8 days late; 0 points
     not used for the grade: this submission is too late to get any points
+    to grade it for the whole team: --use 'ann=[..]' --use 'bob=[..]'
+    to ignore it: --ignore 'ann=[..]'
+To overrule a decision, add its option to your usual `grader class` command once.
 
 "#]]
     );

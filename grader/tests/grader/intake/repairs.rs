@@ -152,15 +152,15 @@ fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
     );
     uploads[2] = folder("Cy_3", "half");
     write_download(&dir, &uploads);
-    // With `--no-run`, `grader` detects the edits only when it unpacks the new download into the
-    // edited folders.
-    let first = run_for_output(&dir, "class class.zip --no-run", 124);
+    // A preview unpacks the new download into the edited folders. It must keep the edits for the
+    // next invocation, because it may not record a repair itself.
+    run_for_output(&dir, "class class.zip --no-run", 0);
+    let first = run_for_output(&dir, "class class.zip", 124);
     assert_eq!(first.matches("saved the edited files as a repair").count(), 3, "{first}");
     assert!(
         first.contains("the changes to notes.txt in") && first.contains("class-grades/edits/1")
     );
     assert_eq!(read(&dir.path("class-grades/edits/1/notes.txt")), "b");
-    run_for_output(&dir, "class class.zip", 124);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
