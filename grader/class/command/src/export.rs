@@ -118,13 +118,16 @@ impl Exports {
                     ", scaled from a maximum of {from} points to the platform's maximum of {to}"
                 )
             });
+            let next_step = match export.grades {
+                0 => "There is nothing to import yet".to_owned(),
+                _ => format!("Import this file into {}", importer.platform),
+            };
             Screen::Stdout.print(&format!(
-                "wrote {} to the column `{}` of `{}`{}. Import this file into {}\n",
+                "wrote {} to the column `{}` of `{}`{}. {next_step}\n",
                 plural(export.grades, "grade"),
                 export.column,
                 file.display(),
                 scaled.unwrap_or_default(),
-                importer.platform,
             ))?;
             feedback::print_instructions(importer, feedback_files, folders)?;
         }

@@ -147,6 +147,12 @@ impl<'a> Publisher<'a> {
         entry.graded_version = GradedVersion::from_grade(self.class, grade);
         let counted = grade.counted.as_deref();
         let mut handed_in = submission_metadata(member, counted, old_entry);
+        if counted.is_some_and(|counted| student.former_accounts.contains(&counted.hand_in.account))
+        {
+            // The roster's notes describe the upload of the current team, which is not graded.
+            handed_in.notes.retain(|note| !member.handed_in.notes.contains(note));
+            handed_in.notes.push("submitted with the student's earlier team".to_owned());
+        }
         handed_in.notes.extend_from_slice(&grade.ruling_notes);
         entry.row = Row {
             id: grade.row.clone(),

@@ -6,6 +6,7 @@ use reports::class::{GraceDays, HandedIn, Question};
 use crate::doubt::{Doubt, id_of};
 use crate::hand_in::{Assumptions, HandInId, Work};
 use crate::penalty::{Adjustment, When};
+use crate::team::SharedWork;
 
 /// The grade of one row, or the steps that are still needed to compute the grade.
 #[derive(Clone, Debug, Default)]
@@ -103,8 +104,12 @@ pub struct Basis {
     pub stated_times: Vec<(HandInId, Option<Timestamp>)>,
     /// The grace days used in earlier labs. `None` while the grade is not final.
     pub grace_spent: Option<u64>,
-    /// Whether the grade is not final, and uses a group that the earlier student list did not have.
-    pub has_unconfirmed_group: bool,
+    /// Whether the row has no question of its own, and needs no more data.
+    pub is_final: bool,
+    /// Whether the grade uses a group, although the earlier student list had no groups.
+    pub has_new_group: bool,
+    /// The new value for [`Ledger::shared_work`](crate::ledger::Ledger::shared_work).
+    pub shared_work: Option<SharedWork>,
 }
 
 /// Returns the name of the instructor's report on the ungraded version with this `digest`.

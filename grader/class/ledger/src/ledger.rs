@@ -14,6 +14,7 @@ use crate::hand_in::{HandIn, HandInId, Kind, Reading, Source, Work};
 use crate::history::History;
 use crate::policy::Student;
 use crate::ruling::Ruling;
+use crate::team::SharedWork;
 
 /// Everything that a class remembers. The fields that are not serialized are stored in other files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,6 +33,9 @@ pub struct Ledger {
     pub rulings: Vec<Ruling>,
     /// For each student, the grace days that earlier labs had used when the grade became final.
     pub grace_spent: BTreeMap<String, u64>,
+    /// The work of a new team that each student's last final grade used, keyed by the student's ID
+    /// in the student list.
+    pub shared_work: BTreeMap<String, SharedWork>,
     /// The work that another version of the grader has graded, keyed by row ID.
     pub pins: BTreeMap<String, Pin>,
     /// Records which work each *statement* refers to. A statement is a submission time or a manual
@@ -235,6 +239,9 @@ impl Ledger {
         for (student, days) in other.grace_spent {
             self.grace_spent.entry(student).or_insert(days);
         }
+        for (student, work) in other.shared_work {
+            self.shared_work.entry(student).or_insert(work);
+        }
     }
 
     /// Returns whether the ledger has the structure that the code relies on. This is false only if
@@ -264,6 +271,10 @@ impl Ledger {
         }
         if let Some(spent) = grade.basis.grace_spent {
             self.grace_spent.insert(student.id.clone(), spent);
+        }
+        if let Some(id) = student.listed_as.as_ref().filter(|_| grade.basis.is_final) {
+            self.shared_work.remove(id);
+            self.shared_work.extend(grade.basis.shared_work.clone().map(|work| (id.clone(), work)));
         }
     }
 

@@ -36,6 +36,14 @@ impl Team {
     }
 }
 
+/// Work that a student did not make, but is graded on because the instructor confirmed a new team.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SharedWork {
+    pub account: String,
+    /// The team that made the work.
+    pub team: Team,
+}
+
 impl Ledger {
     /// Records the team of each upload and working tree that has none yet. Returns the `students`,
     /// with their [`former_accounts`](Student::former_accounts) filled in.
@@ -49,7 +57,8 @@ impl Ledger {
         for student in students.iter_mut() {
             let ids = [Some(&student.id), student.listed_as.as_ref()].into_iter().flatten();
             let made = ids.filter_map(|id| accounts_by_maker.get(&**id)).flatten();
-            for &account in made {
+            let shared = self.shared_work_of(student).map(|shared| &shared.account);
+            for account in made.copied().chain(shared) {
                 if !student.all_accounts().any(|known| known == account) {
                     student.former_accounts.push(account.clone());
                 }
@@ -58,10 +67,15 @@ impl Ledger {
         students
     }
 
+    pub(crate) fn shared_work_of(&self, student: &Student) -> Option<&SharedWork> {
+        self.shared_work.get(student.listed_as.as_ref()?)
+    }
+
     /// Replaces the provisional teams with the groups of the student list, unless one of the
     /// `grades` still waits for the instructor to confirm these groups.
     pub fn confirm_groups(&mut self, students: &Students, grades: &[Grade]) {
-        if has_groups(students) && grades.iter().all(|grade| !grade.basis.has_unconfirmed_group) {
+        let is_waiting = |grade: &Grade| grade.basis.has_new_group && !grade.basis.is_final;
+        if has_groups(students) && !grades.iter().any(is_waiting) {
             self.forget_provisional_teams();
             self.record_missing_teams(students);
         }

@@ -9,10 +9,11 @@ use std::collections::BTreeSet;
 use super::candidate::Candidate;
 use super::row::RowContext;
 use super::scenario::Scenario;
+use crate::grade::Counted;
 use crate::hand_in::Kind;
 use crate::questions::class::{self, Groups};
 use crate::questions::teams::{self, Teams};
-use crate::team::Team;
+use crate::team::{SharedWork, Team};
 
 /// How a hand-in relates to a student.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,6 +42,8 @@ pub(super) enum Membership {
     AsMade,
     /// The hand-ins that the current list and the current download assign to the student.
     AsListed,
+    /// The [`SharedWork`] that the student was last graded on.
+    AsConfirmed,
 }
 
 impl RowContext<'_> {
@@ -69,6 +72,17 @@ impl RowContext<'_> {
             // The student has no group, so the platform or an answer assigned the upload.
             Relation::Own
         }
+    }
+
+    /// Returns the origin of the `counted` work if the student was not in the team that made it.
+    pub(super) fn shared_work_in(&self, counted: &Counted) -> Option<SharedWork> {
+        let id = &counted.hand_in;
+        let candidate = Candidate::new(&id.account, &id.key, self.ledger.hand_in(id)?);
+        let team = self.team_of(&candidate).filter(|team| !team.is_provisional)?;
+        let is_shared = !counted.is_chosen
+            && !team.includes(self.student)
+            && self.relation(&candidate) != Relation::Own;
+        is_shared.then(|| SharedWork { account: id.account.clone(), team: team.clone() })
     }
 
     /// Returns the team that made `candidate`. A repair has the team of its original, and a commit
@@ -124,6 +138,13 @@ impl<'a> Scenario<'_, 'a> {
         {
             return student.accounts[..group.own_accounts].iter().collect();
         }
+        if let Some(shared) = row.ledger.shared_work_of(student)
+            && !student.has_account(&shared.account)
+            && self.choose(teams::left_confirmed_team(student, &shared.account)) == Teams::AsMade
+        {
+            self.membership = Membership::AsConfirmed;
+            return vec![&shared.account];
+        }
         let mut contested = BTreeSet::new();
         let mut has_moved = false;
         let mut are_groups_new = true;
@@ -141,7 +162,7 @@ impl<'a> Scenario<'_, 'a> {
             contested.insert((candidate.account, team.group.as_deref()));
         }
         if !contested.is_empty() && are_groups_new {
-            self.basis.has_unconfirmed_group = true;
+            self.basis.has_new_group = true;
             // The question about tutorials already asks whether the groups are teams.
             if row.facts.may_have_tutorials
                 || self.choose(teams::groups_added(student)) == Teams::AsListed
@@ -163,6 +184,10 @@ impl<'a> Scenario<'_, 'a> {
     pub(super) fn belongs_to_student(&self, candidate: &Candidate<'_>) -> bool {
         let row = self.row;
         match (self.membership, row.relation(candidate)) {
+            (Membership::AsConfirmed, _) => {
+                row.ledger.shared_work_of(row.student).map(|shared| &shared.team)
+                    == row.team_of(candidate)
+            }
             (Membership::Unchanged, _)
             | (_, Relation::Own)
             | (Membership::AsMade, Relation::MadeBeforeMove | Relation::TakenByPartner)

@@ -44,9 +44,9 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     });
     let adjustment = explained_adjustment(row, &base);
     let mut basis = base.basis;
-    if is_final {
-        basis.has_unconfirmed_group = false;
-    } else {
+    basis.is_final = is_final;
+    basis.shared_work = base.counted.as_ref().and_then(|counted| row.shared_work_in(counted));
+    if !is_final {
         basis.grace_spent = None;
     }
     Grade {

@@ -25,7 +25,8 @@ pub(crate) fn other_assignment(
         "Nearly all students have different work in the current download than in {}, so one of \
          the downloads may belong to another assignment. Do all downloads belong to this \
          assignment? If the current download is wrong, pass the correct one and add `--ignore \
-         {current_labels}`. If the current download is correct, add `--ignore {other_labels}`.",
+         {current_labels}`. If the earlier download was the wrong one, add `--ignore \
+         {other_labels}`.",
         others
             .last()
             .map_or_else(String::new, |(index, download)| describe(*index, download, zone))

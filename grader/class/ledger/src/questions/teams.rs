@@ -11,7 +11,7 @@ use crate::policy::Student;
 /// The teams that determine whose work is graded for a student.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Teams {
-    /// The teams at the time when each upload was first seen.
+    /// The teams that the ledger has recorded.
     AsMade,
     /// The teams in the current student list.
     AsListed,
@@ -83,4 +83,24 @@ pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
         .with_possibility(Teams::AsMade, Role::IfDifferent)
         .with_accept(Teams::AsListed, "yes, grade each group as one team")
         .shared_as(&["groups-added"], &for_many)
+}
+
+/// The instructor confirmed that `student` is graded on a new team's work in `account`, but the
+/// current list does not have the student in that team.
+pub(crate) fn left_confirmed_team(student: &Student, account: &str) -> TypedDoubt<Teams> {
+    const QUESTION: &str = "Which team's work should be graded? If the list is outdated or has \
+                            lost its column `group`, you can also pass the correct list.";
+    let group = student.group_name.as_deref().unwrap_or_default();
+    let text = format!(
+        "You confirmed earlier that this student is graded with a new team, but the student list \
+         no longer has the student in that team. {QUESTION}"
+    );
+    let for_many = format!(
+        "You confirmed earlier that {{}} students are graded with new teams, but the student list \
+         no longer has these students in those teams. {QUESTION}"
+    );
+    TypedDoubt::new(Doubt::new(Topic::Upload, &["left team", &student.id, group, account], &text))
+        .with_answer(Teams::AsListed, "list", "follow the current list", Role::IfDifferent)
+        .with_accept(Teams::AsMade, "keep grading the work of the team that you confirmed")
+        .shared_as(&["left-team"], &for_many)
 }

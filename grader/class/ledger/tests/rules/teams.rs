@@ -183,3 +183,47 @@ fn groups_that_an_earlier_list_lacked_must_be_confirmed() {
         ),
     ]);
 }
+
+/// The instructor confirms that Ann has joined Cyd, and then passes the first list again.
+fn outdated_list(class: &mut Class) {
+    ann_joins_cyd(class);
+    class.answer("new");
+    class.grade();
+    class.group("one", &["ann", "bob"]);
+    class.group("two", &["cyd"]);
+}
+
+#[test]
+fn an_outdated_list_does_not_silently_undo_a_confirmed_move() {
+    check(&[
+        ("asked", outdated_list, "a 1, asks list/accept"),
+        (
+            "the list is right",
+            |class| {
+                outdated_list(class);
+                class.answer("list");
+                class.grade();
+            },
+            "bad 0",
+        ),
+        (
+            "the confirmed team is right",
+            |class| {
+                outdated_list(class);
+                class.answer("accept");
+                class.grade();
+            },
+            "a 1",
+        ),
+        (
+            "the current list again",
+            |class| {
+                outdated_list(class);
+                class.grade();
+                class.group("one", &["bob"]);
+                class.group("two", &["ann", "cyd"]);
+            },
+            "a 1",
+        ),
+    ]);
+}

@@ -107,11 +107,9 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         let is_for_these_files = self.tie_time_to_upload(upload, time, stated);
-        // An old download has brought back an upload, and the table has a newer upload's time.
-        if !is_for_these_files
-            && let Some(own) = upload.hand_in.stated_time.filter(|own| *own < time.timestamp())
-        {
-            upload.when = When::At(own);
+        if !is_for_these_files && self.is_time_of_newer_upload(upload, time) {
+            upload.when = upload.hand_in.stated_time.map_or(upload.when, When::At);
+            upload.is_excepted = false;
             return;
         }
         let typed = self.timed_upload(upload, stated).has_time_of_other_files(time);
@@ -123,6 +121,18 @@ impl<'a> Scenario<'_, 'a> {
         if arrival == Arrival::AsAssumed || !has_platform_time {
             upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
         }
+    }
+
+    /// Returns whether `time` was stated for an upload that arrived after `upload`. This happens if
+    /// an old download brings `upload` back.
+    fn is_time_of_newer_upload(&self, upload: &Candidate<'a>, time: &Zoned) -> bool {
+        let ledger = self.row.ledger;
+        let subject = ledger.subject_of(self.row.student, &stored_keys::submitted_time(time));
+        let with_subject = ledger
+            .hand_ins([upload.account])
+            .filter(|hand_in| Some(&hand_in.work().digest) == subject);
+        let first_seen = with_subject.map(|hand_in| hand_in.first_seen).min();
+        first_seen.is_some_and(|first_seen| first_seen > upload.hand_in.first_seen)
     }
 
     /// Records that the stated `time` refers to the files of `upload`. Returns `false` if the time
