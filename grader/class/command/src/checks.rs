@@ -71,6 +71,7 @@ pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -
                 "very few of the uploads in `{folder}` match a student in the list `{list_file}`"
             );
             Err(Stop::usage(problem)
+                .with_remedy("check that both files are from the same course and assignment")
                 .with_remedy(&remedy)
                 .with_remedy("to grade the class anyway, add `--accept-missing`"))
         }

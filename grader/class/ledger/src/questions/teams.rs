@@ -39,15 +39,10 @@ pub(crate) fn changed(
             "The student list now has this student {group}, but the student was in a different \
              team, or in none, when the work was submitted. {QUESTION}"
         );
-        let for_many = format!(
-            "According to the student list, {{}} students have changed teams since the \
-             work was submitted. {QUESTION} To decide for a single student, add `--explain` with \
-             the student's ID."
-        );
+        // This question is not shared, because each student may need a different answer.
         TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
             .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
             .with_accept(Teams::AsMade, "grade the earlier team's work, if there is any")
-            .shared_as(&["team-moved"], &for_many)
     } else {
         const QUESTION: &str = "An upload normally stays with the team that made it. Was the \
                                 earlier student list wrong about who made the upload?";

@@ -69,7 +69,7 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
         None if recipients.has_groups => {
             return Err(
                 "in a group assignment, Moodle accepts feedback files only for submissions that \
-                 came from a Moodle download",
+                 the latest Moodle download lists for the student",
             );
         }
         None => recipients.student_ids[0],
