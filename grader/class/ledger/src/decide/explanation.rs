@@ -90,7 +90,10 @@ impl<'r, 'a> Explainer<'r, 'a> {
             return self.describe(candidate, candidate.hand_in.work(), self.why_not(candidate));
         };
         let reason = match count {
-            1 if !counted.is_chosen => "this is the student's only submission",
+            // A repository has more commits than the list shows.
+            1 if !counted.is_chosen && candidate.kind() != Kind::Commit => {
+                "this is the student's only submission"
+            }
             _ => why_counted(counted.rule),
         };
         let mut entry = self.describe(candidate, &counted.work, reason);

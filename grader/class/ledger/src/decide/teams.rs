@@ -140,10 +140,13 @@ impl<'a> Scenario<'_, 'a> {
         }
         if let Some(shared) = row.ledger.shared_work_of(student)
             && !student.has_account(&shared.account)
-            && self.choose(teams::left_confirmed_team(student, &shared.account)) == Teams::AsMade
         {
-            self.membership = Membership::AsConfirmed;
-            return vec![&shared.account];
+            let current_work = row.ledger.fingerprint(student);
+            let doubt = teams::left_confirmed_team(student, &shared.account, &current_work);
+            if self.choose(doubt) == Teams::AsMade {
+                self.membership = Membership::AsConfirmed;
+                return vec![&shared.account];
+            }
         }
         let mut contested = BTreeSet::new();
         let mut has_moved = false;
@@ -164,7 +167,7 @@ impl<'a> Scenario<'_, 'a> {
         if !contested.is_empty() && are_groups_new {
             self.basis.has_new_group = true;
             // The question about tutorials already asks whether the groups are teams.
-            if row.facts.may_have_tutorials
+            if (student.group.is_some() && row.facts.may_have_tutorials)
                 || self.choose(teams::groups_added(student)) == Teams::AsListed
             {
                 return student.accounts.iter().collect();

@@ -81,8 +81,13 @@ pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
 }
 
 /// The instructor confirmed that `student` is graded on a new team's work in `account`, but the
-/// current list does not have the student in that team.
-pub(crate) fn left_confirmed_team(student: &Student, account: &str) -> TypedDoubt<Teams> {
+/// current list does not have the student in that team. `current_work` is a hash of the student's
+/// current uploads, so that a new upload raises the question again.
+pub(crate) fn left_confirmed_team(
+    student: &Student,
+    account: &str,
+    current_work: &str,
+) -> TypedDoubt<Teams> {
     const QUESTION: &str = "Which team's work should be graded? If the list is outdated or has \
                             lost its column `group`, you can also pass the correct list.";
     let group = student.group_name.as_deref().unwrap_or_default();
@@ -94,7 +99,8 @@ pub(crate) fn left_confirmed_team(student: &Student, account: &str) -> TypedDoub
         "You confirmed earlier that {{}} students are graded with new teams, but the student list \
          no longer has these students in those teams. {QUESTION}"
     );
-    TypedDoubt::new(Doubt::new(Topic::Upload, &["left team", &student.id, group, account], &text))
+    let facts = ["left team", &student.id, group, account, current_work];
+    TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
         .with_answer(Teams::AsListed, "list", "follow the current list", Role::IfDifferent)
         .with_accept(Teams::AsMade, "keep grading the work of the team that you confirmed")
         .shared_as(&["left-team"], &for_many)

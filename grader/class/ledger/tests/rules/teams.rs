@@ -216,6 +216,16 @@ fn an_outdated_list_does_not_silently_undo_a_confirmed_move() {
             "a 1",
         ),
         (
+            "the student uploads new work after the answer",
+            |class| {
+                outdated_list(class);
+                class.answer("accept");
+                class.grade();
+                class.upload_by("ann", "b", 1);
+            },
+            "a 1, asks list/accept",
+        ),
+        (
             "the current list again",
             |class| {
                 outdated_list(class);
