@@ -217,7 +217,8 @@ mod tests {
     fn parse_students(text: &str) -> Vec<StudentKeys> {
         let parse = |student: &str| {
             let mut cells = student.split(',');
-            let (id, name) = (cells.next().expect("an ID"), cells.next());
+            let id = cells.next().expect("an ID");
+            let name = cells.next();
             let columns = cells.map(|email| ("email".to_owned(), email.to_owned())).collect();
             student_keys(id, "", name, &columns)
         };

@@ -23,14 +23,16 @@ fn archive_folder(out: &Path, id: &str) -> PathBuf {
 /// Returns the folder that contains the reports of the row `id` in the grades folder `out`, whether
 /// or not the row still exists.
 pub(crate) fn locate(out: &Path, id: &str) -> PathBuf {
-    let (folder, archive) = (out.join(reports_of(id)), archive_folder(out, id));
+    let folder = out.join(reports_of(id));
+    let archive = archive_folder(out, id);
     if !folder.exists() && archive.is_dir() { archive } else { folder }
 }
 
 /// Moves the report folder of the row `id` back to `OUT/reports`, if the folder was archived.
 pub(crate) fn bring_back(out: &Path, id: &str) -> Result<()> {
-    let (from, to) = (locate(out, id), out.join(reports_of(id)));
-    if from == to { Ok(()) } else { move_folder(&from, &to) }
+    let current = locate(out, id);
+    let target = out.join(reports_of(id));
+    if current == target { Ok(()) } else { move_folder(&current, &target) }
 }
 
 /// Archives the report folder of each row in `grades` that is not in `current_ids`, and brings back
@@ -61,7 +63,8 @@ fn move_folder(from: &Path, to: &Path) -> Result<()> {
         fs::rename(from, to)
     };
     try_move().map_err(|error| {
-        let (from, to) = (from.display(), to.display());
+        let from = from.display();
+        let to = to.display();
         Stop::new(
             WRITE_FAILED,
             format!(

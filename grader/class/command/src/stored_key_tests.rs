@@ -13,21 +13,19 @@ use class_ledger::doubt::id_of;
 use grader_core::plan::TestPlan;
 use grader_core::plan::scoring::ScoringRules;
 use grader_core::plan::submission::Source;
-use protocol::Catalogue;
 use reports::class::{Class, Row, Status};
 use reports::{Report, TestVerdict};
 
 use crate::class::{DecidedClass, LoadedClass, TestInfo};
-use crate::examiner::Examiner;
 use crate::exit::{Result, Stop};
 use crate::folders::ReportFolders;
 use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::histories::fake_examiner::{
+    FakeExaminer, FakeRuns, library_source, parse_plan, run_plan,
+};
 use crate::journal::{self, JournalEntry};
 use crate::plan::ClassPlan;
 use crate::redaction::PathRedactor;
-use crate::workers::TaskContext;
-use crate::workers::environment::GradeOptions;
 use crate::writer::ReportWriter;
 
 const LATE_RULES: &str =
@@ -38,33 +36,14 @@ const GRADEBOOK_HEADINGS: &str = "Student,ID,SIS Login ID,Section,Lab (1)\nPoint
 /// Adds a problem to the test runs if the submission's `lib.rs` names the problem.
 struct TroubledExaminer;
 
-impl Examiner for TroubledExaminer {
-    fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
-        Ok(Vec::new())
-    }
-
-    fn try_start(&self, _: &Source, _: &TestPlan) -> Result<()> {
-        Ok(())
-    }
-
-    fn validate_setup(&self, _: &ClassPlan, _: &Catalogue) -> Result<()> {
-        Ok(())
-    }
-
-    fn failure_question(&self, _: &Source) -> Option<String> {
+impl FakeRuns for TroubledExaminer {
+    fn question_about_failure(&self) -> Option<String> {
         Some("Is the interpreter installed?".to_owned())
     }
 
-    fn grade(
-        &self,
-        source: &Source,
-        plan: &TestPlan,
-        options: GradeOptions<'_>,
-        logs: PathBuf,
-        turn: TaskContext<'_>,
-    ) -> Result<Report> {
+    fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report> {
         let library = fs::read_to_string(source.path().join("src/lib.rs")).expect("a library");
-        let mut report = FakeExaminer.grade(source, plan, options, logs, turn)?;
+        let mut report = FakeExaminer.report(source, plan)?;
         let tests = &mut report.suites[0].tests;
         match library.as_str() {
             "// broken" => return Err(Stop::does_not_build("broken")),

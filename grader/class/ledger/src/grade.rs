@@ -24,7 +24,8 @@ pub struct Grade {
     pub ruling_notes: Vec<String>,
     pub adjustment: Adjustment,
     pub grace: Option<GraceDays>,
-    /// What must be read or tested before the grade and its questions are final.
+    /// The file reads and test runs that are still needed before the grade and its questions are
+    /// final.
     pub needs: Vec<Need>,
     /// The unanswered questions. The grade is provisional while there are any.
     pub questions: Vec<Question>,

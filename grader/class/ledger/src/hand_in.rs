@@ -55,7 +55,8 @@ pub struct HandIn {
     /// Whether `--accept-missing` excluded this hand-in after it disappeared from the download.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_withdrawn: bool,
-    /// What a reader found under different assumptions. The first reading has no assumptions.
+    /// The results of reading the files, one for each set of [`Assumptions`]. The first reading has
+    /// no assumptions.
     pub readings: Vec<Reading>,
 }
 
@@ -111,7 +112,7 @@ pub enum Kind {
 /// The answers that a reader must assume, keyed by the IDs of their doubts.
 pub type Assumptions = BTreeMap<String, String>;
 
-/// What a reader found in a hand-in under some [`Assumptions`].
+/// The packages and doubts that result from reading a hand-in's files under some [`Assumptions`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Reading {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

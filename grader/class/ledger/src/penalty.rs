@@ -9,7 +9,7 @@ use reports::units::{percent, plural};
 use crate::policy::Exception;
 use crate::stored_keys;
 
-/// What is known about the submission time of a hand-in.
+/// The submission time of a hand-in, or the partial information that is available about that time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum When {
     At(Timestamp),

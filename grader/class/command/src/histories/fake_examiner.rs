@@ -86,9 +86,18 @@ pub(crate) fn library_source(passes: usize, version: usize) -> String {
     format!("pub const VERSION: u32 = {version};\n{}", "// passes\n".repeat(passes))
 }
 
-pub(crate) struct FakeExaminer;
+/// Invents the test results of a submission. Every implementation is an [`Examiner`] for which all
+/// submissions build and start.
+pub(crate) trait FakeRuns: Sync {
+    fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report>;
 
-impl Examiner for FakeExaminer {
+    /// See [`Examiner::failure_question`].
+    fn question_about_failure(&self) -> Option<String> {
+        None
+    }
+}
+
+impl<T: FakeRuns> Examiner for T {
     fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
         Ok(Vec::new())
     }
@@ -109,6 +118,18 @@ impl Examiner for FakeExaminer {
         _: PathBuf,
         _: TaskContext<'_>,
     ) -> Result<Report> {
+        self.report(source, plan)
+    }
+
+    fn failure_question(&self, _: &Source) -> Option<String> {
+        self.question_about_failure()
+    }
+}
+
+pub(crate) struct FakeExaminer;
+
+impl FakeRuns for FakeExaminer {
+    fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report> {
         let library = fs::read_to_string(source.path().join("src/lib.rs")).expect("a library");
         let mut aggregate = Aggregate::new(CATALOGUE.suites.clone(), 1);
         for (index, test) in CATALOGUE.suites[0].tests.iter().enumerate() {

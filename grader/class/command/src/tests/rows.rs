@@ -38,7 +38,8 @@ fn write_download(class: &TestClass, uploads: &[(usize, &str)]) {
     class.write("class/submission_metadata.yml", &metadata);
 }
 
-/// Checks that each row has a folder with its current report, and that there is no other folder.
+/// Checks that `OUT/reports` has exactly one folder for each row of the summary, and that the
+/// report in each folder shows the row's points.
 fn assert_reports_match_rows(class: &TestClass, out: &str) {
     let rows = reports::class::Class::read(&class.path(out)).expect("a summary").submissions;
     assert_eq!(class.list(&format!("{out}/reports")).len(), rows.len());

@@ -7,17 +7,15 @@ use std::sync::Mutex;
 
 use grader_core::plan::TestPlan;
 use grader_core::plan::submission::{Executable, Source};
-use protocol::Catalogue;
 use reports::Report;
 use reports::class::{Class, Row};
 
-use crate::examiner::Examiner;
 use crate::exit::Result;
 use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::histories::fake_examiner::{
+    FakeExaminer, FakeRuns, library_source, parse_plan, run_plan,
+};
 use crate::plan::ClassPlan;
-use crate::workers::TaskContext;
-use crate::workers::environment::GradeOptions;
 
 /// A temporary folder with the download in `class`. As an `Examiner`, it lets every submission pass
 /// and records what was tested.
@@ -94,29 +92,10 @@ impl TestClass {
     }
 }
 
-impl Examiner for TestClass {
-    fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
-        Ok(Vec::new())
-    }
-
-    fn try_start(&self, _: &Source, _: &TestPlan) -> Result<()> {
-        Ok(())
-    }
-
-    fn validate_setup(&self, _: &ClassPlan, _: &Catalogue) -> Result<()> {
-        Ok(())
-    }
-
-    fn grade(
-        &self,
-        source: &Source,
-        plan: &TestPlan,
-        options: GradeOptions<'_>,
-        logs: PathBuf,
-        turn: TaskContext<'_>,
-    ) -> Result<Report> {
+impl FakeRuns for TestClass {
+    fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report> {
         self.tested.lock().expect("no panic").push(source.clone());
         let passing = Source::Harness(Executable(self.path("passing")));
-        FakeExaminer.grade(&passing, plan, options, logs, turn)
+        FakeExaminer.report(&passing, plan)
     }
 }

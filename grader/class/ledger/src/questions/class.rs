@@ -80,7 +80,7 @@ impl CommonLoss {
     }
 }
 
-/// What the groups in the student list are.
+/// Whether the groups in the student list are teams, or tutorials whose members work alone.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Groups {
     Teams,

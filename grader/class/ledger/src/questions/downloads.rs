@@ -79,7 +79,7 @@ pub(crate) fn went_back(row: &str, current: &str, later: &str) -> TypedDoubt<Cur
         .shared_as(&["went-back"], &for_many)
 }
 
-/// What selects the graded work if new work arrives after a ruling.
+/// Whether a ruling or the usual rules select the graded work after new work has arrived.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RulingOrRules {
     Ruling,

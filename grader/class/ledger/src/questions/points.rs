@@ -30,7 +30,7 @@ pub(crate) fn work_changed_after_manual_grade(
         .with_accept(ManualGrade::Applies, "yes, keep the manual grade for the new submission")
 }
 
-/// What a manual grade means after the maximum score has changed.
+/// Whether a manual grade keeps its points or is scaled, after the maximum score has changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ManualScale {
     SamePoints,

@@ -50,7 +50,7 @@ pub(crate) enum Draft {
     NotGraded,
 }
 
-/// What decides lateness if the platform's status contradicts the submission time.
+/// The source that decides lateness if the platform's status contradicts the submission time.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LatenessSource {
     Time,

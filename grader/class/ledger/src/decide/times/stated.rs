@@ -16,7 +16,8 @@ use crate::policy::{Student, SubmissionStatus};
 use crate::questions::times::{Arrival, Relisting};
 use crate::stored_keys::{self, ListedTime};
 
-/// What the tables state about the latest upload of an account.
+/// The submission times and the status that the student list and the exceptions give for the latest
+/// upload of an account.
 #[derive(Clone, Copy, Default)]
 pub(in crate::decide) struct Stated<'a> {
     /// The submission time in the student list.
