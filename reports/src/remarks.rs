@@ -44,6 +44,8 @@ pub enum Subject {
     /// The note is about the suites with these IDs. It is hidden if any of these suites contains
     /// only hidden tests.
     Suites(Vec<String>),
+    /// The note explains that the session ran out of time. It names no test.
+    Deadline,
 }
 
 /// Prefix of the note that lists the submitted files that were replaced by the course's versions.

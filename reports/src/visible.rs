@@ -65,14 +65,19 @@ pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec
         }
         (name, text)
     });
-    plain_text::describe_overruns(&visible_report).into_iter().chain(disputes).collect()
+    let deadline_notes = report.subjects.iter().filter(|note| note.subject == Subject::Deadline);
+    let deadline_notes: Vec<&str> = deadline_notes.map(|note| note.text.as_str()).collect();
+    let deadline = (!deadline_notes.is_empty())
+        .then(|| ("time limit of the grader".to_owned(), deadline_notes.join("\n")));
+    let overruns = plain_text::describe_overruns(&visible_report);
+    overruns.into_iter().chain(disputes).chain(deadline).collect()
 }
 
 /// Returns whether a note about `subject` could reveal information about a hidden test. The caller
 /// must ensure that `report` has at least one hidden test.
 fn reveals_hidden_test(subject: &Subject, report: &Report, hidden: impl Fn(&str) -> bool) -> bool {
     match subject {
-        Subject::Session | Subject::Warning | Subject::Files => false,
+        Subject::Session | Subject::Warning | Subject::Files | Subject::Deadline => false,
         Subject::Runs => true,
         Subject::Tests(ids) => ids.iter().any(|id| hidden(id)),
         Subject::Suites(ids) => report.suites.iter().any(|suite| {

@@ -1,12 +1,12 @@
 //! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal starts a clean shutdown, and a second
 //! signal exits immediately.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 use runner::CancelToken;
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::consts::{SIGALRM, SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::exit::{self, Result, Stop};
@@ -28,6 +28,8 @@ pub struct Interrupt {
     post_run_cancel: CancelToken,
     /// Receiver of a channel that is disconnected when the first signal arrives.
     receiver: Receiver<()>,
+    /// Sender of that channel. The first signal drops it.
+    sender: Arc<Mutex<Option<Sender<()>>>>,
 }
 
 impl Interrupt {
@@ -40,32 +42,54 @@ impl Interrupt {
         let cancel = CancelToken::new().map_err(to_machine_error)?;
         let post_run_cancel = CancelToken::new().map_err(to_machine_error)?;
         let (signal, ignores_ctrl_c) = Default::default();
-        let interrupt = Self { signal, ignores_ctrl_c, cancel, post_run_cancel, receiver };
+        let sender = Arc::new(Mutex::new(Some(sender)));
+        let interrupt = Self { signal, ignores_ctrl_c, cancel, post_run_cancel, receiver, sender };
         let listener_state = interrupt.clone();
         let listener = std::thread::Builder::new();
-        listener
-            .spawn(move || listener_state.handle_signals(signals, sender))
-            .map_err(to_machine_error)?;
+        listener.spawn(move || listener_state.handle_signals(signals)).map_err(to_machine_error)?;
         Ok(interrupt)
     }
 
-    fn handle_signals(self, mut signals: Signals, sender: Sender<()>) {
-        let mut sender = Some(sender);
+    fn handle_signals(self, mut signals: Signals) {
+        let mut is_stopping = false;
         for signal in signals.forever() {
             if signal == SIGINT && self.ignores_ctrl_c.load(Ordering::Acquire) {
                 continue;
             }
-            if sender.is_none() {
+            if is_stopping {
                 terminal::keys::give_back();
                 std::process::exit(i32::from(exit::interrupted(signal)));
             }
-            // Store the signal number before waking other threads, because they read it when they
-            // wake up.
-            self.signal.store(signal, Ordering::Release);
-            sender = None;
-            self.cancel.cancel();
-            self.post_run_cancel.cancel();
+            is_stopping = true;
+            self.stop_work(signal);
         }
+    }
+
+    fn stop_work(&self, signal: i32) {
+        // Store the signal number before waking other threads, because they read it when they wake
+        // up. The first reason for stopping is kept.
+        let _ = self.signal.compare_exchange(0, signal, Ordering::AcqRel, Ordering::Acquire);
+        drop(self.sender.lock().unwrap_or_else(PoisonError::into_inner).take());
+        self.cancel.cancel();
+        self.post_run_cancel.cancel();
+    }
+
+    /// Stops all builds and runs because a deadline has passed, as if SIGALRM had arrived.
+    #[doc(hidden)]
+    pub fn time_out(&self) {
+        self.stop_work(SIGALRM);
+    }
+
+    /// Returns whether [`time_out`](Self::time_out) has stopped the work.
+    #[doc(hidden)]
+    pub fn has_timed_out(&self) -> bool {
+        self.signal() == Some(SIGALRM)
+    }
+
+    /// Like [`signal`](Self::signal), but returns `None` after [`time_out`](Self::time_out).
+    #[doc(hidden)]
+    pub fn external_signal(&self) -> Option<i32> {
+        self.signal().filter(|_| !self.has_timed_out())
     }
 
     /// Calls `work` and ignores Ctrl-C until it returns, so that a debugger can use the terminal.

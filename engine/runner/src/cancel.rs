@@ -83,6 +83,12 @@ impl CancelToken {
         Duration::from_nanos(self.0.lost_ns.load(Ordering::Relaxed))
     }
 
+    /// Raises the [lost time](Self::lost) to `lost`, unless it is already higher.
+    #[doc(hidden)]
+    pub fn raise_lost(&self, lost: Duration) {
+        self.0.lost_ns.fetch_max(lost.as_nanos() as u64, Ordering::Relaxed);
+    }
+
     /// Counts one run as active while `watch` executes. `watch` receives a callback that records
     /// time in which the run was suspended or waiting for a CPU.
     pub(crate) fn track_run<R>(&self, watch: impl FnOnce(&dyn Fn(Duration)) -> R) -> R {

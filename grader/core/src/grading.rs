@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
 use reports::{Aggregate, Report, SourceCheck, part};
+use runner::load_meter::LoadMeter;
 use runner::shares::{Holder, Load};
 use runner::{CancelToken, Program};
 
@@ -26,6 +27,7 @@ use crate::session::collect::Collector;
 use crate::session::deadline::{self, Deadline};
 use crate::session::early_stop::{self, StopCondition};
 use crate::session::event::{Event, Reporter};
+use crate::session::forecast::Forecast;
 use crate::session::hang_tracker::HangTracker;
 use crate::session::interim::{self, InterimReporter};
 use crate::session::logs::LogFolder;
@@ -53,6 +55,9 @@ pub struct Grading<'a> {
     pub suites: Vec<SuiteInfo>,
     /// The deadline for the whole session, or `None` if there is no deadline.
     pub deadline: Option<Deadline>,
+    /// Measures the load on the machine. If this field and `deadline` are set, runs that are
+    /// missing only because the machine was busy cost no points.
+    pub load_meter: Option<&'a LoadMeter>,
     /// Callback that receives interim reports while the session is still running.
     pub interim: Option<interim::WriteReport<'a>>,
     /// The file that records each individual run, if this session is a shard.
@@ -109,6 +114,7 @@ impl<'a> Grading<'a> {
             harness,
             suites,
             deadline: None,
+            load_meter: None,
             interim: None,
             part: None,
             order: RunOrder::RoundRobin,
@@ -284,6 +290,8 @@ impl<'a> Grading<'a> {
         let mut collector = Collector::new(aggregate, logs, self.origin, interim, tests);
         collector.warnings_fail = self.warnings_fail;
         collector.part_file = self.part;
+        collector.forecast = (self.deadline.zip(self.load_meter))
+            .map(|(deadline, meter)| Forecast::new(session, search.as_ref(), deadline, meter));
         for check in checks.into_iter().flatten() {
             collector.record_check(check);
         }
@@ -291,7 +299,7 @@ impl<'a> Grading<'a> {
         let report = |info: &reports::Session, aggregate: &Aggregate, ended_early| {
             aggregate.report(info, start.elapsed(), ended_early)
         };
-        let (mut iterations, mut exploration_cancelled) = (0, false);
+        let mut iterations = 0;
         collector.write_interim_if_due();
         reporter.on_event(&Event::Started(session));
         for stage in early_stop::stages(session.count, self.early_stop_check.is_some()) {
@@ -307,20 +315,12 @@ impl<'a> Grading<'a> {
             }
         }
         reporter.on_event(&Event::Ended);
-        if let Some(search) = search.filter(|_| !cancel.is_cancelled()) {
+        let exploration_cancelled = search.is_some_and(|search| {
             let workers = ExploreWorkers::new(self.harness, session.jobs, holder);
-            let progress = progress::start(&search, self.progress);
-            collector.aggregate.plan(exploration::TEST_ID, search.max_runs.unwrap_or(0));
-            collector.aggregate.set_exploring(exploration::TEST_ID, true);
             deadline::run_with_deadline(self.deadline, cancel, || {
-                graded::explore(&search, &workers, &mut collector, cancel, &progress);
-            });
-            exploration_cancelled = cancel.is_cancelled();
-            if !exploration_cancelled {
-                collector.aggregate.plan(exploration::TEST_ID, 0);
-                collector.aggregate.set_exploring(exploration::TEST_ID, false);
-            }
-        }
+                !try_to_explore(&search, &workers, self.progress, cancel, &mut collector)
+            })
+        });
 
         let log_error_note =
             collector.logs.write_error().map(|text| Note::new(text, Subject::Runs));
@@ -328,10 +328,14 @@ impl<'a> Grading<'a> {
         let ended_early = exploration_cancelled || collector.ended_early(session, iterations);
         let unfinished = MissingRuns { session, collector: &collector, deadline: self.deadline };
         let mut report = report(&session_info, &collector.aggregate, ended_early);
-        for note in
-            log_error_note.into_iter().chain(unfinished.early_end_note().filter(|_| ended_early))
-        {
+        let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
+        for note in log_error_note.into_iter().chain(early_end_notes) {
             report.add_note(&note.text, note.subject);
+        }
+        if let Some(forecast) = &collector.forecast
+            && forecast.is_out_of_time()
+        {
+            forecast.excuse_missing_runs(&mut report);
         }
         unfinished.mark_given_up(&mut report);
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
@@ -341,6 +345,31 @@ impl<'a> Grading<'a> {
         }
         report
     }
+}
+
+/// Runs the exploration test. Returns `false` if `cancel` stopped it or kept it from starting.
+fn try_to_explore(
+    search: &SearchConfig,
+    workers: &ExploreWorkers<'_>,
+    progress: ProgressMode,
+    cancel: &CancelToken,
+    collector: &mut Collector<'_>,
+) -> bool {
+    if cancel.is_cancelled() {
+        return false;
+    }
+    let progress = progress::start(search, progress);
+    collector.aggregate.plan(exploration::TEST_ID, search.max_runs.unwrap_or(0));
+    collector.aggregate.set_exploring(exploration::TEST_ID, true);
+    collector.forecast.iter_mut().for_each(Forecast::start_exploration);
+    graded::explore(search, workers, collector, cancel, &progress);
+    if cancel.is_cancelled() {
+        return false;
+    }
+    collector.aggregate.plan(exploration::TEST_ID, 0);
+    collector.aggregate.set_exploring(exploration::TEST_ID, false);
+    collector.forecast.iter_mut().for_each(Forecast::finish_exploration);
+    true
 }
 
 /// Returns an `Aggregate` without results, for the tests of `suites` that `session` will run.

@@ -238,6 +238,22 @@ impl Outputs {
         }
     }
 
+    /// Writes a final result without points that gives `reason`, in each format that a grading
+    /// platform requires.
+    ///
+    /// # Errors
+    /// Fails if a destination cannot be written.
+    pub fn write_without_tests(&self, reason: &str) -> Result<()> {
+        let reason = format!("No test was run: {reason}");
+        for (format, writer) in &self.files {
+            if let Some(text) = self.render_ungraded(format, &reason, "") {
+                exit::unless_closed(writer.write(text.as_bytes()))?;
+            }
+        }
+        self.is_final.set(true);
+        Ok(())
+    }
+
     /// Writes an interim report to each destination that a later report can overwrite. If the
     /// grader itself failed in a test, the files with points are removed instead. Write errors are
     /// ignored here, because writing the final report detects them.

@@ -6,6 +6,7 @@
 //! | [`scaffold`] | generates starters, and the files that set up the toolkit on other machines |
 //! | [`intake`] | finds the submissions in an upload that `class-import-export` has unpacked |
 //! | [`workers`] | grades many submissions concurrently on one machine |
+//! | [`grading_time`] | estimates how long an autograder takes for a correct solution |
 //! | [`proof`] | checks a course's tests by grading its reference solution and its starter |
 
 #![allow(
@@ -21,6 +22,7 @@
     reason = "only the command uses this crate"
 )]
 
+pub mod grading_time;
 pub mod intake;
 pub mod proof;
 pub mod scaffold;

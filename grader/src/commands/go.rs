@@ -6,6 +6,7 @@ use backend::interface::List;
 use go_labs::CourseTests;
 use go_labs::build::install;
 use go_labs::plan::course::Course;
+use grader_course::grading_time::Platform;
 use reports::units;
 
 use crate::build::go::GoCourse;
@@ -47,7 +48,8 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
              `tests` in the `[go]` table of `grader.toml`",
         ));
     };
-    let (grading_files, labs) = validate_go_course(tests, base)?;
+    let platform = Platform::strictest(&[CiService::Gradescope], settings);
+    let (grading_files, labs) = validate_go_course(tests, platform, base)?;
     super::setup::note_on_exploration(base).into_iter().for_each(terminal::warn);
     let project = Project { name: String::new(), kind: ProjectKind::GoCourse };
     let files = ci::service_files(
@@ -68,7 +70,11 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
 
 /// Validates the Go course whose test files are in the folder `tests`. Returns the files that an
 /// autograder needs for grading, and a description of the graded labs for the user.
-pub(super) fn validate_go_course(tests: &Path, base: &BaseConfig) -> Result<(Vec<File>, String)> {
+pub(super) fn validate_go_course(
+    tests: &Path,
+    platform: Option<Platform>,
+    base: &BaseConfig,
+) -> Result<(Vec<File>, String)> {
     let settings = &base.settings;
     for (key, is_set, variable) in [
         ("`toolchain` in the `[go]` table", settings.go.toolchain.is_some(), "GRADER_GO"),
@@ -95,7 +101,8 @@ pub(super) fn validate_go_course(tests: &Path, base: &BaseConfig) -> Result<(Vec
     course.left_out.iter().for_each(|warning| terminal::warn(warning));
     let builder = Builder::Go(go_course);
     let environment = Environment { base, builder, interrupt: &interrupt };
-    let plan = proof::autograder::check_settings(&environment, &catalogue, settings)?;
+    let plan =
+        proof::autograder::check_settings(&environment, &catalogue, settings, platform, None)?;
     let suites = plan.selection.apply(&catalogue)?;
     let tests: usize = suites.iter().map(|suite| suite.tests.len()).sum();
 

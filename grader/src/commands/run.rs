@@ -6,10 +6,12 @@ use std::time::Instant;
 use protocol::Isolation;
 use reports::model::TestReport;
 use reports::part::{self, Head, Part};
+use reports::remarks::Subject;
 use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard, TestVerdict, Writer};
 use runner::fork_server::ForkServers;
+use runner::load_meter::LoadMeter;
 use runner::shares::Shares;
 
 use super::next_step;
@@ -100,6 +102,14 @@ struct RunCommand<'a> {
     outputs: &'a Outputs,
 }
 
+/// The start time of a session, and the meter for the load on the machine.
+#[derive(Clone, Copy)]
+struct Timing<'a> {
+    start: Instant,
+    /// `None` unless the session has a time limit and awards points.
+    meter: Option<&'a LoadMeter>,
+}
+
 impl RunCommand<'_> {
     /// Builds and grades the submission, and returns the exit code. `start` is the start time of
     /// the session.
@@ -111,16 +121,67 @@ impl RunCommand<'_> {
         base.hint_at_course();
         base.warn_about_unused_settings(&plan.source);
         self.check_before_build()?;
+        let interrupt = Interrupt::listen()?;
+        let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
+        let needs_meter = plan.session_time.is_some() && awards_points && plan.part_file.is_none();
+        let meter = needs_meter.then(LoadMeter::start);
+        let timing = Timing { start, meter: meter.as_ref() };
+        let Some(deadline) = self.platform_deadline(start) else {
+            return self.build_and_run(timing, &interrupt);
+        };
+        deadline.enforce_on_process(&interrupt, || {
+            self.build_and_run(timing, &interrupt).or_else(|stop| {
+                let is_unfinished_build = interrupt.has_timed_out()
+                    && !outputs.has_final_report()
+                    && stop.defect().is_none();
+                if is_unfinished_build {
+                    self.report_unfinished_build(deadline, timing)
+                } else {
+                    Err(stop)
+                }
+            })
+        })
+    }
+
+    /// Returns the deadline of the grading platform, or `None` if the result does not go to a
+    /// platform or the session has no time limit.
+    fn platform_deadline(&self, start: Instant) -> Option<Deadline> {
+        let time = self.plan.session_time.filter(|_| self.outputs.gives_points())?;
+        Some(Deadline::for_platform(time, start))
+    }
+
+    /// Writes the result for a submission whose build had not finished at the platform's
+    /// `deadline`, and returns the exit code.
+    fn report_unfinished_build(&self, deadline: Deadline, timing: Timing<'_>) -> Result<u8> {
+        let was_busy = timing.meter.is_some_and(|meter| !meter.read().delay().is_zero());
+        let cause = if was_busy {
+            "The machine was busy, so this result may not be the submission's fault. Submit again, \
+             or ask the course staff to grade the submission again. "
+        } else {
+            ""
+        };
+        let message = format!(
+            "the build did not finish within the time limit of {}. {cause}{}",
+            deadline.format_limit(),
+            deadline.advice()
+        );
+        self.outputs.write_without_tests(&message)?;
+        terminal::warn(&message);
+        Ok(exit::UNDETERMINED)
+    }
+
+    /// Builds the submission, runs its tests, publishes the report, and returns the exit code.
+    fn build_and_run(&self, timing: Timing<'_>, interrupt: &Interrupt) -> Result<u8> {
+        let Self { plan, base, outputs } = *self;
         let logs =
             LogFolder::prepare(plan.logs.as_deref().map(absolute), || match &plan.part_file {
                 Some(part) => part.with_extension("logs"),
                 None => fresh_log_folder(base),
             })?;
-        let interrupt = Interrupt::listen()?;
 
         // A shard counts as a graded run, because its runs get points when the shards are merged.
         let is_graded = outputs.gives_points() || plan.part_file.is_some();
-        let mut harness = self.build_harness(is_graded, &interrupt)?;
+        let mut harness = self.build_harness(is_graded, interrupt)?;
         if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
         }
@@ -134,9 +195,12 @@ impl RunCommand<'_> {
         }
         grading.is_for_points = is_for_points;
         plan.scoring.check(&harness.catalogue)?;
+        if let Some(time) = plan.session_time {
+            plan.tests.check_time_limit(&harness.catalogue, time, "session-time")?;
+        }
         plan.tests.selection.warn_of_split_name(&harness.catalogue);
         if let Some(package) = plan.source.package().filter(|_| grading.has_source_checks()) {
-            grading.style = Some(build::check_style(package, base, &interrupt)?);
+            grading.style = Some(build::check_style(package, base, interrupt)?);
         }
         if plan.no_run {
             return Ok(exit::PASSED);
@@ -155,22 +219,43 @@ impl RunCommand<'_> {
         grading.interim = Some(&write_interim);
         grading.part = part.as_ref();
         grading.progress = self.progress_mode();
-        let deadline =
-            plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time));
-        grading.deadline =
-            if is_graded { deadline.map(Deadline::extended_by_lost_time) } else { deadline };
-        let report = self.run_session(grading, session_info, logs, &interrupt);
-        let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_expired);
-        let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
+        grading.load_meter = timing.meter;
+        let start = timing.start;
+        grading.deadline = self.platform_deadline(start).or_else(|| {
+            plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time))
+        });
+        let report = self.run_session(grading, session_info, logs, interrupt)?;
+        self.publish_report(&report, part, &harness, interrupt)?;
+        Ok(interrupt.external_signal().map_or_else(|| self.exit_code(&report), exit::interrupted))
+    }
+
+    /// Checks the machine with a known-good submission, if `report` is used for a grade and the
+    /// machine could have caused its result. If no time is left for the check, adds a note instead.
+    fn check_machine(&self, report: &mut Report, interrupt: &Interrupt) -> Result<()> {
+        let is_graded = self.outputs.gives_points() || self.plan.part_file.is_some();
+        let has_passed_run = report.totals.runs > report.totals.failed_runs;
         let may_be_machine_fault =
-            (is_out_of_time && !has_points) || build::trial::has_crash_or_exit(&report);
-        if is_graded && may_be_machine_fault && interrupt.signal().is_none() {
-            // Check the machine with a trial build. That build needs a new `Interrupt`, because the
-            // deadline may have cancelled the token of `interrupt`.
-            BuildContext::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
+            (report.interrupted && !has_passed_run) || build::trial::has_crash_or_exit(report);
+        if !is_graded || !may_be_machine_fault || interrupt.external_signal().is_some() {
+            return Ok(());
         }
-        self.publish_report(&report, part, &harness, &interrupt)?;
-        Ok(interrupt.signal().map_or_else(|| self.exit_code(&report), exit::interrupted))
+        let trial =
+            |interrupt| BuildContext::new(self.base, interrupt).trial(&self.plan.source, "");
+        if !self.outputs.gives_points() {
+            // A shard's deadline may have cancelled the token of `interrupt`.
+            return trial(&Interrupt::listen()?);
+        }
+        let result = (!interrupt.cancel().is_cancelled()).then(|| trial(interrupt));
+        if let Some(result) = result.filter(|_| !interrupt.has_timed_out()) {
+            return result;
+        }
+        report.add_note(
+            "no time was left to check with a known-good solution whether the machine works. If \
+             the tests pass on your own machine, ask the course staff to grade the submission \
+             again",
+            Subject::Deadline,
+        );
+        Ok(())
     }
 
     /// Returns whether test names must be left out of the terminal output. This is the case if the
@@ -270,7 +355,7 @@ impl RunCommand<'_> {
         session_info: reports::Session,
         logs: LogFolder,
         interrupt: &Interrupt,
-    ) -> Report {
+    ) -> Result<Report> {
         let session = grading.session();
         if self.base.detail != Detail::Failures && !self.hides_tests() {
             let screen = self.outputs.screen();
@@ -286,6 +371,7 @@ impl RunCommand<'_> {
         let (holder, followup_cancel) = (shares.join(), interrupt.cancel_aftermath());
         let mut report =
             grading.run_and_report(&session, session_info, logs, &holder, cancel, &mut reporter);
+        self.check_machine(&mut report, interrupt)?;
         let time = self.plan.session_time.unwrap_or(crate::workers::DEFAULT_SUBMISSION_TIME);
         let budget = if self.outputs.gives_points() {
             RealClockBudget::for_platform
@@ -306,7 +392,7 @@ impl RunCommand<'_> {
         if has_lost_points {
             let untested = intake::tested_files::note_on_untested(&self.plan.source);
             for note in self.plan.notes.iter().chain(&untested) {
-                report.add_note(note, reports::remarks::Subject::Files);
+                report.add_note(note, Subject::Files);
             }
         }
         let mut activity = Activity::new("recording timelines for the report".to_owned());
@@ -314,7 +400,7 @@ impl RunCommand<'_> {
         deadline::run_with_deadline(deadline, followup_cancel, || {
             timelines::save_timelines(&mut report, &session, &folder, followup_cancel);
         });
-        report
+        Ok(report)
     }
 
     /// Writes the report to the output files and the history, and prints it with a suggested next
@@ -327,7 +413,7 @@ impl RunCommand<'_> {
         interrupt: &Interrupt,
     ) -> Result<()> {
         let Self { plan, base, outputs } = *self;
-        let is_complete = interrupt.signal().is_none();
+        let is_complete = interrupt.external_signal().is_none();
         let suites = &harness.catalogue.suites;
         let go_advice = plan.source.go_package().and_then(|lab| {
             next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)

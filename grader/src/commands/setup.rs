@@ -3,6 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
+use grader_course::grading_time::Platform;
 use protocol::harmless;
 use reports::units;
 
@@ -13,6 +14,7 @@ use crate::cli::{CiService, SetupArgs};
 use crate::exit::{PASSED, Result, Stop};
 use crate::lab::Labs;
 use crate::plan::BaseConfig;
+use crate::proof::autograder::check_settings;
 use crate::scaffold::ci;
 use crate::scaffold::draft::File;
 use crate::scaffold::hidden::HiddenTests;
@@ -22,7 +24,7 @@ use crate::scaffold::update::{FileChange, GeneratedFiles};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 use crate::workers::environment::{Builder, Environment};
-use crate::{build, machine, proof};
+use crate::{build, machine};
 
 /// Adds or updates the files for CI services and autograders in an existing project folder.
 pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
@@ -135,18 +137,17 @@ pub(super) fn validated_grading_files(
     services: &[CiService],
     base: &BaseConfig,
 ) -> Result<Vec<File>> {
-    if project.kind == ProjectKind::GoCourse
-        && services.iter().any(|service| service.is_autograder())
-    {
+    let platform = Platform::strictest(services, &base.settings);
+    if project.kind == ProjectKind::GoCourse && platform.is_some() {
         let tests = base.settings.go.tests.as_deref().ok_or_else(|| {
             Stop::usage(
                 "an autograder needs the course's tests. Set `tests` in the `[go]` table of a \
                  `grader.toml` to the folder with the tests, and pass that file with `--config`",
             )
         })?;
-        return Ok(go::validate_go_course(tests, base)?.0);
+        return Ok(go::validate_go_course(tests, platform, base)?.0);
     }
-    let is_graded = services.iter().any(|service| service.is_autograder())
+    let is_graded = platform.is_some()
         || (!services.is_empty() && base.settings.build.has_course_definitions());
     if project.kind == ProjectKind::GoCourse || !is_graded {
         return Ok(Vec::new());
@@ -158,7 +159,8 @@ pub(super) fn validated_grading_files(
             let builder = Builder::Rust(RustBuilder { show_progress: false, ..*builder });
             let catalogue = builder.suites()?;
             let environment = Environment { base, builder, interrupt };
-            proof::autograder::check_settings(&environment, &catalogue, &settings).map(drop)
+            let language = project.language();
+            check_settings(&environment, &catalogue, &settings, platform, language).map(drop)
         })?;
     }
     ci::grading_files(project, &base.settings)

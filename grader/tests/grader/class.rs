@@ -422,8 +422,9 @@ fn a_submission_has_its_time() {
     let rows = read_journal(&dir);
     assert_eq!(rows[0]["row"]["status"], "out-of-time");
     let reason = rows[0]["row"]["reason"].as_str().expect("a reason");
-    let why = "the tests did not finish within the time limit of 15s; 2 tests passed but did not \
-               earn full points, because some planned runs were not completed (`s/one` completed ";
+    let why = "the tests did not finish within the time limit of 15s (`--submission-time`); 2 \
+               tests passed but did not earn full points, because some planned runs were not \
+               completed (`s/one` completed ";
     assert!(reason.starts_with(why) && reason.ends_with(" of 1 000 runs)"), "{reason}");
 }
 

@@ -11,6 +11,7 @@ mod ci;
 mod class;
 mod classroom50;
 mod cluster;
+mod deadline;
 mod debugger;
 mod explore;
 mod go;

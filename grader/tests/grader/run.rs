@@ -71,9 +71,12 @@ fn a_session_has_its_time_and_says_what_was_not_run() {
     let report = read_json(&dir.path("report.json"));
     assert_eq!(report["interrupted"], true);
     assert_eq!((&report["totals"]["not_run"], &report["totals"]["pass"]), (&1.into(), &2.into()));
-    let note = "the session reached its time limit of 15s after 2 of 3 runs; these tests were not \
-                run: stuck/hangs";
-    assert_eq!(report["notes"], Value::from(vec![note]));
+    let notes = vec![
+        "the session reached its time limit of 15s after 2 of 3 runs. To allow more time, raise \
+         `--session-time`",
+        "these tests were not run: stuck/hangs",
+    ];
+    assert_eq!(report["notes"], Value::from(notes));
 }
 
 #[test]

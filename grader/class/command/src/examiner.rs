@@ -63,6 +63,7 @@ impl Examiner for Environment<'_> {
 
     fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
         let (tests, scheme, time) = (&plan.tests, &plan.scoring.scheme, plan.submission_time);
+        tests.check_time_limit(catalogue, time, "submission-time")?;
         machine::check_jobs(tests.jobs.max_parallel_simulated())?;
         if let Builder::Go(course) = &self.builder {
             course

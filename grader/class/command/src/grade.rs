@@ -154,7 +154,9 @@ impl SubmissionGrader<'_> {
     fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
             let time = humantime::format_duration(self.plan.submission_time);
-            return Some(format!("the tests did not finish within the time limit of {time}"));
+            return Some(format!(
+                "the tests did not finish within the time limit of {time} (`--submission-time`)"
+            ));
         }
         let remarks: Vec<String> = report
             .disputes()

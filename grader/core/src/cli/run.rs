@@ -49,7 +49,8 @@ pub struct RunArgs {
     pub part: Option<PathBuf>,
     /// Time limit for building the submission and running all tests
     ///
-    /// After this time, no more runs are started, and the report shows which tests are incomplete.
+    /// After this wall time, all runs are stopped, and the report shows which tests are incomplete.
+    /// With `--gradescope` or `--classroom50`, the result is written before the time is over.
     /// Write the time as `90s`, `10m` or a number of seconds.
     #[arg(long, env = "GRADER_SESSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]

@@ -21,7 +21,8 @@ use crate::session::replay_line::RunOrigin;
 use crate::terminal::Progress;
 
 /// Duration of the exploration test if no limit is configured.
-const DEFAULT_LIMIT: ExploreLimit = ExploreLimit::Time(Duration::from_secs(10));
+pub const DEFAULT_LIMIT: ExploreLimit = ExploreLimit::Time(Duration::from_secs(10));
+
 /// Returns the search settings for exploring `source` in a session with the base seed `seed`.
 pub fn search_for_session(limit: Option<ExploreLimit>, seed: u64, source: &Source) -> SearchConfig {
     let (runs, time) = match limit.unwrap_or(DEFAULT_LIMIT) {
@@ -48,6 +49,7 @@ pub fn explore(
 ) {
     let mut findings = Findings::default();
     for_each_run(search, workers, cancel, |run, spec, result| {
+        collector.forecast.iter_mut().for_each(|forecast| forecast.record_explored_run(&result));
         if !is_violation(&result) {
             collector.record_explored_run(&non_violation_outcome(
                 &collector.origin,

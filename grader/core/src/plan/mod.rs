@@ -22,11 +22,13 @@ use std::time::Duration;
 use confine::Sandbox;
 use go_labs::build::GoBuilder;
 use go_labs::date::StartDate;
+use protocol::{Catalogue, SuiteKind};
 use reports::Shard;
 
 use crate::cli::values::{Count, ExploreLimit, Seed};
 use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
+use crate::explore::graded;
 use crate::files::{absolute, current_folder};
 use crate::history::HistoryStore;
 use crate::lab;
@@ -307,8 +309,8 @@ pub struct RunPlan {
     pub part_file: Option<PathBuf>,
     /// Folder for the logs of failed runs, if the user specified one.
     pub logs: Option<PathBuf>,
-    /// Wall-clock time limit for the session, not counting the build of the toolkit. `None` means
-    /// no limit.
+    /// Wall-clock time limit for the session, or `None` for no limit. The build of the toolkit is
+    /// counted only if the result goes to a grading platform.
     pub session_time: Option<Duration>,
     /// Whether the session is saved in the history.
     pub saves_history: bool,
@@ -424,6 +426,35 @@ impl TestPlan {
             shard: Shard::ALL,
             environment,
         })
+    }
+
+    /// Returns the limit of the exploration test, or `None` if the plan does not select that test
+    /// from `catalogue`.
+    pub fn exploration_limit(&self, catalogue: &Catalogue) -> Option<ExploreLimit> {
+        let suites = self.selection.apply(catalogue).unwrap_or_default();
+        let explores = suites.iter().any(|suite| suite.kind == SuiteKind::Explores);
+        explores.then(|| self.explore.unwrap_or(graded::DEFAULT_LIMIT))
+    }
+
+    /// Returns an error if the exploration alone would use up `time_limit`, the time for all tests.
+    /// `option` is the name of the option that sets this limit.
+    pub fn check_time_limit(
+        &self,
+        catalogue: &Catalogue,
+        time_limit: Duration,
+        option: &str,
+    ) -> Result<()> {
+        match self.exploration_limit(catalogue) {
+            Some(ExploreLimit::Time(time)) if time >= time_limit => {
+                let [time, time_limit] = [time, time_limit].map(humantime::format_duration);
+                Err(Stop::usage(format!(
+                    "the exploration takes {time}, but `{option}` allows only {time_limit} for \
+                     all tests together, so the exploration could never finish. Lower `explore`, \
+                     or raise `{option}`"
+                )))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns an error if fail-fast is enabled. Points need the results of all tests, but

@@ -8,6 +8,7 @@ use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
 use runner::{Ending, RunResult};
 
 use super::Session;
+use super::forecast::Forecast;
 use super::interim::InterimReporter;
 use super::logs::LogFolder;
 use super::part::PartFile;
@@ -28,6 +29,9 @@ pub struct Collector<'a> {
     interim: Option<InterimReporter<'a>>,
     /// The file that records every run, if this session is a shard.
     pub part_file: Option<&'a PartFile>,
+    /// Estimates which missing runs are due to a busy machine. `None` if the session has no
+    /// deadline or awards no points.
+    pub(crate) forecast: Option<Forecast<'a>>,
     /// The progress of each test, by test index.
     test_progress: Vec<TestProgress>,
 }
@@ -60,6 +64,7 @@ impl<'a> Collector<'a> {
             origin,
             interim,
             part_file: None,
+            forecast: None,
             test_progress,
         }
     }
@@ -72,7 +77,7 @@ impl<'a> Collector<'a> {
     /// Writes an interim report if one is due.
     pub(crate) fn write_interim_if_due(&mut self) {
         if let Some(interim) = &mut self.interim {
-            interim.write_if_due(&self.aggregate);
+            interim.write_if_due(&self.aggregate, self.forecast.as_ref());
         }
     }
 
@@ -84,6 +89,7 @@ impl<'a> Collector<'a> {
         result: &RunResult,
     ) -> (RunOutcome, Noted) {
         self.test_progress[job.test].finished_runs += 1;
+        self.forecast.iter_mut().for_each(|forecast| forecast.record_run(job.test, result));
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
         let seed = session.run_seed(job);

@@ -6,68 +6,130 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, Sender, after, bounded, select};
 use runner::{CancelToken, stall};
 
-/// The time by which a session must finish.
+use crate::exit::UNDETERMINED;
+use crate::signals::Interrupt;
+use crate::terminal;
+
+/// The part of a platform's time limit that is reserved for writing the result. It is a tenth of
+/// the limit, but at most this long.
+const MAX_WRITING_TIME: Duration = Duration::from_secs(15);
+
+/// The time by which a session must finish. A busy machine does not extend it.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline {
     /// The time limit, measured from `start`.
     time_limit: Duration,
     /// The instant at which the time limit started.
     start: Instant,
-    /// Whether the deadline is extended by the time in which runs are suspended or wait for a CPU.
-    adds_lost_time: bool,
+    /// Whether a grading platform discards the result if it is not written within the time limit.
+    is_for_platform: bool,
 }
 
 impl Deadline {
     /// Creates a deadline `time_limit` after `start`. Time during which this process is suspended
     /// is not counted.
     pub fn new(time_limit: Duration, start: Instant) -> Self {
-        Self { time_limit, start, adds_lost_time: false }
+        Self { time_limit, start, is_for_platform: false }
     }
 
-    /// Returns a deadline that is extended by the time in which runs are suspended or wait for a
-    /// CPU.
-    pub fn extended_by_lost_time(self) -> Self {
-        Self { adds_lost_time: true, ..self }
+    /// Creates a deadline for a grading platform. All wall-clock time since `start` is counted, and
+    /// the work stops early enough for the result to be written within `time_limit`.
+    pub fn for_platform(time_limit: Duration, start: Instant) -> Self {
+        Self { time_limit, start, is_for_platform: true }
     }
 
     /// Calls `work`, and triggers `cancel` if the deadline passes before `work` returns.
     pub fn enforce<R>(self, cancel: &CancelToken, work: impl FnOnce() -> R) -> R {
-        let (done_sender, done_receiver) = bounded::<()>(0);
-        thread::scope(|scope| {
-            scope.spawn(|| self.cancel_on_timeout(cancel, &done_receiver));
-            // Dropping this sender makes the timer thread exit.
-            let _done: Sender<()> = done_sender;
-            work()
-        })
+        let timer = |done: &Receiver<()>| {
+            if wait_for(|| self.remaining(), done) {
+                cancel.cancel();
+            }
+        };
+        run_with_timer(timer, work)
     }
 
-    fn cancel_on_timeout(self, cancel: &CancelToken, done_receiver: &Receiver<()>) {
-        loop {
-            let time_limit = if self.adds_lost_time {
-                extended_limit(self.time_limit, cancel)
-            } else {
-                self.time_limit
-            };
-            let remaining = time_limit.saturating_sub(stall::elapsed(self.start));
-            if remaining.is_zero() {
-                return cancel.cancel();
+    /// Calls `work`, and stops all its builds and runs through `interrupt` at the deadline.
+    ///
+    /// If `work` still has not returned shortly before the time limit ends, the process exits. The
+    /// platform then gets the interim result that was written last.
+    pub fn enforce_on_process<R>(self, interrupt: &Interrupt, work: impl FnOnce() -> R) -> R {
+        let timer = |done: &Receiver<()>| {
+            if !wait_for(|| self.remaining(), done) {
+                return;
             }
-            select! {
-                recv(done_receiver) -> _ => return,
-                recv(after(remaining)) -> _ => {}
+            interrupt.time_out();
+            let grace_time = self.writing_time().mul_f64(0.8);
+            if done.recv_timeout(grace_time).is_err_and(|error| error.is_timeout()) {
+                terminal::keys::give_back();
+                std::process::exit(i32::from(UNDETERMINED));
             }
-        }
+        };
+        run_with_timer(timer, work)
     }
 
-    /// Returns whether the time limit has been reached. Ignores the extension for the time in which
-    /// runs were suspended or waited for a CPU.
+    fn writing_time(self) -> Duration {
+        (self.time_limit / 10).min(MAX_WRITING_TIME)
+    }
+
+    /// Returns the time limit.
+    pub(crate) fn time_limit(self) -> Duration {
+        self.time_limit
+    }
+
+    /// Returns the time that is left for builds and runs.
+    pub(crate) fn remaining(self) -> Duration {
+        let used = if self.is_for_platform {
+            self.start.elapsed() + self.writing_time()
+        } else {
+            stall::elapsed(self.start)
+        };
+        self.time_limit.saturating_sub(used)
+    }
+
+    /// Returns whether no time is left for builds and runs.
     pub fn is_expired(self) -> bool {
-        stall::elapsed(self.start) >= self.time_limit
+        self.remaining().is_zero()
     }
 
     /// Returns the time limit as a human-readable string, such as `5ms`.
     pub fn format_limit(self) -> String {
         humantime::format_duration(self.time_limit).to_string()
+    }
+
+    /// Returns a sentence that says how to get more time.
+    pub fn advice(self) -> &'static str {
+        if self.is_for_platform {
+            "To allow more time, the course staff can raise `session-time` and the platform's \
+             timeout"
+        } else {
+            "To allow more time, raise `--session-time`"
+        }
+    }
+}
+
+/// Calls `work` while `timer` runs on another thread. The channel that `timer` gets is disconnected
+/// when `work` returns.
+fn run_with_timer<R>(timer: impl FnOnce(&Receiver<()>) + Send, work: impl FnOnce() -> R) -> R {
+    let (done_sender, done_receiver) = bounded::<()>(0);
+    thread::scope(|scope| {
+        scope.spawn(|| timer(&done_receiver));
+        let _done: Sender<()> = done_sender;
+        work()
+    })
+}
+
+/// Waits until `remaining` returns zero, and returns `true`. Returns `false` if `done` is
+/// disconnected first.
+fn wait_for(remaining: impl Fn() -> Duration, done: &Receiver<()>) -> bool {
+    loop {
+        let remaining = remaining();
+        if remaining.is_zero() {
+            return true;
+        }
+        select! {
+            recv(done) -> _ => return false,
+            recv(after(remaining)) -> _ => {}
+        }
     }
 }
 
@@ -118,5 +180,14 @@ mod tests {
         });
         assert!(deadline.is_expired());
         assert_eq!(deadline.format_limit(), "5ms");
+    }
+
+    #[test]
+    fn a_platform_deadline_leaves_time_to_write_the_result() {
+        for (limit_s, work_s) in [(60, 54), (540, 525)] {
+            let deadline = Deadline::for_platform(Duration::from_secs(limit_s), Instant::now());
+            assert!(deadline.remaining() <= Duration::from_secs(work_s));
+            assert_eq!(deadline.writing_time(), Duration::from_secs(limit_s - work_s));
+        }
     }
 }

@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 use reports::remarks::Subject;
 use reports::{Aggregate, Report};
 
+use super::forecast::Forecast;
+
 /// A callback that writes an interim report. Each report replaces the previous report.
 pub(crate) type WriteReport<'a> = &'a dyn Fn(&Report);
 
@@ -50,12 +52,16 @@ impl<'a> InterimReporter<'a> {
 
     /// Writes a report on `aggregate`, unless nothing has changed or the next report is not yet
     /// due.
-    pub(crate) fn write_if_due(&mut self, aggregate: &Aggregate) {
+    pub(crate) fn write_if_due(&mut self, aggregate: &Aggregate, forecast: Option<&Forecast<'_>>) {
         let write_start = Instant::now();
         if !self.is_stale || write_start < self.next_due {
             return;
         }
-        (self.write_report)(&self.build_report(aggregate));
+        let mut report = self.build_report(aggregate);
+        if let Some(forecast) = forecast {
+            forecast.excuse_missing_runs(&mut report);
+        }
+        (self.write_report)(&report);
         self.is_stale = false;
         self.next_due =
             write_start + MIN_INTERVAL.max(write_start.elapsed().saturating_mul(INTERVAL_FACTOR));

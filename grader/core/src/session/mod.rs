@@ -11,6 +11,7 @@ mod course_race;
 pub mod deadline;
 pub mod early_stop;
 pub mod event;
+pub(crate) mod forecast;
 pub(crate) mod hang_tracker;
 pub mod interim;
 pub mod logs;
@@ -267,6 +268,9 @@ impl Session {
                     }
                 }
                 Message::Quiet => {}
+            }
+            if let Some(forecast) = &mut collector.forecast {
+                work.queue.set_order(forecast.choose_order());
             }
             collector.write_interim_if_due();
         });

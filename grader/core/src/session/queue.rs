@@ -45,7 +45,8 @@ pub enum RunOrder {
 /// Its memory use does not depend on the number of runs, so even a billion runs start immediately.
 #[derive(Debug)]
 pub(crate) struct Queue {
-    order: RunOrder,
+    /// The current order, or `None` if the queue hands out no more runs.
+    order: Mutex<Option<RunOrder>>,
     start: u64,
     end: u64,
     /// The number of the next iteration of each test, by test index.
@@ -56,19 +57,26 @@ impl Queue {
     /// Creates a queue with the given `iterations` for each of `test_count` tests.
     pub(crate) fn new(test_count: usize, iterations: Range<u64>, order: RunOrder) -> Self {
         let Range { start, end } = iterations;
+        let order = Mutex::new(Some(order));
         Self { order, start, end, next_iterations: Mutex::new(vec![start; test_count]) }
+    }
+
+    /// Changes the order of the remaining runs. With `None`, the queue hands out no more runs.
+    pub(crate) fn set_order(&self, order: Option<RunOrder>) {
+        *self.order.lock().unwrap_or_else(PoisonError::into_inner) = order;
     }
 
     /// Removes and returns the next run, or `None` if no runs are left. `priority` returns the
     /// priority of the test with a given index.
     pub(crate) fn pop(&self, priority: impl Fn(usize) -> Priority) -> Option<Job> {
+        let order = (*self.order.lock().unwrap_or_else(PoisonError::into_inner))?;
         let mut next = self.next_iterations.lock().unwrap_or_else(PoisonError::into_inner);
         let unfinished = (0..next.len()).filter(|&test| next[test] < self.end);
         // Once a test has hung, `TestByTest` no longer starts with one run of every test. It
         // finishes each test before it starts the next. The first runs of other tests might hang
         // too, and use up the time that passing tests need to earn their points.
         let has_hung_test = (0..next.len()).any(|test| priority(test) != Priority::Normal);
-        let round = |test: usize| match self.order {
+        let round = |test: usize| match order {
             RunOrder::RoundRobin => next[test],
             RunOrder::TestByTest if has_hung_test && priority(test) == Priority::Normal => {
                 self.start

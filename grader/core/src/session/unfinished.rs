@@ -7,6 +7,7 @@ use reports::units::plural;
 use super::Session;
 use super::collect::Collector;
 use super::deadline::Deadline;
+use super::forecast::Forecast;
 
 /// The state of a finished session, which is used to find the runs that it did not execute.
 #[derive(Clone, Copy)]
@@ -40,27 +41,36 @@ impl MissingRuns<'_> {
         }
     }
 
-    /// Returns a note that reports the tests that never ran, and whether the session reached its
-    /// time limit. Returns `None` if there is nothing to report.
-    pub(crate) fn early_end_note(&self) -> Option<Note> {
+    /// Returns notes that say whether the session reached its time limit, and which tests never
+    /// ran.
+    pub(crate) fn early_end_notes(&self) -> impl Iterator<Item = Note> {
+        let is_out_of_time = self.collector.forecast.as_ref().is_some_and(Forecast::is_out_of_time);
+        let deadline = self.deadline.filter(|deadline| deadline.is_expired() || is_out_of_time);
+        let timeout_note = deadline.map(|deadline| {
+            let finished: u64 =
+                self.test_indices().map(|test| self.collector.finished_runs(test)).sum();
+            let planned = self.session.total_planned_runs();
+            let progress = if finished == planned {
+                "during the exploration".to_owned()
+            } else {
+                format!("after {finished} of {}", plural(planned, "run"))
+            };
+            let (time, advice) = (deadline.format_limit(), deadline.advice());
+            let text = format!("the session reached its time limit of {time} {progress}. {advice}");
+            Note::new(&text, Subject::Deadline)
+        });
         let was_not_run = |test: &usize| {
             let is_planned = self.session.planned_runs(*test) > 0;
             let finished = self.collector.finished_runs(*test);
             is_planned && finished == 0 && !self.session.hang_tracker.is_abandoned(*test)
         };
         let not_run: Vec<usize> = self.test_indices().filter(was_not_run).collect();
-        let names = self.test_ids(&not_run);
-        let not_run = listed(&names).map(|tests| format!("these tests were not run: {tests}"));
-        let timeout_note = self.deadline.filter(|deadline| deadline.is_expired()).map(|deadline| {
-            let finished: u64 =
-                self.test_indices().map(|test| self.collector.finished_runs(test)).sum();
-            let planned = plural(self.session.total_planned_runs(), "run");
-            let time = deadline.format_limit();
-            format!("the session reached its time limit of {time} after {finished} of {planned}")
+        let ids = self.test_ids(&not_run);
+        let not_run_note = listed(&ids).map(|tests| {
+            let subject = Subject::Tests(ids.iter().map(|id| (*id).to_owned()).collect());
+            Note::new(&format!("these tests were not run: {tests}"), subject)
         });
-        let notes: Vec<String> = [timeout_note, not_run].into_iter().flatten().collect();
-        let subject = Subject::Tests(names.into_iter().map(str::to_owned).collect());
-        (!notes.is_empty()).then(|| Note::new(&notes.join("; "), subject))
+        timeout_note.into_iter().chain(not_run_note)
     }
 
     fn test_ids(&self, tests: &[usize]) -> Vec<&str> {

@@ -1,8 +1,6 @@
 //! Checks the course's reference and starter for an autograder. The check runs when the autograder
 //! is generated, because the autograder itself does not contain the reference solution.
 
-use std::time::Duration;
-
 use protocol::Catalogue;
 
 use super::controls::{self, Control};
@@ -10,24 +8,29 @@ use super::{Proof, verdict};
 use crate::build::sources::Sources;
 use crate::cli::TestArgs;
 use crate::exit::{Defect, MACHINE, Result, Stop};
+use crate::grading_time::{Estimate, Platform};
 use crate::lab::Labs;
+use crate::language::Language;
 use crate::plan::scoring::ScoringRules;
 use crate::plan::submission::Source;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
-use crate::workers::environment::Environment;
+use crate::workers::DEFAULT_SUBMISSION_TIME;
+use crate::workers::environment::{Builder, Environment};
 use crate::{build, machine, terminal};
-
-/// Default wall-clock time limit for all tests of one submission in an autograder.
-const DEFAULT_TIME_LIMIT: Duration = Duration::from_mins(10);
 
 /// Validates the `settings` of an autograder, and checks the course's reference and starter under
 /// those settings. Returns the autograder's test plan.
+///
+/// Warns if a correct solution in `language` may be too slow for `platform`. `language` is `None`
+/// for Rust and for a Go course. `platform` is `None` for a CI workflow.
 pub fn check_settings(
     environment: &Environment<'_>,
     catalogue: &Catalogue,
     settings: &Settings,
+    platform: Option<Platform>,
+    language: Option<&Language>,
 ) -> Result<TestPlan> {
     let mut tests = TestPlan::new(TestArgs::default(), settings)?;
     tests.selection.selects_whole_labs = true;
@@ -36,9 +39,26 @@ pub fn check_settings(
     let scoring = ScoringRules::new(settings)?;
     scoring.check(catalogue)?;
     scoring.check_run_count(tests.count)?;
-    let time = settings.session_time.map_or(DEFAULT_TIME_LIMIT, |time| time.0);
-    Proof { environment, catalogue, tests: &tests, scheme: &scoring.scheme, time_limit: time }
-        .check()?;
+    let time_limit = platform.map(|platform| platform.session_time);
+    let time_limit = time_limit.or(settings.session_time.map(|time| time.0));
+    if let Some(time_limit) = time_limit {
+        tests.check_time_limit(catalogue, time_limit, "session-time")?;
+    }
+    let time_limit = time_limit.unwrap_or(DEFAULT_SUBMISSION_TIME);
+    let proof =
+        Proof { environment, catalogue, tests: &tests, scheme: &scoring.scheme, time_limit };
+    let measured = proof.check_and_measure()?;
+    if let Some(platform) = platform {
+        let mut suites = tests.selection.apply(catalogue)?;
+        if matches!(environment.builder, Builder::Go(_)) {
+            // A Go course's suite may have the same ID as one of the toolkit's, but other tests.
+            suites.retain(|suite| measured.contains_key(&suite.id));
+        }
+        let exploration = tests.exploration_limit(catalogue);
+        let estimate = Estimate::new(&suites, exploration, language, &measured);
+        let warnings = [estimate.warning(tests.count, platform), platform.timeout_warning()];
+        warnings.iter().flatten().for_each(|warning| terminal::warn(warning));
+    }
     Ok(tests)
 }
 

@@ -35,6 +35,7 @@ use runner::shares::{Load, Shares};
 
 use crate::build::{self, Harness, Needs};
 use crate::exit::{Result, Stop};
+use crate::grading_time::{SuiteTimes, measured_time};
 use crate::lab::{self, Labs};
 use crate::machine;
 use crate::plan::TestPlan;
@@ -72,6 +73,11 @@ impl Proof<'_> {
     /// and points to the responsible file of the course. Other errors are caused by the machine or
     /// by the settings.
     pub fn check(&self) -> Result<()> {
+        self.check_and_measure().map(drop)
+    }
+
+    /// Like [`check`](Self::check), but also returns the times that the references needed.
+    fn check_and_measure(&self) -> Result<SuiteTimes> {
         let suites = self.suites_to_check()?;
         let temp_dir = tempfile::tempdir().map_err(|error| {
             machine::fault("cannot create a temporary folder to check the course's setup", error)
@@ -81,15 +87,15 @@ impl Proof<'_> {
             terminal::warn(&warning);
         }
         if controls.is_empty() {
-            return Ok(());
+            return Ok(SuiteTimes::new());
         }
         let record = ResultCache::open(self, &suites, &controls)?;
         let prove = |runs| self.grade_controls(&controls, &suites, runs, &record, temp_dir.path());
         // Repeat the runs that failed earlier, so that a flaky reference cannot pass simply because
         // the command is run again.
-        record.failures().into_iter().try_for_each(prove)?;
+        record.failures().into_iter().try_for_each(|runs| prove(runs).map(drop))?;
         let TestPlan { seed, count, .. } = *self.tests;
-        if record.is_proven(count) { Ok(()) } else { prove(RunParams { seed, count }) }
+        record.proven_times(count).map_or_else(|| prove(RunParams { seed, count }), Ok)
     }
 
     fn settings(&self) -> &Settings {
@@ -175,7 +181,7 @@ impl Proof<'_> {
     }
 
     /// Grades all `controls` (references and starters) concurrently, and stores the result in
-    /// `record`. The logs are written to subfolders of `temp_dir`.
+    /// `record`. The logs are written to subfolders of `temp_dir`. Returns the references' times.
     fn grade_controls(
         &self,
         controls: &[Control],
@@ -183,7 +189,7 @@ impl Proof<'_> {
         runs: RunParams,
         record: &ResultCache,
         temp_dir: &Path,
-    ) -> Result<()> {
+    ) -> Result<SuiteTimes> {
         let mut activity = Activity::new("checking the course's setup".to_owned());
         activity.at("grading the reference solution and starter code");
         let interrupt = self.environment.interrupt;
@@ -226,14 +232,15 @@ impl Proof<'_> {
         let finished =
             |(passed, control): (Option<_>, _)| passed.ok_or_else(|| self.timeout_error(control));
         let passed = passed?.into_iter().zip(controls).map(finished).collect::<Result<Vec<_>>>()?;
-        self.check_coverage(controls, suites, &passed.into_iter().flatten().collect())?;
-        record.record_success(runs);
+        let times: SuiteTimes = passed.into_iter().flatten().collect();
+        self.check_coverage(controls, suites, &times.keys().cloned().collect())?;
+        record.record_success(runs, &times);
         terminal::tell(&verdict::success_message(controls));
-        Ok(())
+        Ok(times)
     }
 
     /// Grades one reference or starter with the `suites` that apply to it, and checks the result.
-    /// Returns the IDs of the suites that a reference passed, or an empty set for a starter.
+    /// Returns the times of the suites that a reference passed, or an empty map for a starter.
     /// Returns `None` if a reference ran out of time before any run failed.
     fn grade_control(
         &self,
@@ -242,7 +249,7 @@ impl Proof<'_> {
         runs: RunParams,
         logs: &Path,
         task: TaskContext<'_>,
-    ) -> Result<Option<BTreeSet<String>>> {
+    ) -> Result<Option<SuiteTimes>> {
         let core = task.holder.take_untimed(Load::Core);
         let harness =
             self.build(control, suites).map_err(|stop| verdict::build_error(control, stop))?;
@@ -262,7 +269,7 @@ impl Proof<'_> {
         let tests = tests.filter(|(suite, test)| !is_starter || self.gives_points(suite, test));
         let tests: BTreeSet<String> = tests.map(|(_, test)| test.id.clone()).collect();
         if tests.is_empty() || (is_starter && implemented.len() < applicable.len()) {
-            return Ok(Some(BTreeSet::new()));
+            return Ok(Some(SuiteTimes::new()));
         }
         let selection = Selection {
             suites: implemented.iter().map(|suite| suite.id.clone()).collect(),
@@ -279,12 +286,13 @@ impl Proof<'_> {
         let mut report = self.environment.run(source, &harness, &plan, options, logs, task)?;
         self.scheme.mark(&mut report);
         if is_starter {
-            verdict::check_starter_fails(control, &report).map(|()| Some(BTreeSet::new()))
+            verdict::check_starter_fails(control, &report).map(|()| Some(SuiteTimes::new()))
         } else if verdict::is_unfinished(&report) {
             Ok(None)
         } else {
             self.check_reference(control, &report)?;
-            Ok(Some(plan.selection.suites.into_iter().collect()))
+            let time = |suite: &&SuiteInfo| (suite.id.clone(), measured_time(&report, suite));
+            Ok(Some(implemented.iter().map(time).collect()))
         }
     }
 

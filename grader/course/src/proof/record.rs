@@ -15,6 +15,7 @@ use super::controls::Control;
 use crate::build;
 use crate::exit::Result;
 use crate::files::write_if_changed;
+use crate::grading_time::SuiteTimes;
 use crate::plan::TestPlan;
 use crate::terminal;
 
@@ -48,6 +49,9 @@ struct CachedResults {
     /// else, so that a change of the points or of the test selection does not give a flaky
     /// reference a second try.
     failed: BTreeMap<String, RunParams>,
+    /// The times of the reference solutions, with the same keys as `proven`.
+    #[serde(default)]
+    times: BTreeMap<String, SuiteTimes>,
 }
 
 impl ResultCache {
@@ -86,10 +90,12 @@ impl ResultCache {
         Ok(Self { file, conditions_hash: conditions, test_ids: tests.collect() })
     }
 
-    /// Returns whether the references and starters have already passed their check with at least
-    /// `count` runs of each test.
-    pub(super) fn is_proven(&self, count: u64) -> bool {
-        self.read().proven.get(&self.conditions_hash).is_some_and(|proven| *proven >= count)
+    /// Returns the times of the references, if the references and starters have already passed
+    /// their check with at least `count` runs of each test.
+    pub(super) fn proven_times(&self, count: u64) -> Option<SuiteTimes> {
+        let mut results = self.read();
+        results.proven.get(&self.conditions_hash).filter(|proven| **proven >= count)?;
+        results.times.remove(&self.conditions_hash)
     }
 
     /// Returns the seed and run count of each earlier failed check that included one of the
@@ -101,8 +107,9 @@ impl ResultCache {
 
     /// Records that the check of the references and starters passed with `runs`. Recorded failures
     /// with another seed or run count are retained.
-    pub(super) fn record_success(&self, runs: RunParams) {
+    pub(super) fn record_success(&self, runs: RunParams, times: &SuiteTimes) {
         let mut results = self.read();
+        results.times.insert(self.conditions_hash.clone(), times.clone());
         results.failed.retain(|test, failed| *failed != runs || !self.test_ids.contains(test));
         let proven = results.proven.entry(self.conditions_hash.clone()).or_default();
         *proven = runs.count.max(*proven);

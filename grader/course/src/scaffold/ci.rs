@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use minijinja::{Value, context};
+use reports::score::Flaky;
 use reports::units;
 
 use super::draft::File;
@@ -13,6 +14,7 @@ use super::template::render;
 use super::{bundle, course, devcontainer, gradescope, update};
 use crate::cli::CiService;
 use crate::exit::{Result, Stop};
+use crate::grading_time::default_count;
 use crate::settings::{FILE_NAME, ProofSettings, Settings};
 
 /// Path of the toolkit archive that the GitHub and GitLab workflows install.
@@ -73,14 +75,31 @@ pub(super) fn install_files(installer: &Installer<'_>, script: &str) -> [File; 2
 /// Returns the files that an autograder needs for grading: its settings file and the labs that the
 /// course defines itself.
 pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>> {
-    course::autograder_files(default_settings(project), settings)
+    course::autograder_files(default_settings(project, settings)?, settings)
 }
 
 /// Returns the default autograder settings for `project`, as TOML. The course's settings override
 /// them.
-fn default_settings(project: &Project) -> String {
-    let values = context! { suites => project.suites(), source => !project.is_in_rust() };
-    render(include_str!("../../../templates/ci/grader.toml"), values)
+fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
+    let suites = project.suites();
+    let course_table = course::grading_settings(settings)?.unwrap_or_default();
+    let max_count = match () {
+        () if !project.is_in_rust() => 3,
+        () if suites.contains(&"mapreduce") => 5,
+        () => 20,
+    };
+    // Keep the count if the course's rule for points depends on it.
+    let is_count_needed = course_table.contains_key("points")
+        && matches!(settings.points.flaky, Some(Flaky::AtLeast(_)));
+    let count = if is_count_needed {
+        max_count
+    } else if course_table.contains_key("suite") {
+        let graded: Vec<&str> = settings.suite.iter().map(String::as_str).collect();
+        default_count(&graded, project.language(), max_count)
+    } else {
+        default_count(&suites, project.language(), max_count)
+    };
+    Ok(render(include_str!("../../../templates/ci/grader.toml"), context! { suites, count }))
 }
 
 /// Returns the settings with which an autograder grades `project`. Returns `None` if the course has
@@ -155,7 +174,12 @@ pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
     if needs_course_copy(installer) {
         hidden.check_workflow(project)?;
         let suites = workflow_suites(installer);
-        let course = course::workflow_files(&default_settings(project), settings, hidden, &suites)?;
+        let course = course::workflow_files(
+            &default_settings(project, settings)?,
+            settings,
+            hidden,
+            &suites,
+        )?;
         files.extend(prefix_paths("ci/course", &course));
     }
     Ok(files)

@@ -168,7 +168,8 @@ pub fn go_autograder_files(
     carried: Carried,
     settings: &Settings,
 ) -> io::Result<Vec<File>> {
-    let text = settings.file.as_ref().map_or("count = 20", |file| &file.text);
+    // With the slowest lab that docs/figures.md lists, four iterations fit Gradescope's defaults.
+    let text = settings.file.as_ref().map_or("count = 4", |file| &file.text);
     let mut course_table: Table = text.parse().map_err(io::Error::other)?;
     let is_report = |key: &str| reports::format::ALL.iter().any(|format| format.name == key);
     course_table.retain(|key, _| !is_report(key) && !LOCAL_KEYS.contains(&key));

@@ -93,7 +93,7 @@ impl Project {
 
     /// Returns the language of the project's servers, if the toolkit has a starter for that
     /// language.
-    pub(super) fn language(&self) -> Option<&'static Language> {
+    pub fn language(&self) -> Option<&'static Language> {
         if let ProjectKind::Servers(_, language) = self.kind { language } else { None }
     }
 

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, bounded, select};
 use runner::CancelToken;
+use runner::load_meter::LoadMeter;
 use runner::parallel;
 use runner::shares::{Holder, Shares};
 
@@ -30,8 +31,8 @@ pub struct WorkerPool<'a> {
     pub interrupt: &'a Interrupt,
     /// The machine's capacity, which is divided equally among all running tasks.
     pub shares: &'a Shares,
-    /// Maximum wall-clock time for one task. Only the time in which the task holds a share of the
-    /// machine is counted.
+    /// Maximum time for one task. Only the time in which the task holds a share of the machine is
+    /// counted. Time in which other programs keep the task from running is not counted.
     pub time_limit: Duration,
     /// Maximum number of tasks that run concurrently.
     pub max_concurrent: usize,
@@ -67,6 +68,7 @@ impl WorkerPool<'_> {
         on_message: impl FnMut(Message<'_, T, R>),
     ) {
         let next = AtomicUsize::new(0);
+        let meter = LoadMeter::start();
         parallel::run(
             self.max_concurrent.min(items.len()),
             self.max_concurrent,
@@ -75,7 +77,7 @@ impl WorkerPool<'_> {
                 send(Message::Started(item));
                 send(Message::Finished(
                     item,
-                    Box::new(self.run_with_time_limit(|task| work(item, task))),
+                    Box::new(self.run_with_time_limit(&meter, |task| work(item, task))),
                 ));
             },
             on_message,
@@ -88,7 +90,11 @@ impl WorkerPool<'_> {
     }
 
     /// Runs one task, and cancels it if it exceeds the time limit.
-    fn run_with_time_limit<R>(&self, work: impl FnOnce(TaskContext<'_>) -> Result<R>) -> Result<R> {
+    fn run_with_time_limit<R>(
+        &self,
+        meter: &LoadMeter,
+        work: impl FnOnce(TaskContext<'_>) -> Result<R>,
+    ) -> Result<R> {
         let cancel = CancelToken::new().map_err(|error| {
             Stop::new(SETUP, format!("cannot set up the time limit for a submission: {error}"))
         })?;
@@ -96,7 +102,7 @@ impl WorkerPool<'_> {
         let task = TaskContext { cancel: &cancel, holder: &holder };
         let (done_sender, done_receiver) = bounded::<()>(0);
         let outcome = thread::scope(|scope| {
-            scope.spawn(|| self.cancel_on_timeout(task, &done_receiver));
+            scope.spawn(|| self.cancel_on_timeout(task, meter, &done_receiver));
             // Dropping this sender when the work returns makes the timeout thread exit.
             let _done: Sender<()> = done_sender;
             work(task)
@@ -112,10 +118,18 @@ impl WorkerPool<'_> {
 
     /// Cancels the task when its time limit expires or an interrupt arrives. Returns without
     /// cancelling if the task finishes first.
-    fn cancel_on_timeout(&self, task: TaskContext<'_>, done_receiver: &Receiver<()>) {
+    fn cancel_on_timeout(
+        &self,
+        task: TaskContext<'_>,
+        meter: &LoadMeter,
+        done_receiver: &Receiver<()>,
+    ) {
+        let start = meter.read();
         loop {
-            let remaining =
-                extended_limit(self.time_limit, task.cancel).saturating_sub(task.holder.used());
+            // Each run also reports how long it waited for a CPU, but a short run can only guess.
+            let used = task.holder.used();
+            task.cancel.raise_lost(used.mul_f64(meter.read().since(start).waiting_fraction()));
+            let remaining = extended_limit(self.time_limit, task.cancel).saturating_sub(used);
             if remaining.is_zero() {
                 return task.cancel.cancel();
             }

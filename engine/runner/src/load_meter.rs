@@ -1,0 +1,262 @@
+//! Measures how much a busy machine delays this process and its descendants.
+//!
+//! A background thread regularly counts the cores on which the processes have a runnable thread.
+//! That count is the CPU capacity that the processes want. The delay follows from comparing it with
+//! the CPU time that they get.
+//!
+//! A submission cannot increase the delay. A sleeping thread wants no CPU, and the time that a
+//! spinning thread takes from the other threads is still CPU time of the same processes.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fs;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::stall;
+
+/// Time between two samples.
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A delay below this fraction of the elapsed time is treated as a measurement error.
+const MIN_DELAY_FRACTION: f64 = 0.1;
+
+/// The unit of the CPU times in `/proc/PID/stat`.
+const TICK: Duration = Duration::from_millis(10);
+
+/// Measures the delay for as long as this value or one of its clones exists. The delay is always
+/// zero on a system without Linux's `/proc`.
+#[derive(Clone, Debug)]
+pub struct LoadMeter(Arc<Mutex<Reading>>);
+
+/// The totals that a [`LoadMeter`] has measured over a period of time.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Reading {
+    /// Wall-clock time.
+    elapsed: Duration,
+    /// Time in which the whole process was suspended.
+    suspended: Duration,
+    /// Time in which at least one thread was runnable.
+    runnable: Duration,
+    /// CPU time that the processes would have used on an idle machine.
+    wanted_cpu: Duration,
+    /// CPU time that the processes used.
+    used_cpu: Duration,
+}
+
+impl LoadMeter {
+    /// Starts measuring. If no thread can be spawned, the readings stay zero.
+    pub fn start() -> Self {
+        let totals = Arc::default();
+        let weak_totals = Arc::downgrade(&totals);
+        let sampler = thread::Builder::new().name("load meter".into());
+        let _ = sampler.spawn(move || sample_until_dropped(&weak_totals));
+        Self(totals)
+    }
+
+    /// Returns the totals since the meter was started.
+    pub fn read(&self) -> Reading {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Reading {
+    /// Returns the totals for the period between the reading `earlier` and this reading.
+    #[must_use]
+    pub fn since(self, earlier: Self) -> Self {
+        Self {
+            elapsed: self.elapsed.saturating_sub(earlier.elapsed),
+            suspended: self.suspended.saturating_sub(earlier.suspended),
+            runnable: self.runnable.saturating_sub(earlier.runnable),
+            wanted_cpu: self.wanted_cpu.saturating_sub(earlier.wanted_cpu),
+            used_cpu: self.used_cpu.saturating_sub(earlier.used_cpu),
+        }
+    }
+
+    /// Returns how much less time the same work would have taken on an idle machine.
+    pub fn delay(self) -> Duration {
+        self.suspended + self.cpu_delay()
+    }
+
+    /// Returns how long the same work would have taken on an idle machine.
+    pub fn undelayed_time(self) -> Duration {
+        self.elapsed.saturating_sub(self.delay())
+    }
+
+    /// Returns the fraction of the time that was lost in waiting for a CPU, from 0 to 1. Time in
+    /// which this process was suspended is left out.
+    pub fn waiting_fraction(self) -> f64 {
+        ratio(self.cpu_delay(), self.elapsed.saturating_sub(self.suspended))
+    }
+
+    fn cpu_delay(self) -> Duration {
+        let missing_cpu = self.wanted_cpu.saturating_sub(self.used_cpu);
+        let delay = self.runnable.mul_f64(ratio(missing_cpu, self.wanted_cpu));
+        if ratio(delay, self.elapsed) < MIN_DELAY_FRACTION { Duration::ZERO } else { delay }
+    }
+
+    /// Adds a period of the length `elapsed`, in which this process was `awake` for some time. The
+    /// processes had runnable threads on `cores` cores, and used the CPU time `cpu`.
+    fn add(&mut self, elapsed: Duration, awake: Duration, cores: u32, cpu: Duration) {
+        self.elapsed += elapsed;
+        self.suspended += elapsed.saturating_sub(awake);
+        self.runnable += awake * cores.min(1);
+        self.wanted_cpu += awake * cores;
+        self.used_cpu += cpu;
+    }
+}
+
+fn ratio(part: Duration, whole: Duration) -> f64 {
+    if whole.is_zero() { 0.0 } else { part.div_duration_f64(whole).min(1.0) }
+}
+
+fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
+    let own_thread = fs::read_link("/proc/thread-self").unwrap_or_default();
+    let own_thread = own_thread.file_name().and_then(|id| id.to_str()?.parse().ok());
+    let mut last_time = stall::now();
+    let mut last_cpu = total_cpu(&process_tree());
+    loop {
+        thread::sleep(SAMPLE_INTERVAL);
+        let processes = process_tree();
+        let cores = cores_in_demand(&processes, own_thread);
+        let cpu = total_cpu(&processes);
+        let awake = stall::elapsed(last_time);
+        let now = Instant::now();
+        let elapsed = now - last_time;
+        // The stall detector reports short gaps, too. They are no suspensions, but waits for a CPU.
+        let awake =
+            if elapsed.saturating_sub(awake) > Duration::from_secs(1) { awake } else { elapsed };
+        let Some(totals) = totals.upgrade() else { return };
+        let mut totals = totals.lock().unwrap_or_else(PoisonError::into_inner);
+        // The total CPU time decreases if a process outlives its parent and leaves the tree.
+        totals.add(elapsed, awake, cores, cpu.saturating_sub(last_cpu));
+        (last_time, last_cpu) = (now, cpu);
+    }
+}
+
+/// The fields of `/proc/PID/stat` that the meter needs, for a process or a thread.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Stat {
+    id: u32,
+    parent_id: u32,
+    is_runnable: bool,
+    /// CPU time in ticks, including the exited children that the process has waited for.
+    cpu_ticks: u64,
+    /// The core on which the thread runs or waits to run.
+    core: u32,
+}
+
+impl Stat {
+    fn parse(text: &str) -> Option<Self> {
+        // The format is `PID (NAME) STATE PARENT …`, and the name may contain any character.
+        let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
+        let ticks = fields.get(11..15)?.iter().map(|field| field.parse::<u64>().ok());
+        Some(Self {
+            id: text.split_once(' ')?.0.parse().ok()?,
+            parent_id: fields[1].parse().ok()?,
+            is_runnable: fields[0] == "R",
+            cpu_ticks: ticks.sum::<Option<u64>>()?,
+            core: fields.get(36)?.parse().ok()?,
+        })
+    }
+}
+
+/// Reads the `stat` file of each process or thread in `folder`.
+fn read_stats(folder: &str) -> impl Iterator<Item = Stat> + use<> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter_map(|entry| {
+        entry.file_name().to_str()?.parse::<u32>().ok()?;
+        // A process chooses its own name, which therefore may not be valid UTF-8.
+        Stat::parse(&String::from_utf8_lossy(&fs::read(entry.path().join("stat")).ok()?))
+    })
+}
+
+/// Returns this process and all its descendants.
+fn process_tree() -> Vec<Stat> {
+    let mut tree = Vec::new();
+    let mut children = HashMap::<u32, Vec<Stat>>::new();
+    for process in read_stats("/proc") {
+        if process.id == std::process::id() {
+            tree.push(process);
+        } else {
+            children.entry(process.parent_id).or_default().push(process);
+        }
+    }
+    let mut visited = 0;
+    while let Some(process) = tree.get(visited) {
+        tree.extend(children.remove(&process.id).unwrap_or_default());
+        visited += 1;
+    }
+    tree
+}
+
+fn total_cpu(processes: &[Stat]) -> Duration {
+    let ticks: u64 = processes.iter().map(|process| process.cpu_ticks).sum();
+    TICK.mul_f64(ticks as f64)
+}
+
+/// Returns the number of cores on which `processes` have a runnable thread, apart from the thread
+/// with the ID `ignored_thread`.
+fn cores_in_demand(processes: &[Stat], ignored_thread: Option<u32>) -> u32 {
+    let threads =
+        processes.iter().flat_map(|process| read_stats(&format!("/proc/{}/task", process.id)));
+    let runnable = threads.filter(|thread| thread.is_runnable && Some(thread.id) != ignored_thread);
+    runnable.map(|thread| thread.core).collect::<BTreeSet<_>>().len() as u32
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// Returns the delay in seconds. Each period is one second long, and is given as (cores with
+    /// runnable threads, CPU seconds used).
+    fn delay_s(periods: &[(u32, f64)]) -> f64 {
+        let mut reading = Reading::default();
+        for &(cores, cpu_s) in periods {
+            reading.add(SECOND, SECOND, cores, Duration::from_secs_f64(cpu_s));
+        }
+        reading.delay().as_secs_f64()
+    }
+
+    #[test]
+    fn only_waiting_for_other_programs_is_a_delay() {
+        let cases: [(&[(u32, f64)], f64); 6] = [
+            (&[(1, 1.0), (2, 2.0)], 0.0),
+            (&[(0, 0.0), (0, 0.0)], 0.0),
+            (&[(1, 1.0), (0, 0.0)], 0.0),
+            (&[(1, 0.95), (1, 0.95)], 0.0),
+            (&[(1, 0.25), (0, 0.0)], 0.75),
+            (&[(4, 2.0), (4, 2.0)], 1.0),
+        ];
+        for (periods, expected_s) in cases {
+            assert!((delay_s(periods) - expected_s).abs() < 1e-6, "{periods:?}");
+        }
+    }
+
+    #[test]
+    fn a_suspension_is_a_delay_but_no_wait_for_a_cpu() {
+        let mut reading = Reading::default();
+        reading.add(10 * SECOND, SECOND, 1, SECOND);
+        assert_eq!((reading.delay(), reading.undelayed_time()), (9 * SECOND, SECOND));
+        assert!(reading.waiting_fraction() < 1e-9);
+    }
+
+    #[test]
+    fn a_process_name_cannot_shift_the_fields() {
+        let text = format!("7 (a) R 1 (b) S 5 {}1 2 3 4 {}3 0", "0 ".repeat(9), "0 ".repeat(21));
+        let expected = Stat { id: 7, parent_id: 5, is_runnable: false, cpu_ticks: 10, core: 3 };
+        assert_eq!(Stat::parse(&text), Some(expected));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_tree_contains_children_but_not_the_parent() {
+        let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
+        let ids: Vec<u32> = process_tree().iter().map(|process| process.id).collect();
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(ids.contains(&child.id()) && !ids.contains(&std::os::unix::process::parent_id()));
+    }
+}

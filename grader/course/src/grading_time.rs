@@ -1,0 +1,248 @@
+//! Estimates how long an autograder takes to grade a correct solution.
+//!
+//! All times in this module are seconds on half a CPU, which is what Gradescope provides by
+//! default. A correct solution should need at most half of the platform's time, so that a slower
+//! solution still finishes.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use protocol::{SuiteInfo, SuiteKind};
+use reports::Report;
+use reports::model::{Spread, TestReport};
+use reports::units::{self, plural};
+use runner::shares::{Load, PER_CORE};
+
+use crate::cli::CiService;
+use crate::cli::values::ExploreLimit;
+use crate::language::Language;
+use crate::settings::Settings;
+
+/// The time for one iteration of each suite, by suite ID.
+pub(crate) type SuiteTimes = BTreeMap<String, f64>;
+
+/// The time for starting `grader` and building a submission.
+const BUILD_S: f64 = 30.0;
+
+/// The CPU seconds in `REFERENCE_COSTS` are multiplied by this factor, because a platform's
+/// processor may be slower than the one that they were measured on.
+const SLOW_PROCESSOR_FACTOR: f64 = 1.75;
+
+/// The languages of the columns of `REFERENCE_COSTS`, after the column for Rust.
+const LANGUAGES: [&str; 3] = ["go", "python", "java"];
+
+/// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for one
+/// iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
+const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
+    ("part1", 2, [0.05, 0.2, 0.4, 1.2]),
+    ("p2unit", 58, [0.9, 0.0, 0.0, 0.0]),
+    ("part2", 7, [0.33, 1.6, 2.7, 8.0]),
+    ("part3", 3, [0.51, 2.6, 5.9, 18.0]),
+    ("part4", 2, [0.39, 1.8, 3.2, 11.0]),
+    ("4a", 3, [0.12, 0.5, 0.9, 3.3]),
+    ("4b", 16, [3.3, 16.0, 25.0, 40.0]),
+    ("raft-plus", 34, [3.9, 18.0, 38.0, 60.0]),
+    ("snapshots", 14, [2.1, 6.0, 10.0, 20.0]),
+    ("kv", 18, [4.2, 10.0, 21.0, 30.0]),
+    ("weather", 30, [1.8, 0.0, 0.0, 0.0]),
+    ("bank", 16, [0.3, 0.0, 0.0, 0.0]),
+    ("mapreduce", 15, [10.0, 0.0, 0.0, 0.0]),
+    ("mapreduce-plus", 4, [2.0, 0.0, 0.0, 0.0]),
+];
+
+/// CPU seconds for one random scenario of an exploration, in the same columns.
+const SCENARIO_COST: [f64; 4] = [0.05, 0.2, 0.4, 1.0];
+
+/// The time limits of a grading platform.
+#[derive(Clone, Copy, Debug)]
+pub struct Platform {
+    name: &'static str,
+    /// The time after which the platform discards the result.
+    timeout: Duration,
+    /// The time that the autograder gives to `grader run`.
+    pub(crate) session_time: Duration,
+}
+
+impl Platform {
+    const GRADESCOPE: Self = Self {
+        name: "Gradescope",
+        timeout: Duration::from_mins(10),
+        session_time: Duration::from_mins(9),
+    };
+    const CLASSROOM_50: Self = Self {
+        name: "Classroom 50",
+        timeout: Duration::from_mins(15),
+        session_time: Duration::from_mins(12),
+    };
+
+    /// Returns the platform with the shortest time limit among `services`, or `None` if no service
+    /// is an autograder.
+    pub fn strictest(services: &[CiService], settings: &Settings) -> Option<Self> {
+        let platform = |service: &CiService| match (service, settings.session_time) {
+            (CiService::Gradescope, None) => Some(Self::GRADESCOPE),
+            // Assume that the course has changed the assignment's timeout in proportion.
+            (CiService::Gradescope, Some(time)) => Some(Self {
+                timeout: time.0.saturating_add(time.0 / 9),
+                session_time: time.0,
+                ..Self::GRADESCOPE
+            }),
+            (CiService::Classroom50, _) => Some(Self::CLASSROOM_50),
+            (CiService::GitHub | CiService::GitLab, _) => None,
+        };
+        services.iter().filter_map(platform).min_by_key(|platform| platform.session_time)
+    }
+
+    /// Returns a warning if the session may last longer than Gradescope allows by default.
+    pub(crate) fn timeout_warning(self) -> Option<String> {
+        let default = Self::GRADESCOPE;
+        (self.name == default.name && self.session_time >= default.timeout).then(|| {
+            format!(
+                "`session-time` is {}, but by default Gradescope gives 0 points after 10 minutes. \
+                 Set the assignment's timeout on Gradescope to at least a minute more than \
+                 `session-time`",
+                humantime::format_duration(self.session_time)
+            )
+        })
+    }
+
+    /// Returns the highest `count` with which a correct solution needs at most half the timeout.
+    fn max_count(self, estimate: Estimate) -> u64 {
+        let available_s = self.timeout.as_secs_f64() / 2.0 - estimate.fixed_s;
+        (available_s / estimate.iteration_s) as u64
+    }
+}
+
+/// The estimated time for grading a correct solution.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Estimate {
+    /// The time that does not depend on `count`, for the build and the exploration.
+    fixed_s: f64,
+    /// The time for one run of each test.
+    iteration_s: f64,
+}
+
+impl Estimate {
+    /// Estimates the time for the selected `suites` and the `exploration`. The `measured` times of
+    /// the course's own reference solution take precedence over those of the toolkit's solutions.
+    /// `language` is `None` for Rust.
+    pub(crate) fn new(
+        suites: &[SuiteInfo],
+        exploration: Option<ExploreLimit>,
+        language: Option<&Language>,
+        measured: &SuiteTimes,
+    ) -> Self {
+        let suite_s = |suite: &SuiteInfo| {
+            let reference_s = || reference_time(&suite.id, Some(suite.tests.len()), language);
+            measured.get(&suite.id).copied().or_else(reference_s).unwrap_or(0.0)
+        };
+        let exploration_s = match exploration {
+            None => 0.0,
+            Some(ExploreLimit::Time(time)) => time.as_secs_f64(),
+            Some(ExploreLimit::Runs(runs)) => runs as f64 * scaled(SCENARIO_COST, language),
+        };
+        let suites = suites.iter().filter(|suite| suite.kind == SuiteKind::Runs);
+        Self { fixed_s: BUILD_S + exploration_s, iteration_s: suites.map(suite_s).sum() }
+    }
+
+    /// Returns a warning if `count` iterations need more than half the time of `platform`.
+    pub(crate) fn warning(self, count: u64, platform: Platform) -> Option<String> {
+        let total_s = self.fixed_s + self.iteration_s * count as f64;
+        if total_s <= platform.timeout.as_secs_f64() / 2.0 {
+            return None;
+        }
+        let consequence = if total_s > platform.session_time.as_secs_f64() {
+            "A correct solution may not finish all its runs"
+        } else {
+            "A solution that is correct but slower may not finish all its runs"
+        };
+        let change = match platform.max_count(self) {
+            0 => "Grade fewer suites or shorten the exploration".to_owned(),
+            max_count => format!("Lower `count` to {max_count}, or grade fewer suites"),
+        };
+        Some(format!(
+            "with {} of each test, a correct solution may need about {} on half a CPU, and the \
+             autograder for {} stops after {}. {consequence}. {change}",
+            plural(count, "run"),
+            units::duration(total_s.round()),
+            platform.name,
+            humantime::format_duration(platform.session_time),
+        ))
+    }
+}
+
+/// Returns the default `count` of an autograder for the suites with the IDs `suites`. This is
+/// `max_count`, or fewer runs if these do not fit Gradescope. `language` is `None` for Rust.
+pub(crate) fn default_count(suites: &[&str], language: Option<&Language>, max_count: u64) -> u64 {
+    let iteration_s = suites.iter().filter_map(|id| reference_time(id, None, language)).sum();
+    let fitting = Platform::GRADESCOPE.max_count(Estimate { fixed_s: BUILD_S, iteration_s });
+    if iteration_s > 0.0 { fitting.clamp(1, max_count) } else { max_count }
+}
+
+/// Returns the time that the toolkit's reference solution needs for one iteration of the suite
+/// `id`. `tests` is the number of selected tests, or `None` for all tests.
+fn reference_time(id: &str, tests: Option<usize>, language: Option<&Language>) -> Option<f64> {
+    let (_, all_tests, costs) = REFERENCE_COSTS.iter().find(|(suite, ..)| *suite == id)?;
+    let fraction = tests.map_or(1.0, |tests| tests as f64 / f64::from(*all_tests));
+    Some(scaled(*costs, language) * fraction)
+}
+
+/// Selects the CPU time for `language` from `costs`, and converts it to time on half a slow CPU.
+fn scaled(costs: [f64; 4], language: Option<&Language>) -> f64 {
+    let position =
+        language.and_then(|language| LANGUAGES.iter().position(|name| *name == language.name));
+    2.0 * SLOW_PROCESSOR_FACTOR * costs[position.map_or(0, |position| position + 1)]
+}
+
+/// Returns the time for one iteration of `suite`, as measured in `report`.
+pub(crate) fn measured_time(report: &Report, suite: &SuiteInfo) -> f64 {
+    let load = Load::of(suite.clock(report.clock), suite.effort);
+    let results = report.suites.iter().filter(|results| results.id == suite.id);
+    results.flat_map(|results| &results.tests).map(|test| run_time(test, load)).sum()
+}
+
+/// Returns the time for which one run of `test` occupies the machine.
+fn run_time(test: &TestReport, load: Load) -> f64 {
+    let median = |spread: Option<Spread<f64>>| spread.map_or(0.0, |spread| spread.median);
+    let cpu_time_s = 2.0 * median(test.cpu_s);
+    if load == Load::Core {
+        return cpu_time_s;
+    }
+    // A run on the real clock mostly sleeps, and shares its core with other such runs.
+    cpu_time_s.max(median(test.wall_s) * load.share(PER_CORE) as f64 / PER_CORE as f64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::lab::Labs;
+    use crate::language;
+
+    #[test]
+    fn the_default_count_of_every_lab_and_language_fits_gradescope() {
+        let languages = language::all().iter().map(Some).chain([None]);
+        for language in languages {
+            for labs in Labs::single_labs() {
+                let suites = labs.with_bases().flat_map(|lab| &lab.starter.suites);
+                let suites: Vec<&str> = suites.map(String::as_str).collect();
+                let time = |id: &&str| reference_time(id, None, language).expect("a known suite");
+                let iteration_s = suites.iter().map(time).sum();
+                let count = default_count(&suites, language, 20);
+                let warning =
+                    Estimate { fixed_s: BUILD_S, iteration_s }.warning(count, Platform::GRADESCOPE);
+                assert_eq!(warning, None, "{} in {language:?}", labs.name());
+            }
+        }
+    }
+
+    #[test]
+    fn the_warning_names_the_highest_count_that_fits() {
+        let estimate = Estimate { fixed_s: 30.0, iteration_s: 20.0 };
+        assert_eq!(estimate.warning(13, Platform::GRADESCOPE), None);
+        assert_eq!(
+            estimate.warning(50, Platform::GRADESCOPE).expect("a warning"),
+            "with 50 runs of each test, a correct solution may need about 17 min 10 s on half a \
+             CPU, and the autograder for Gradescope stops after 9m. A correct solution may not \
+             finish all its runs. Lower `count` to 13, or grade fewer suites"
+        );
+    }
+}

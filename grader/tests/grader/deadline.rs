@@ -1,0 +1,100 @@
+//! Tests of the time limits of autograders and classes. To simulate a busy machine without
+//! depending on the real load, the tests suspend `grader`.
+
+use std::fs;
+use std::process::{Child, Stdio};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::toolkit::{dir_with_toolkit, grader};
+use crate::{TestDir, grader_path, read, read_validated_json};
+
+/// Starts an autograder whose third run never ends, and suspends it during that run.
+fn start_and_suspend(dir: &TestDir, count: u32) -> Child {
+    let variables = read(&dir.path("fake-harness.env"));
+    let block = r#"[ "${1:-}" = list ] || [ "$(ls "$FAKE_PIDS" | wc -l)" -lt 2 ] ||
+        { : > "$FAKE_PIDS/$$"; exec sleep 600; }"#;
+    dir.write("fake-harness.env", &format!("{variables}{block}\n"));
+    let args = format!("run first -j1 --count {count} --session-time 20s --gradescope out.json");
+    let mut command = dir.process_with_harness(grader_path());
+    let grader = command.args(args.split(' ')).stdout(Stdio::null()).spawn().expect("started");
+    dir.wait_for_runs(3);
+    kill_process(Pid::from_child(&grader), Signal::STOP).expect("stopped");
+    grader
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_delay_excuses_only_the_runs_that_an_idle_machine_would_have_finished() {
+    let cases = [
+        (3, 1.0, "The grader therefore judged 1 test on the runs that finished"),
+        (1000, 0.0, "Even on an idle machine, the submission would have been too slow"),
+    ];
+    let dirs = cases.map(|_| TestDir::new());
+    let graders = [0, 1].map(|case| start_and_suspend(&dirs[case], cases[case].0));
+    std::thread::sleep(Duration::from_secs(10));
+    for grader in &graders {
+        kill_process(Pid::from_child(grader), Signal::CONT).expect("continued");
+    }
+    for ((mut grader, dir), (count, score, note)) in graders.into_iter().zip(dirs).zip(cases) {
+        assert_eq!(grader.wait().expect("ended").code(), Some(122));
+        let results = read_validated_json(&dir.path("out.json"), "gradescope");
+        let output = results["output"].as_str().expect("a text");
+        assert_eq!(results["score"], score, "{count} runs: {output}");
+        assert!(output.contains("reached its time limit of 20s after 2 of "), "{output}");
+        assert!(output.contains("the machine was busy") && output.contains(note), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_deadline_of_a_platform_stops_the_build_and_a_result_is_written() {
+    let dir = dir_with_toolkit();
+    fs::create_dir(dir.path("mine")).expect("a folder");
+    dir.write("mine/node.toml", "build = 'sleep 600'\ncommand = './server'\n");
+    grader(&dir, "run -S mine --session-time 15s --gradescope out.json").assert().code(122);
+    let results = read_validated_json(&dir.path("out.json"), "gradescope");
+    let output = results["output"].as_str().expect("a text");
+    assert_eq!(results["score"], 0.0);
+    assert!(output.contains("the build did not finish within the time limit of 15s"), "{output}");
+}
+
+#[test]
+fn an_exploration_that_is_longer_than_the_time_limit_is_refused() {
+    let dir = dir_with_toolkit();
+    fs::create_dir_all(dir.path("class/ann")).expect("a folder");
+    dir.write("class/ann/node.toml", "command = './server'\n");
+    dir.write("course.toml", "explore = '10m'\n");
+    for (args, expected) in [
+        (
+            "class class part1 --explore 20s --submission-time 8s",
+            "`submission-time` allows only 8s",
+        ),
+        ("class class explore --submission-time 8s", "the exploration takes 10s"),
+        ("run --reference part1 --explore 20s --session-time 20", "`session-time` allows only 20s"),
+        ("new raft staff --ci gradescope --config course.toml", "`session-time` allows only 9m"),
+    ] {
+        let result = grader(&dir, args).assert().code(2);
+        let stderr = String::from_utf8_lossy(&result.get_output().stderr).replace('\n', " ");
+        assert!(stderr.contains(expected), "{args}: {stderr}");
+    }
+}
+
+#[test]
+fn setup_warns_only_about_settings_that_do_not_fit_the_platform() {
+    let dir = dir_with_toolkit();
+    grader(&dir, "new kv staff").assert().success();
+    for (settings, expected) in [
+        ("count = 50", Some("Lower `count` to ")),
+        ("count = 50\nsuite = ['part1']", None),
+        ("session-time = '19m'", Some("Set the assignment's timeout on Gradescope")),
+    ] {
+        dir.write("course.toml", settings);
+        let args = "setup staff --ci gradescope --config course.toml";
+        let result = grader(&dir, args).assert().success();
+        let stderr = String::from_utf8_lossy(&result.get_output().stderr).replace('\n', " ");
+        assert_eq!(stderr.contains("warning"), expected.is_some(), "{settings}: {stderr}");
+        assert!(stderr.contains(expected.unwrap_or_default()), "{settings}: {stderr}");
+    }
+}
