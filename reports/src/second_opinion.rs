@@ -144,7 +144,8 @@ impl Report {
             ),
             remark(
                 TestReport::is_unconfirmed,
-                "not confirmed, because these tests have no result on the real clock",
+                "not confirmed, because these tests have no result on the real clock (for more \
+                 time, raise `--submission-time` or `--session-time`)",
             ),
         ];
         let remarks: Vec<String> = remarks.into_iter().flatten().collect();

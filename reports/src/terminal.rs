@@ -248,13 +248,14 @@ fn absent_suites_section(page: &mut Page, report: &Report) {
 /// appends the log folder and the run times.
 fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
     if report.interrupted {
-        let planned: u64 = report
-            .tests()
-            .filter(|test| test.verdict != TestVerdict::NotImplemented)
-            .map(|test| test.planned)
-            .sum();
         let done = report.totals.runs + report.totals.errors;
-        let message = format!("stopped early: {} of {} done", count(done), plural(planned, "run"));
+        let message = match report.tests().map(TestReport::not_made).sum::<u64>() {
+            0 => format!("stopped early after {}", plural(done, "run")),
+            missing => {
+                let planned = plural(done.saturating_add(missing), "run");
+                format!("stopped early: {} of {planned} done", count(done))
+            }
+        };
         page.styled(TextStyle::Doubtful, &message);
     }
     let has_logs = tests_with_runs(report).any(|test| {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use protocol::{SuiteInfo, SuiteKind};
 use reports::Report;
 use reports::model::{Spread, TestReport};
-use reports::units::{self, plural};
+use reports::units::plural;
 use runner::shares::{Load, PER_CORE};
 
 use crate::cli::CiService;
@@ -163,7 +163,7 @@ impl Estimate {
             "with {} of each test, a correct solution may need about {} on half a CPU, and the \
              autograder for {} stops after {}. {consequence}. {change}",
             plural(count, "run"),
-            units::duration(total_s.round()),
+            humantime::format_duration(Duration::from_secs(total_s as u64)),
             platform.name,
             humantime::format_duration(platform.session_time),
         ))
@@ -240,7 +240,7 @@ mod tests {
         assert_eq!(estimate.warning(13, Platform::GRADESCOPE), None);
         assert_eq!(
             estimate.warning(50, Platform::GRADESCOPE).expect("a warning"),
-            "with 50 runs of each test, a correct solution may need about 17 min 10 s on half a \
+            "with 50 runs of each test, a correct solution may need about 17m 10s on half a \
              CPU, and the autograder for Gradescope stops after 9m. A correct solution may not \
              finish all its runs. Lower `count` to 13, or grade fewer suites"
         );

@@ -112,13 +112,17 @@ pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8
             parts.push(explorer.explore(&search, &terms)?);
         }
     }
-    let report = explorer.finalize_report(shards::merge_reports(parts));
+    let mut report = shards::merge_reports(parts);
+    let budget_note = explorer.finalize_report(&mut report);
 
     let print_result = screen.print(&format!("\n{}", screen.render_exploration(&report)));
     if let Some(json) = json {
         exit::unless_closed(json.write(exploration::json(&report).as_bytes()))?;
     }
     print_result?;
+    if let Some(note) = budget_note {
+        screen.print(&screen.wrapped(&format!("note: {note}\n")))?;
+    }
     if report.outcome == Conclusion::NothingFound && !plan.is_shard {
         explorer
             .unexplored_hint()
@@ -232,37 +236,52 @@ impl Explorer<'_> {
         ))
     }
 
-    /// Shrinks the violations in `report`, and returns the final report. A shard does not shrink
-    /// its violations, because other shards may have found the same violations.
-    fn finalize_report(&self, mut report: Exploration) -> Exploration {
+    /// Shrinks the violations in `report`. A shard does not shrink its violations, because other
+    /// shards may have found the same violations.
+    ///
+    /// Returns a note for the user if a limit ended the search or the shrinking.
+    fn finalize_report(&self, report: &mut Exploration) -> Option<&'static str> {
         if !self.plan.search.keep_going {
             // Keep only the first violation, which is the same for any number of parallel jobs.
             // Later violations come from runs that happened to be in progress.
             report.violations.truncate(1);
         }
+        let mut is_out_of_budget = false;
         if !self.plan.is_shard {
             report.part = None;
             let progress = progress::start(&self.plan.search, self.base.progress);
             for violation in &mut report.violations {
-                self.shrink_violation(violation, &progress);
+                is_out_of_budget |= self.shrink_violation(violation, &progress);
             }
         }
         report.interrupted |= self.interrupt.signal().is_some();
-        report
+        if report.interrupted || self.plan.is_shard {
+            None
+        } else if report.outcome == Conclusion::NothingFound {
+            Some("the search stopped at its limit. To search longer, raise `--for` or `--runs`")
+        } else {
+            is_out_of_budget.then_some(
+                "shrinking stopped at its limit, so a smaller scenario may exist. To shrink \
+                 longer, raise `--shrink-for` or `--shrink-runs`",
+            )
+        }
     }
 
     /// Updates the replay command of `violation`, and shrinks its scenario if shrinking is enabled.
-    fn shrink_violation(&self, violation: &mut Violation, progress: &Progress) {
+    /// Returns `true` if the limit for shrinking was reached.
+    fn shrink_violation(&self, violation: &mut Violation, progress: &Progress) -> bool {
         let failed_run =
             parse_failed_run(&violation.found).expect("a scenario was written as it is read");
         // Regenerate the replay command, because the violation may have been found on another
         // machine.
         violation.found.replay = replay_command(&self.origin, &failed_run);
-        if let Some(effort) = self.plan.shrink.filter(|_| self.interrupt.signal().is_none()) {
-            let cancel = self.interrupt.cancel();
-            let shrunk = shrink(&self.workers, &failed_run, effort, cancel, progress);
-            add_shrink_result(&self.origin, violation, shrunk);
-        }
+        let Some(budget) = self.plan.shrink.filter(|_| self.interrupt.signal().is_none()) else {
+            return false;
+        };
+        let shrunk = shrink(&self.workers, &failed_run, budget, self.interrupt.cancel(), progress);
+        let is_out_of_budget = shrunk.is_out_of_budget;
+        add_shrink_result(&self.origin, violation, shrunk);
+        is_out_of_budget
     }
 }
 

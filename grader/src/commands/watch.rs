@@ -43,6 +43,12 @@ pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> 
     let mut is_failing = false;
     let take_snapshot = || snapshot_files(source.path(), settings.as_deref());
     let mut previous = take_snapshot();
+    if previous.len() == MAX_WATCHED_FILES {
+        terminal::warn(&format!(
+            "only the first {MAX_WATCHED_FILES} files of the submission are watched. Move large \
+             folders that are not part of your code out of the submission"
+        ));
+    }
     let mut is_first = true;
     loop {
         if is_failing {

@@ -214,6 +214,8 @@ impl<'a> Summary<'a> {
                     "each test may still fail in up to {upper_bound} of its runs (95 % confidence)"
                 )
             }
+            // A higher count would not help if the session could not finish its runs.
+            None if report.interrupted => return,
             None => {
                 "a rare bug may need more runs to appear. Use `--count 50` to run each test 50 \
                  times"

@@ -192,6 +192,13 @@ impl Invocation<'_> {
         let has_ungraded_rows = selected_grades().any(|grade| {
             !journal.grades.get(&grade.row).is_some_and(|entry| is_entry_for_grade(entry, grade))
         });
+        if has_ungraded_rows && class.plan.deadline.is_some_and(|time| self.start.elapsed() >= time)
+        {
+            terminal::warn(
+                "some submissions were not graded, because the time for this command was over. \
+                 Run the same command again to continue, or raise `--deadline`",
+            );
+        }
         // The exit code of a shard ignores unanswered questions for the instructor, so that a job
         // scheduler does not retry the shard. The invocation that merges the shards reports the
         // questions.

@@ -104,10 +104,18 @@ fn violation_outcome(
 ) -> RunOutcome {
     let RunFailure { spec: drawn, record, .. } =
         shrunk.smallest.as_ref().unwrap_or(&first.first_failure).clone();
+    let is_out_of_budget = shrunk.is_out_of_budget;
     let mut violation = reporting::violation_report(&collector.origin, first);
     reporting::add_shrink_result(&collector.origin, &mut violation, shrunk);
     let reported_run = violation.told();
     let mut failure = reported_run.failure.clone();
+    if is_out_of_budget {
+        failure.details.push(format!(
+            "Shrinking stopped after {} s. For a smaller scenario, run `grader explore` with a \
+             longer `--shrink-for`.",
+            DEFAULT_SHRINK_TIME.as_secs()
+        ));
+    }
     failure.details.push(violation.shrinking());
     failure.details.extend(reported_run.history.iter().cloned());
     RunOutcome {

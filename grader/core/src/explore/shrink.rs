@@ -54,6 +54,8 @@ pub struct ShrinkResult {
     pub(crate) tries: u64,
     /// Wall-clock time spent on shrinking.
     pub wall_time: Duration,
+    /// Whether the time limit or the run limit ended the search.
+    pub is_out_of_budget: bool,
 }
 
 /// Searches for a smaller run that fails in the same way as `original`. Stops early if `budget` is
@@ -92,6 +94,7 @@ pub fn shrink(
     }
     ShrinkResult {
         reproduced,
+        is_out_of_budget: reproduced == Some(true) && shrinker.is_budget_exhausted(0),
         smallest: has_shrunk.then_some(shrinker.best),
         tries: shrinker.tries,
         wall_time: shrinker.start.elapsed(),

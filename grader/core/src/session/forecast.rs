@@ -9,7 +9,7 @@ use std::time::Duration;
 use protocol::Clock;
 use reports::Report;
 use reports::remarks::Subject;
-use reports::units::{self, plural};
+use reports::units::plural;
 use runner::RunResult;
 use runner::load_meter::{LoadMeter, Reading};
 
@@ -240,7 +240,7 @@ fn excused_tests(missing_work: &[MissingWork], available_s: f64) -> Vec<&str> {
 
 /// Explains how a busy machine affected the result. The counts are numbers of unfinished tests.
 fn busy_note(delay: Duration, excused: usize, too_slow: usize, not_run: usize) -> String {
-    let delay = units::duration(delay.as_secs_f64().round().max(1.0));
+    let delay = humantime::format_duration(Duration::from_secs(delay.as_secs().max(1)));
     let tests = |count: usize| plural(count as u64, "test");
     let mut sentences =
         vec![format!("the machine was busy, which delayed the grader by about {delay}")];
@@ -329,7 +329,7 @@ mod tests {
     fn the_note_explains_each_kind_of_unfinished_test() {
         assert_eq!(
             busy_note(Duration::from_secs(200), 5, 2, 1),
-            "the machine was busy, which delayed the grader by about 3 min 20 s. The grader \
+            "the machine was busy, which delayed the grader by about 3m 20s. The grader \
              therefore judged 5 tests on the runs that finished. Even on an idle machine, the \
              submission would have been too slow to finish 2 tests. No time was left to run 1 \
              test, so the score may be too low. Submit again, or ask the course staff to grade \
