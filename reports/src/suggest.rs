@@ -7,8 +7,11 @@ fn most_similar<'a>(
     candidates: impl IntoIterator<Item = &'a str>,
 ) -> Option<&'a str> {
     let wanted = wanted.to_lowercase();
+    let length = wanted.chars().count();
     candidates
         .into_iter()
+        // A much shorter name cannot be similar, and comparing a very long name would be slow.
+        .filter(|candidate| 2 * candidate.len() >= length)
         .map(|candidate| (similarity(&wanted, &candidate.to_lowercase()), candidate))
         .filter(|(score, _)| *score >= 0.6)
         .min_by(|(a, _), (b, _)| b.total_cmp(a))

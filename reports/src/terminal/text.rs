@@ -83,8 +83,13 @@ pub(crate) fn count_rows(text: &str, width: usize) -> usize {
 fn wrap_line(line: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = line;
-    while rest.width() > width {
+    // Measure only the start of the rest. Measuring all of it for each line would take quadratic
+    // time.
+    loop {
         let limit = fitting_prefix_len(rest, width);
+        if limit == rest.len() && rest.width() <= width {
+            break;
+        }
         let (end, next) = match rest[..limit].rfind(' ') {
             // Do not break inside the indentation, because that would produce an empty line.
             Some(space) if !rest[..space].trim().is_empty() => (space, space + 1),
@@ -142,6 +147,16 @@ mod tests {
     fn no_line_begins_as_a_command_where_a_word_is_broken() {
         assert_eq!(wrap("abc::::x", 4), ["ab", "c:::", ":x"]);
         assert_eq!(wrap("abcd::error::x", 4), ["abc", "d::e", "rro", "r::x"]);
+    }
+
+    /// With quadratic wrapping, this test would take minutes.
+    #[test]
+    fn a_line_of_megabytes_is_wrapped() {
+        for piece in ["word ", "wwwww", ":::::"] {
+            let lines = wrap(&piece.repeat(400_000), 20);
+            assert!(lines.len() >= 100_000, "{piece}");
+            assert!(lines.iter().all(|line| line.len() <= 20), "{piece}");
+        }
     }
 
     proptest! {

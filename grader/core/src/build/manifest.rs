@@ -66,7 +66,10 @@ impl Manifest {
     /// # Errors
     /// Returns one `Refusal` for each part of the manifest that is rejected.
     pub fn parse(text: &str, workspace_edition: Option<String>) -> Result<Self, Vec<Refusal>> {
-        let mut reader = Reader { text, refusals: Vec::new() };
+        let mut reader = Reader {
+            newline_offsets: text.match_indices('\n').map(|(offset, _)| offset).collect(),
+            refusals: Vec::new(),
+        };
         let table = match DeTable::parse(text) {
             Ok(table) => table.into_inner(),
             Err(error) => {
@@ -113,14 +116,19 @@ const EDITIONS: &[&str] = &["2015", "2018", "2021", "2024"];
 type Table<'a> = DeTable<'a>;
 type Value<'a> = Spanned<DeValue<'a>>;
 
-struct Reader<'a> {
-    text: &'a str,
+/// Maximum number of dependencies. Far fewer crates are allowed, and each unknown crate costs a
+/// search for a similar name.
+const MAX_DEPENDENCIES: usize = 200;
+
+struct Reader {
+    /// The byte offset of each newline in the manifest, in ascending order.
+    newline_offsets: Vec<usize>,
     refusals: Vec<Refusal>,
 }
 
-impl Reader<'_> {
+impl Reader {
     fn line(&self, span: &Range<usize>) -> usize {
-        files::line_at(self.text, span.start)
+        self.newline_offsets.partition_point(|offset| *offset < span.start) + 1
     }
 
     fn refuse(&mut self, span: Option<&Range<usize>>, reason: impl Into<String>) {
@@ -311,6 +319,15 @@ impl Reader<'_> {
         else {
             return (entries, optional);
         };
+        if dependencies.len() > MAX_DEPENDENCIES {
+            let reason = format!(
+                "[dependencies] lists {} crates, but a submission may list at most \
+                 {MAX_DEPENDENCIES}. Remove the crates that your code does not use",
+                dependencies.len()
+            );
+            self.refuse(table.get("dependencies").map(Spanned::span).as_ref(), reason);
+            return (entries, optional);
+        }
         for (key, value) in dependencies {
             let (dependency, is_optional) = self.read_dependency(key, value);
             if is_optional {
@@ -403,12 +420,10 @@ impl Reader<'_> {
                     features.dependencies.insert(dependency);
                 }
             } else if let Some(value) = declared.get(name.as_str()) {
-                let list = value.get_ref().as_array().into_iter().flat_map(|list| list.iter());
-                let list: Vec<String> = list
-                    .filter_map(|feature| Some(feature.get_ref().as_str()?.to_owned()))
-                    .collect();
                 if features.package_features.insert(name) {
-                    pending.extend(list);
+                    let list = value.get_ref().as_array().into_iter().flat_map(|list| list.iter());
+                    let names = list.filter_map(|feature| feature.get_ref().as_str());
+                    pending.extend(names.map(str::to_owned));
                 }
             } else if optional.contains(&name.replace('-', "_")) {
                 features.dependencies.insert(name.replace('-', "_"));
@@ -527,6 +542,15 @@ mod tests {
     fn parse_errors(text: &str) -> Vec<String> {
         let refusals = Manifest::parse(text, None).expect_err("refused");
         refusals.iter().map(Refusal::to_string).collect()
+    }
+
+    #[test]
+    fn too_many_dependencies_give_one_error() {
+        let lines: Vec<_> = (0..15_000).map(|number| format!("crate{number} = '1'\n")).collect();
+        let errors =
+            parse_errors(&format!("[package]\nname = 'a'\n[dependencies]\n{}", lines.concat()));
+        assert_eq!(errors.len(), 1);
+        assert!(errors[0].starts_with("Cargo.toml:3: [dependencies] lists 15000"), "{errors:?}");
     }
 
     #[test]
