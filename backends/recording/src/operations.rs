@@ -237,7 +237,12 @@ fn find_violation<M: Model<Answer = Arc<str>>>(
         CheckResult::Linearizable => {
             Err("`grader`'s own model of the key/value store accepts these operations")
         }
-        CheckResult::Undetermined(_) => Err("too many operations overlap in time"),
+        CheckResult::Undetermined(linearizability::Limit::Steps) => {
+            Err("the search for an explanation reached its fixed limit of 20 million steps")
+        }
+        CheckResult::Undetermined(linearizability::Limit::Overlap) => {
+            Err("too many operations overlap in time")
+        }
     }
 }
 

@@ -25,8 +25,16 @@ pub(super) enum NoTimeline {
     NotRead,
     #[error("{0}")]
     Unreadable(Arc<ReadError>),
-    #[error("the timeline would make this page too large")]
+    #[error(
+        "the timeline would make this page too large. To see the timeline, add `--html FILE` to \
+         the replay command"
+    )]
     NoRoom,
+    #[error(
+        "a report has timelines for only a few failures. To see this timeline, add `--html FILE` \
+         to the replay command"
+    )]
+    NotSaved,
 }
 
 impl Timelines {
@@ -43,6 +51,11 @@ impl Timelines {
             .timelines()
             .map(|file| (file.clone(), read_timeline(file, &mut remaining_bytes)));
         Self(entries.collect())
+    }
+
+    /// Returns whether the report refers to no timeline file.
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Returns the timeline that was loaded from `file`, or the reason why it is unavailable.

@@ -8,7 +8,7 @@ use protocol::{Clock, FailureKind};
 use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
 use super::strip::{RunStrip, SLOW_THRESHOLD};
-use super::timelines::Timelines;
+use super::timelines::{NoTimeline, Timelines};
 use crate::groups::OUTPUT_LINES;
 use crate::model::{
     Evidence, FailureGroup, IterationReport, PropertyReport, Reason, Report, SuiteReport,
@@ -139,7 +139,7 @@ struct FailureView<'a> {
     /// The encoded timeline of the failed run, which the page's scripts draw.
     timeline: Option<&'a str>,
     /// The reason why the timeline is not shown, if the failure has a timeline file that was not
-    /// loaded.
+    /// loaded, or if only other failures have timelines.
     no_timeline: Option<String>,
     /// Another run with the same failure, whose timeline the page can show for comparison.
     other_run: Option<ComparedRunView<'a>>,
@@ -535,6 +535,9 @@ fn failure_view<'a>(
     let (timeline, no_timeline) = match timelines.get(group.timeline.as_ref()) {
         Some(Ok(payload)) => (Some(payload.as_str()), None),
         Some(Err(reason)) => (None, Some(sanitize_line(&reason.to_string()))),
+        None if group.trace_hash.is_some() && !timelines.is_empty() => {
+            (None, Some(NoTimeline::NotSaved.to_string()))
+        }
         None => (None, None),
     };
     let omitted = group.details.len().saturating_sub(MAX_DETAIL_LINES);

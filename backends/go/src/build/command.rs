@@ -103,7 +103,12 @@ impl<'a> GoCommand<'a> {
                 errors = vec![format!("the compiler did not finish within {seconds} s")];
                 false
             }
-            End::Stopped => false,
+            End::Stopped => {
+                errors.push(format!(
+                    "# the compiler was stopped after {MAX_ERROR_LINES} lines of errors"
+                ));
+                false
+            }
             End::Exited(status) => status.success(),
         };
         if !is_ok {

@@ -26,8 +26,8 @@ use crate::machine;
 
 /// Timeout for compiling a submission. It assumes that Go's standard library is already compiled.
 const TIMEOUT: Duration = Duration::from_mins(3);
-/// Timeout for compiling a plugin, or an executable that loads plugins. Such a build uses cgo,
-/// which also recompiles the standard library.
+/// Timeout for compiling a plugin, an executable that loads plugins, or an executable with the race
+/// detector. Such a build uses cgo, which also recompiles the standard library.
 const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
 
 /// Name of the subfolder of a build folder that receives the executables.
@@ -111,8 +111,9 @@ impl GoBuilder<'_> {
                 ExecutableKind::PluginHost | ExecutableKind::Plugin => true,
                 ExecutableKind::Test => loads_plugins,
             };
-            let timeout = if needs_c { TIMEOUT_WITH_C } else { TIMEOUT };
-            let go = GoCommand { uses_c: self.detects_races || needs_c, timeout, ..go };
+            let uses_c = self.detects_races || needs_c;
+            let timeout = if uses_c { TIMEOUT_WITH_C } else { TIMEOUT };
+            let go = GoCommand { uses_c, timeout, ..go };
             let outcome = build_targets(&go, lab, batch, &options)?;
             if !outcome.is_ok {
                 return if needs_c { check_c_compiler(&go).and(Ok(outcome)) } else { Ok(outcome) };

@@ -110,7 +110,15 @@ impl GoBuilder<'_> {
         );
         match end.map_err(|error| machine::fault("cannot run `go`", error))? {
             End::Interrupted => Err(self.interrupt.stop()),
-            _ => Ok(lines),
+            End::TimedOut => {
+                let seconds = DOWNLOAD_TIMEOUT.as_secs();
+                let reason = format!(
+                    "`go` did not finish within {seconds} s. Check the network connection, and try \
+                     again"
+                );
+                Err(machine::fault("cannot load the lab's Go modules", reason))
+            }
+            End::Exited(_) | End::Stopped => Ok(lines),
         }
     }
 }

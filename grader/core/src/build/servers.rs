@@ -333,7 +333,7 @@ impl BuildCommand<'_> {
         let mut program = job.command(&self.command.program, &self.rules());
         let mut lines = Vec::new();
         let program = program.args(&self.command.arguments);
-        let mut bytes = 0;
+        let (mut bytes, mut omitted_lines) = (0, 0_u64);
         let budget = Some(Budget::for_submission(BUILD_TIMEOUT, self.temp.parent()));
         let end = process::run_within(program, Stdio::null(), interrupt, budget, |line| {
             let (Line::Out(line) | Line::Err(line)) = line;
@@ -341,9 +341,17 @@ impl BuildCommand<'_> {
                 let line = cut(&line);
                 bytes += line.len();
                 lines.push(line);
+            } else {
+                omitted_lines += 1;
             }
             ControlFlow::Continue(())
         });
+        if omitted_lines > 0 {
+            lines.push(format!(
+                "… and {} of output",
+                reports::units::plural(omitted_lines, "more line")
+            ));
+        }
         children::end_orphans();
         let reason = match end
             .map_err(|error| machine::fault("cannot run the submission's build command", error))?

@@ -80,6 +80,7 @@ impl CauseSearch<'_> {
             let [from_ns, to_ns] = [step.at_ns, step.at_ns + 1];
             let [before, after] =
                 [from_ns, to_ns].map(|at_ns| self.sample_at(at_ns, 0..RUNS_PER_DELAY, stats));
+            stats.is_cut_short |= before.runs.min(after.runs) < RUNS_PER_DELAY;
             RateJump { from_ns, to_ns, before, after }.is_significant()
         })
     }
