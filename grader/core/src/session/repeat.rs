@@ -10,8 +10,8 @@
 //!   two retries pass with the same trace, the run counts as passed.
 //! - **A crash or an exit** counts as a failure, unless the seed passes [`PASSES_TO_REPLACE_CRASH`]
 //!   times with the same trace before it has failed [`MAX_CRASHES`] times.
-//! - **An exceeded limit** on wall-clock time, memory or disk counts as a failure if the retry also
-//!   exceeds a limit.
+//! - **An exceeded limit** on wall-clock time, memory or disk counts as a failure, unless two
+//!   retries pass with the same trace. A single pass could hide an occasional hang.
 //! - **A run that was killed from outside, or could not start a process,** counts as a failure if
 //!   the same happens in each of up to five attempts. On the real clock, only this kind of failure
 //!   is retried.
@@ -123,9 +123,33 @@ impl RetryState {
                         FailureClass::Limit | FailureClass::Internal => first,
                         _ => mark_undetermined(first),
                     },
+                    _ if second.passed() && class == FailureClass::Limit => {
+                        self.confirm_pass(first, second, retry)
+                    }
                     _ => self.replace_result(first, second),
                 }
             }
+        }
+    }
+
+    /// Returns the final result of a run that exceeded a limit in its `first` attempt, and passed
+    /// in its `second`. The pass counts only if it repeats with the same trace. Otherwise, the seed
+    /// does not determine the run, so the submission itself may have caused the first failure.
+    fn confirm_pass(
+        &self,
+        first: RunResult,
+        second: RunResult,
+        mut retry: impl FnMut() -> RunResult,
+    ) -> RunResult {
+        let third = self.retry_until_undisturbed(&mut retry);
+        match FailureClass::from_result(&third) {
+            _ if third.ending == Ending::Cancelled => third,
+            Some(FailureClass::Machine) => mark_undetermined(third),
+            Some(FailureClass::Internal) => third,
+            _ if third.passed() && trace_hash(&third) == trace_hash(&second) => {
+                self.replace_result(first, second)
+            }
+            _ => mark_nondeterministic(first),
         }
     }
 
@@ -354,7 +378,9 @@ mod tests {
         let cases = [
             ("kp", "p"),
             ("kkkp", "p"),
-            ("hp", "p"),
+            ("hpp", "p"),
+            ("hpo", "h"),
+            ("hph", "h"),
             ("rp", "p"),
             ("mp", "p"),
             ("cckpkc", "cpc"),
