@@ -252,9 +252,21 @@ impl Aggregate {
             let micros: u128 = tallies.map(|tally| tally.sample.sum(column)).sum();
             micros as f64 / 1e6
         };
-        totals.cpu_s = sum(Column::Cpu, |_| true);
+        let unjudged_cpu: u128 = self.tests.values().map(|tally| tally.unjudged_cpu_us).sum();
+        totals.cpu_s = sum(Column::Cpu, |_| true) + unjudged_cpu as f64 / 1e6;
+        totals.cpu_s = micros_to_seconds(seconds_to_micros(totals.cpu_s));
         totals.virtual_s = sum(Column::for_clock(clock), |suite| suite.clock.is_none());
         totals
+    }
+}
+
+impl Report {
+    /// Adds to the total CPU time. Use this for runs that the report does not list, such as the
+    /// runs for a second opinion.
+    #[doc(hidden)]
+    pub fn add_cpu_time(&mut self, time: Duration) {
+        let total_s = self.totals.cpu_s + time.as_secs_f64();
+        self.totals.cpu_s = micros_to_seconds(seconds_to_micros(total_s));
     }
 }
 
@@ -294,6 +306,8 @@ struct TestTally {
     real_clock_failures: u64,
     /// Number of runs that passed in a second attempt after the simulated attempt did not pass.
     replaced_runs: u64,
+    /// CPU time of the runs without a verdict, in microseconds. `sample` omits these runs.
+    unjudged_cpu_us: u128,
     /// Index into `Aggregate::iterations` for the time limit that the test's suite shares. `None`
     /// if the suite has no such limit.
     limit_index: Option<usize>,
@@ -306,7 +320,9 @@ impl TestTally {
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
             let has_violation = record.watched.iter().any(|watched| watched.violated);
             let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
-            let has_replay = outcome.failure.is_none() && (has_violation || is_explored);
+            let is_replaced = record.is_replacement && !outcome.replay.is_empty();
+            let has_replay =
+                outcome.failure.is_none() && (has_violation || is_explored || is_replaced);
             // If the run violated a property, attach the replay command only to the last warning,
             // because that warning reports the violation.
             let replayed =
@@ -336,7 +352,10 @@ impl TestTally {
             Some(failure) => self.failures.add(outcome, failure),
             None => (None, Noted::passed()),
         };
-        if !kind.is_some_and(FailureKind::says_nothing) {
+        if kind.is_some_and(FailureKind::says_nothing) {
+            let cpu_s = outcome.cpu_s.or(outcome.record.as_ref().map(|record| record.cpu_s));
+            self.unjudged_cpu_us += u128::from(cpu_s.map_or(0, seconds_to_micros));
+        } else {
             self.properties.add(outcome.iteration, outcome.record.as_ref(), failure.as_ref());
             let is_real = outcome.record.as_ref().is_some_and(|record| record.clock == Clock::Real);
             self.real_clock_runs += u64::from(is_real);

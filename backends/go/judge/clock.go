@@ -19,15 +19,19 @@ func NeedsRealClock(why string) {
 	os.Exit(1)
 }
 
+// needsRealClock is the kind of failure that makes the grader repeat a run on the real clock.
+const needsRealClock = "needs-real-clock"
+
 // undecided is the failure of a run that the simulated clock cannot judge.
 func undecided(why string, details []string) *failure {
 	message := "this run cannot be graded on the simulated clock: " + why
-	return &failure{Kind: "needs-real-clock", Message: message, Details: details}
+	return &failure{Kind: needsRealClock, Message: message, Details: details}
 }
 
 // beyondSimulation are the ends of a run with a seed that say nothing of the submission.
 var beyondSimulation = map[uint64]string{
-	processorIsOver:   "the test used more CPU time than its time limit allows",
+	processorIsOver: "the test either computes a lot or is stuck, and used more CPU time than " +
+		"`--time-limit` allows",
 	standsStill:       "a goroutine is stuck in a system call, or is busy outside the lab's code",
 	toolGoesOn:        "the test started an external program that did not exit",
 	toolStartsProgram: "an external program started one of the lab's programs",

@@ -319,7 +319,11 @@ func waits(all []goroutine) []string {
 			lines[i] = fmt.Sprintf("%d × %s", count[line], line)
 		}
 	}
-	return lines[:min(len(lines), mostDetails)]
+	if omitted := len(lines) - mostDetails; omitted > 1 {
+		return append(lines[:mostDetails],
+			fmt.Sprintf("… and goroutines at %d more places, which the run's log lists", omitted))
+	}
+	return lines
 }
 
 // placeOfTest returns where the test itself is.

@@ -80,10 +80,12 @@ func (asked *request) carryOut(about string) *record {
 		left = order.carryOut(asked.setUp(about), os.Stderr)
 		told.Failure = left.failure(asked.Limits)
 	}
+	if told.Failure != nil && told.Failure.Kind == needsRealClock {
+		told.Failure = cmp.Or(asked.stallFailure(left, about), told.Failure)
+	}
 	told.Failure = tested.excuse(explainMissingProgram(left.explainLocks(told.Failure)))
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
-	used := left.state.UserTime() + left.state.SystemTime()
-	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
+	told.CPUSeconds = totalCPUTime.Seconds()
 	told.IsReplacement = order.unpaced
 	told.figures = left.printed.figures
 	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
@@ -103,9 +105,8 @@ func (asked *request) carryOut(about string) *record {
 // failsAgain tells whether the test fails at the same place with another seed. A test that needs
 // fast clients always does. A rare bug does not, and a run without pacing would hide it.
 func (asked *request) failsAgain(other order, about string, first *failure) bool {
-	other.Seed, other.recording = ^other.Seed, recording{}
-	clearTemp()
-	again := other.carryOut(asked.setUp(about), io.Discard).failure(asked.Limits)
+	control, _ := asked.runControl(other.withOtherSeed(0), about, other.processorTime())
+	again := control.failure(asked.Limits)
 	return again != nil && again.Kind == first.Kind && again.Location == first.Location
 }
 
@@ -128,8 +129,21 @@ type remains struct {
 	stopped bool
 }
 
+// cpuTime returns the CPU time that the processes of the test have used.
+func (left remains) cpuTime() time.Duration {
+	return max(left.state.UserTime()+left.state.SystemTime(), left.trace.ProcessorTime)
+}
+
+// totalCPUTime is the CPU time of all attempts and control runs that this judge has started.
+var totalCPUTime time.Duration
+
 // carryOut runs the test in a process of its own.
 func (o order) carryOut(at site, shown io.Writer) remains {
+	return o.carryOutWithin(at, shown, o.processorTime())
+}
+
+// carryOutWithin is like carryOut, but stops a seeded run when it has used maxCPU.
+func (o order) carryOutWithin(at site, shown io.Writer, maxCPU time.Duration) remains {
 	left := remains{order: o, printed: newOutput(shown)}
 	left.printed.isPlayed = o.Test == scenarioTest
 	result, results, err := os.Pipe()
@@ -143,7 +157,7 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 	command.Dir, command.Env = at.folder, o.environment(at)
 	var notes *os.File
 	if o.Seeded {
-		notes = o.prepare(command, at)
+		notes = o.prepare(command, at, maxCPU)
 		o.recording.begin(command, notes)
 	}
 	input := filled(text)
@@ -172,6 +186,7 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 		o.recording.end(notes)
 		left.trace = readTrace(notes)
 	}
+	totalCPUTime += left.cpuTime()
 	logs.Close()
 	results.Close()
 	// A test ends once. Whoever else has said so knew the secret, and had no right to it.

@@ -90,13 +90,13 @@ func (o order) processorTime() time.Duration {
 }
 
 // prepare makes command one for a run with a seed, and returns the file that its trace goes to.
-func (o order) prepare(command *exec.Cmd, at site) *os.File {
+func (o order) prepare(command *exec.Cmd, at site, maxCPU time.Duration) *os.File {
 	told := terms{
 		Magic:         worldMagic,
 		Seed:          o.Seed,
 		Start:         o.Start,
 		Limit:         o.Start + int64(seconds(o.Seconds)),
-		ProcessorTime: o.processorTime(),
+		ProcessorTime: maxCPU,
 		Core:          -1,
 		BranchAt:      math.MaxInt64,
 	}

@@ -15,6 +15,9 @@ const (
 	// A run stands still if nothing is charged while it is blocked, or computes, for so long.
 	blockedNS   = 5e9
 	uncountedNS = 20e9
+	// The scheduler ends a run that has used up its CPU time, because it can then show the stack of
+	// every goroutine. The watcher steps in only after graceNS of further CPU time.
+	graceNS = 1e9
 )
 
 //go:nowritebarrierrec
@@ -26,7 +29,7 @@ func watch() {
 
 	var alarm uint32
 	var work, blocked, uncounted int64
-	for sim.cpu <= sim.cpuLimit && blocked < blockedNS && uncounted < uncountedNS {
+	for sim.cpu <= sim.cpuLimit+graceNS && blocked < blockedNS && uncounted < uncountedNS {
 		awaitRing(&sim.alarm, alarm, lookNS)
 		if now := atomic.Load(&sim.alarm); now != alarm || sim.work != work {
 			alarm, work, blocked, uncounted = now, sim.work, 0, 0
@@ -37,6 +40,10 @@ func watch() {
 		sim.cpu += used
 		if uncounted += used; used < ownNS {
 			blocked += lookNS
+		} else {
+			// On a busy machine, a process that computes gets no CPU between most looks. Each
+			// time slice therefore cancels some of the time that was counted as blocked.
+			blocked = max(blocked-used*(lookNS/ownNS), 0)
 		}
 		if holder != self && hasDied(holder) {
 			bury(holder)

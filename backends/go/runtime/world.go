@@ -168,6 +168,9 @@ func tend() {
 	if faketime > sim.limit {
 		endRun(timeIsOver)
 	}
+	if sim.cpu > sim.cpuLimit {
+		endRun(processorIsOver)
+	}
 	if self.news != seenNews {
 		spreadNews()
 	}

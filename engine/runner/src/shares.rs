@@ -99,6 +99,8 @@ struct HolderUsage {
     used_time: Duration,
     /// Time that is subtracted from the holder's total, because the holder is not charged for it.
     refunded_time: Duration,
+    /// Total CPU time of the holder's runs that have ended.
+    cpu_time: Duration,
 }
 
 /// A pending request for CPU shares.
@@ -207,6 +209,21 @@ impl Holder<'_> {
         let HolderUsage { held_since, used_time, refunded_time, .. } = &state.holders[&self.id];
         (*used_time + held_since.map_or(Duration::ZERO, stall::elapsed))
             .saturating_sub(*refunded_time)
+    }
+
+    /// Adds the CPU time of a run that has ended to the holder's [total](Self::cpu_time).
+    #[doc(hidden)]
+    pub fn add_cpu_time(&self, time: Duration) {
+        let mut state = self.pool.lock_state();
+        let usage = state.holders.entry(self.id).or_default();
+        usage.cpu_time = usage.cpu_time.saturating_add(time);
+    }
+
+    /// Returns the total CPU time of the holder's runs that have ended. The total includes runs
+    /// whose result is not used, such as replaced attempts and cancelled runs.
+    #[doc(hidden)]
+    pub fn cpu_time(&self) -> Duration {
+        self.pool.lock_state().holders[&self.id].cpu_time
     }
 }
 

@@ -54,6 +54,9 @@ pub(crate) struct ProcessOutput {
     pub(crate) log: Log,
     /// Whether a process of the run, or this process, was found to be suspended during the run.
     pub(crate) was_suspended: bool,
+    /// CPU time of the run's processes, as measured from outside. This is zero for a run that wrote
+    /// its record before the first check, because measuring would slow down such short runs.
+    pub(crate) cpu_time: Duration,
 }
 
 /// Limits the CPU time of `child` and disables its core dumps. The limits are set from outside with
@@ -103,6 +106,8 @@ pub(crate) fn watch(
     // The CPU waiting time that has already been passed to `add_lost_time`. `None` before the first
     // check.
     let mut reported_wait = None::<Duration>;
+    // Keep the maximum, because the time of a process is lost if its parent does not wait for it.
+    let mut cpu_time = Duration::ZERO;
     let mut keep_output = |chunk: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {
             output.extend_from_slice(chunk);
@@ -142,6 +147,7 @@ pub(crate) fn watch(
             if let Some(excess) = meter.exceeded_limit() {
                 break StopReason::LimitExceeded(excess);
             }
+            cpu_time = cpu_time.max(meter.cpu_time());
             meter.publish_schedule(start.elapsed());
             let interval = stall::elapsed(last_check);
             if meter.is_stopped() {
@@ -166,6 +172,9 @@ pub(crate) fn watch(
         stderr.read(1, &mut keep_log);
     };
     let was_suspended = !suspended_time.is_zero() || stall::was_suspended_since(start);
+    if !cpu_time.is_zero() || !stdout.has_delivered {
+        cpu_time = cpu_time.max(meter.cpu_time());
+    }
     // Kill the process group before reaping the child. After reaping, the kernel could reuse the
     // child's ID, which is also the group's ID.
     let _ = kill_process_group(pid, Signal::KILL);
@@ -180,7 +189,7 @@ pub(crate) fn watch(
     stdout.read(MAX_FINAL_CHUNKS, &mut keep_output);
     stderr.read(MAX_FINAL_CHUNKS, &mut keep_log);
     keep_text(sanitizer.end());
-    Ok(ProcessOutput { stop_reason, status, output, log, was_suspended })
+    Ok(ProcessOutput { stop_reason, status, output, log, was_suspended, cpu_time })
 }
 
 /// Returns a file descriptor that becomes readable when the process exits, or `None` if the kernel
@@ -226,6 +235,8 @@ fn wait_for_event(
 struct OutputPipe {
     reader: Option<PipeReader>,
     buffer: Vec<u8>,
+    /// Whether any data has been read from the pipe.
+    has_delivered: bool,
 }
 
 impl OutputPipe {
@@ -235,7 +246,7 @@ impl OutputPipe {
         let reader = pipe.filter(|pipe| {
             fcntl_getfl(pipe).and_then(|flags| fcntl_setfl(pipe, flags | OFlags::NONBLOCK)).is_ok()
         });
-        Self { reader, buffer: Vec::with_capacity(Self::CHUNK_BYTES) }
+        Self { reader, buffer: Vec::with_capacity(Self::CHUNK_BYTES), has_delivered: false }
     }
 
     fn fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {
@@ -248,7 +259,10 @@ impl OutputPipe {
             let Some(pipe) = &self.reader else { return };
             self.buffer.clear();
             match rustix::io::read(pipe, spare_capacity(&mut self.buffer)) {
-                Ok(1..) => on_chunk(&self.buffer),
+                Ok(1..) => {
+                    self.has_delivered = true;
+                    on_chunk(&self.buffer);
+                }
                 Err(Errno::INTR) => {}
                 Err(Errno::AGAIN) => return,
                 Ok(0) | Err(_) => self.reader = None,

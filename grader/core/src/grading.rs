@@ -172,12 +172,8 @@ impl<'a> Grading<'a> {
             (false, Clock::Sim) => plan_tests(&plan.environment.with_clock(Clock::Real)),
             _ => Vec::new(),
         };
-        // Raise the time limits for Go tests on the simulated clock. Such a test may need as much
-        // CPU time as on the real clock, and the judge may start the test twice.
         for (test, real_clock_test) in tests.iter_mut().zip(&on_real_clock) {
-            test.allowance.wall =
-                test.allowance.wall.max(real_clock_test.allowance.wall.saturating_mul(2));
-            test.allowance.cpu = test.allowance.cpu.max(real_clock_test.allowance.cpu);
+            test.allow_go_attempts(real_clock_test);
         }
         let repeats = tests.iter().filter(|_| self.is_for_points).map(|test| {
             let program = programs.get(&test.id).unwrap_or(&program);
@@ -276,6 +272,7 @@ impl<'a> Grading<'a> {
         reporter: &mut dyn Reporter,
     ) -> Report {
         let search = self.search();
+        let earlier_cpu_time = holder.cpu_time();
         let checks = self.style.as_ref().map(|style| source_checks(style, &self.origin));
         let interim =
             self.interim.map(|write_report| InterimReporter::new(write_report, &session_info));
@@ -334,6 +331,9 @@ impl<'a> Grading<'a> {
             report.add_note(&note.text, note.subject);
         }
         unfinished.mark_given_up(&mut report);
+        // The holder has also counted the runs that the report omits, such as cancelled runs.
+        report.totals.cpu_s = 0.0;
+        report.add_cpu_time(holder.cpu_time().saturating_sub(earlier_cpu_time));
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             let mut tests_with_repeats = session.tests.iter().zip(&session.retries);
             let entry = tests_with_repeats.find(|(planned, _)| planned.id == test.id);

@@ -64,6 +64,10 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     fix_addresses();
 
     let mut planned = plan_test(&harness, &args, &run_environment)?;
+    if !source.has_contracts() && planned.clock == Clock::Sim {
+        let real_clock = run_environment.with_clock(Clock::Real);
+        planned.allow_go_attempts(&plan_test(&harness, &args, &real_clock)?);
+    }
     let mut program = select_program(&harness, &args, &source, &mut planned)?;
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check_debuggable(&planned, &source))?;

@@ -9,6 +9,7 @@ mod cgo;
 mod class;
 mod clock;
 mod course_code;
+mod cpu_limit;
 mod daemons;
 mod explore;
 mod faults;

@@ -54,6 +54,7 @@ const JUDGE_SOURCES: &[(&str, &str)] = &[
     ("programs.go", go_source!("judge/programs.go")),
     ("protocol.go", go_source!("judge/protocol.go")),
     ("recording.go", go_source!("judge/recording.go")),
+    ("stall.go", go_source!("judge/stall.go")),
     ("std/std.go", go_source!("judge/std/std.go")),
     ("temp.go", go_source!("judge/temp.go")),
     ("trace.go", go_source!("judge/trace.go")),

@@ -156,8 +156,8 @@ impl<'a> ExploreWorkers<'a> {
             self.holder,
             cancel,
             |message| {
-                if let Message::Finished((number, spec), result) = message {
-                    on_end(number, spec, *result);
+                if let Message::Finished((number, spec), run) = message {
+                    on_end(number, spec, run.result);
                 }
             },
         );

@@ -11,6 +11,7 @@ use super::Session;
 use super::interim::InterimReporter;
 use super::logs::LogFolder;
 use super::part::PartFile;
+use super::pool::FinishedRun;
 use super::queue::Job;
 use super::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 
@@ -81,8 +82,9 @@ impl<'a> Collector<'a> {
         &mut self,
         session: &Session,
         job: Job,
-        result: &RunResult,
+        run: &FinishedRun,
     ) -> (RunOutcome, Noted) {
+        let result = &run.result;
         self.test_progress[job.test].finished_runs += 1;
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
@@ -111,10 +113,10 @@ impl<'a> Collector<'a> {
             is_disturbed: result.cause == Some(protocol::Cause::Machine),
             record: result.record.clone(),
             wall_s: result.wall_s,
-            cpu_s: None,
+            cpu_s: Some(run.cpu_time.as_secs_f64()),
             output: if failed { last_output_lines(result) } else { Vec::new() },
             log: has_log.then(|| self.logs.log_path(&test.id, seed)),
-            replay: if failed || has_violation {
+            replay: if failed || has_violation || is_replaced(result) {
                 self.replay_command(session, job, result)
             } else {
                 String::new()
@@ -153,11 +155,13 @@ impl<'a> Collector<'a> {
 
     fn replay_command(&self, session: &Session, job: Job, result: &RunResult) -> String {
         let test = &session.tests[job.test];
+        // After a fallback that passed, repeat the simulated attempt, which shows the problem.
+        let is_fallback = is_replaced(result) && result.clock != test.clock;
         ReplayLine {
             origin: &self.origin,
             target: ReplayTarget::Test(&test.id),
             seed: session.run_seed(job),
-            clock: result.clock,
+            clock: if is_fallback { test.clock } else { result.clock },
             policy: session.policy,
             isolation: session.run_isolation(job.test, session.run_seed(job)),
             limits: test.limit_overrides,
@@ -204,6 +208,11 @@ impl<'a> Collector<'a> {
         };
         (0..self.test_progress.len()).any(has_missing_runs)
     }
+}
+
+/// Returns whether the run passed only in a second attempt, after its simulated attempt did not.
+fn is_replaced(result: &RunResult) -> bool {
+    result.passed() && result.record.as_ref().is_some_and(|record| record.is_replacement)
 }
 
 /// Converts the first warning of a passed run into a failure. Returns `None` if the run did not

@@ -81,7 +81,7 @@ impl RealClockRunner<'_> {
         let Ok(cancel) = CancelToken::new() else { return };
         let workers = self.session.max_concurrent_runs() as u64;
         pool::run_all(series, workers, self.holder, &cancel, |message| {
-            if matches!(message, Message::Finished(_, result) if is_decided(&result)) {
+            if matches!(message, Message::Finished(_, run) if is_decided(&run.result)) {
                 cancel.cancel();
             }
         });

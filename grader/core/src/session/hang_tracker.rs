@@ -10,7 +10,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use protocol::FailureKind;
+use protocol::{Clock, FailureKind};
 use runner::RunResult;
 
 use super::queue::Priority;
@@ -48,8 +48,8 @@ impl HangCounts {
     }
 }
 
-/// Wall-clock seconds after which a run that fails with `NeedsRealClock` is treated as hung. Most
-/// such runs fail immediately.
+/// Seconds after which a simulated run that fails with `NeedsRealClock` or `TimeLimit` is treated
+/// as hung. Most such runs fail immediately.
 const HANG_THRESHOLD_S: f64 = 10.0;
 
 /// Returns whether a failure of this `kind` means that the run had to be stopped. Such a run would
@@ -62,6 +62,12 @@ pub(super) fn is_hang(kind: FailureKind) -> bool {
 fn has_hung(result: &RunResult) -> bool {
     result.failure().is_some_and(|failure| match failure.kind {
         FailureKind::NeedsRealClock => result.wall_s > HANG_THRESHOLD_S,
+        // A simulated run has no trace hash if its CPU time ran out before its simulated time.
+        FailureKind::TimeLimit => result.record.as_ref().is_some_and(|record| {
+            record.clock == Clock::Sim
+                && record.trace_hash.is_empty()
+                && record.cpu_s > HANG_THRESHOLD_S
+        }),
         kind => is_hang(kind),
     })
 }
@@ -118,7 +124,7 @@ impl HangTracker {
 
 #[cfg(test)]
 mod tests {
-    use protocol::{Clock, Failure};
+    use protocol::Failure;
     use runner::{Ending, Log};
 
     use super::*;

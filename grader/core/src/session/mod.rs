@@ -42,7 +42,7 @@ use crate::plan::seeds;
 use collect::Collector;
 use event::{Event, Reporter};
 use hang_tracker::HangTracker;
-use pool::{FallbackClock, Message};
+use pool::{FallbackClock, FinishedRun, Message};
 use queue::{Job, Queue, RunOrder};
 use repeat::RetryState;
 
@@ -140,6 +140,19 @@ impl PlannedTest {
                 })
             })
             .collect()
+    }
+
+    /// Raises the resource limits of a simulated test in Go. `on_real_clock` is the same test on
+    /// the real clock.
+    ///
+    /// The judge may start the test several times, for example to check whether a run has stalled.
+    /// Each start may need as much CPU time as on the real clock. The judge enforces that limit
+    /// itself, and must not be killed before it can report where the goroutines are.
+    pub fn allow_go_attempts(&mut self, on_real_clock: &Self) {
+        const MAX_ATTEMPTS: u32 = 4;
+        let real = &on_real_clock.allowance;
+        self.allowance.wall = self.allowance.wall.max(real.wall.saturating_mul(MAX_ATTEMPTS));
+        self.allowance.cpu = self.allowance.cpu.max(real.cpu);
     }
 
     /// Returns the isolation mode for one run of this test. A test that spawns processes itself
@@ -259,8 +272,8 @@ impl Session {
                     collector.record_start(job);
                     reporter.on_event(&Event::RunStarted { job, seed: self.run_seed(job) });
                 }
-                Message::Finished(job, result) => {
-                    let has_overrun = self.handle_finished_run(job, &result, collector, reporter);
+                Message::Finished(job, run) => {
+                    let has_overrun = self.handle_finished_run(job, &run, collector, reporter);
                     has_stopped = self.fail_fast && has_overrun;
                     if has_stopped {
                         cancel.cancel();
@@ -277,11 +290,11 @@ impl Session {
     fn handle_finished_run(
         &self,
         job: Job,
-        result: &RunResult,
+        run: &FinishedRun,
         collector: &mut Collector<'_>,
         reporter: &mut dyn Reporter,
     ) -> bool {
-        let (outcome, noted) = collector.record_result(self, job, result);
+        let (outcome, noted) = collector.record_result(self, job, run);
         let has_overrun = noted.overrun.is_some();
         reporter.on_event(&Event::RunFinished { job, outcome: &outcome, effect: noted });
         if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, job) {

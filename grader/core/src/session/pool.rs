@@ -1,10 +1,13 @@
 //! The worker pool, which executes several runs concurrently. Each run gets its own harness
 //! process.
 
+use std::cell::Cell;
+use std::time::Duration;
+
 use protocol::{Clock, Failure, FailureKind, Request};
 use runner::parallel;
 use runner::shares::{Holder, Taken};
-use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, stall};
+use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_and_measure, stall};
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
@@ -51,8 +54,16 @@ pub struct FallbackClock<'a> {
     pub allowance: &'a Allowance,
 }
 
+/// A run that has finished, possibly after several attempts.
+pub struct FinishedRun {
+    /// The result of the attempt that counts.
+    pub result: RunResult,
+    /// CPU time of all attempts, including retries and a simulated attempt before a fallback.
+    pub cpu_time: Duration,
+}
+
 /// A message from a worker about a run. A cancelled run never produces a `Finished` message.
-pub type Message<J> = parallel::Message<J, RunResult>;
+pub type Message<J> = parallel::Message<J, FinishedRun>;
 
 /// Maximum number of unread messages. Workers block when this limit is reached.
 const MAX_PENDING_MESSAGES: usize = 64;
@@ -61,7 +72,8 @@ const MAX_PENDING_MESSAGES: usize = 64;
 /// when all runs have finished or `cancel` is triggered.
 ///
 /// At most `workers` runs execute concurrently, and each run must first acquire shares of the
-/// machine through `holder`.
+/// machine through `holder`. The CPU time of every attempt is added to `holder`, even if the run is
+/// cancelled.
 pub fn run_all<W: RunSource>(
     work: &W,
     workers: u64,
@@ -88,8 +100,14 @@ fn run_job<W: RunSource>(
         return;
     }
     send(Message::Started(job.clone()));
-    let request = |nonce| work.request(&job, nonce);
-    let run = || run_with_nonce(work.program(&job), request, &work.allowance(&job), cancel);
+    let cpu_time = Cell::new(Duration::ZERO);
+    let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
+        let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
+        holder.add_cpu_time(used);
+        cpu_time.set(cpu_time.get().saturating_add(used));
+        result
+    };
+    let run = || attempt(&|nonce| work.request(&job, nonce), &work.allowance(&job));
     let result = run_with_retries(work.retries(&job), run, &shares);
     let (result, _shares) = match work.fallback_clock(&job, &result) {
         None => (result, shares),
@@ -97,7 +115,7 @@ fn run_job<W: RunSource>(
             drop(shares);
             let shares = holder.take(fallback.share);
             let request = |nonce| Request { clock: fallback.clock, ..work.request(&job, nonce) };
-            let run = || run_with_nonce(work.program(&job), request, fallback.allowance, cancel);
+            let run = || attempt(&request, fallback.allowance);
             let rerun = run_with_retries(work.retries(&job), run, &shares);
             (add_fallback_warning(rerun, &result), shares)
         }
@@ -106,7 +124,7 @@ fn run_job<W: RunSource>(
         return;
     }
     work.on_finished(&job, &result, cancel);
-    send(Message::Finished(job, Box::new(result)));
+    send(Message::Finished(job, Box::new(FinishedRun { result, cpu_time: cpu_time.get() })));
 }
 
 /// Executes a run, and retries it as `retries` requires. The time of each replaced attempt is
@@ -141,27 +159,31 @@ fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunR
     rerun
 }
 
-/// Executes one run with a fresh nonce, a secret that only the run's judge receives.
+/// Executes one run with a fresh nonce, a secret that only the run's judge receives. Returns the
+/// result and the CPU time of the run.
 fn run_with_nonce(
     program: &Program,
     request: impl Fn(String) -> Request,
     allowance: &Allowance,
     cancel: &CancelToken,
-) -> RunResult {
+) -> (RunResult, Duration) {
     match runner::secret::nonce() {
-        Ok(nonce) => run_once(program, &request(nonce), allowance, cancel),
-        Err(error) => RunResult {
-            clock: request(String::new()).clock,
-            ending: Ending::Failed(Failure::new(
-                FailureKind::Internal,
-                format!("cannot generate a random token (nonce) for the run: {error}"),
-            )),
-            cause: None,
-            record: None,
-            exit: "never started".into(),
-            wall_s: 0.0,
-            log: Log::default(),
-            pages: Vec::new(),
-        },
+        Ok(nonce) => run_and_measure(program, &request(nonce), allowance, cancel),
+        Err(error) => (
+            RunResult {
+                clock: request(String::new()).clock,
+                ending: Ending::Failed(Failure::new(
+                    FailureKind::Internal,
+                    format!("cannot generate a random token (nonce) for the run: {error}"),
+                )),
+                cause: None,
+                record: None,
+                exit: "never started".into(),
+                wall_s: 0.0,
+                log: Log::default(),
+                pages: Vec::new(),
+            },
+            Duration::ZERO,
+        ),
     }
 }

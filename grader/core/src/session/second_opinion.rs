@@ -90,7 +90,9 @@ impl RealClockRunner<'_> {
             return report.fail_replaced_runs(|_| true);
         }
         let Some(budget) = self.budget else { return };
+        let earlier_cpu_time = self.holder.cpu_time();
         let mut opinions = self.collect_opinions(report, budget, reporter);
+        report.add_cpu_time(self.holder.cpu_time().saturating_sub(earlier_cpu_time));
         let is_excused = |test: &&TestReport| {
             let opinion = self.test_index(test).and_then(|index| opinions.get(&index));
             fails_rarely(test) && opinion.is_some_and(SecondOpinion::passes)
@@ -210,9 +212,9 @@ impl RealClockRunner<'_> {
             if self.should_stop(end) {
                 cancel.cancel();
             }
-            let Message::Finished(job, result) = message else { return };
+            let Message::Finished(job, run) = message else { return };
             let opinion = opinions.entry(job.test).or_default();
-            match result.failure() {
+            match run.result.failure() {
                 None => opinion.passed += 1,
                 Some(failure) if failure.kind.says_nothing() => {}
                 Some(failure) => opinion.failure = Some(protocol::cut(&failure.message)),

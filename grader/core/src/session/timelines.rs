@@ -6,15 +6,17 @@
 //! simulated clock, the same seed reproduces the same run. If the repeated run differs, the report
 //! gets a note instead of a timeline.
 
+use std::cell::Cell;
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Error, Result, ensure};
 use protocol::{Clock, FailureKind, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
 use reports::remarks::Subject;
 use reports::{Report, Timeline};
-use runner::{CancelToken, RunResult, run_once};
+use runner::{CancelToken, RunResult, run_and_measure};
 
 use super::Session;
 use super::hang_tracker::is_hang;
@@ -35,6 +37,7 @@ const MAX_TIMELINES_PER_SESSION: usize = 12;
 pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
     let mut remaining = MAX_TIMELINES_PER_SESSION;
     let mut errors = Vec::new();
+    let cpu_time = &Cell::new(Duration::ZERO);
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
         let Some(index) = session.tests.iter().position(|planned| planned.id == test.id) else {
             continue;
@@ -42,7 +45,7 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
         if session.tests[index].clock == Clock::Real {
             continue;
         }
-        let recorder = TimelineRecorder { session, test: index, folder, cancel };
+        let recorder = TimelineRecorder { session, test: index, folder, cancel, cpu_time };
         let mut record_error = |error: Error| {
             errors.push(format!("cannot record a timeline for test `{}`: {error:#}", test.id));
         };
@@ -80,6 +83,7 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
     if let Some(error) = errors.into_iter().next().filter(|_| !cancel.is_cancelled()) {
         report.add_note(&error, Subject::Runs);
     }
+    report.add_cpu_time(cpu_time.get());
     if remaining < MAX_TIMELINES_PER_SESSION {
         report.logs.get_or_insert_with(|| folder.to_string_lossy().into_owned());
     }
@@ -92,6 +96,8 @@ struct TimelineRecorder<'a> {
     test: usize,
     folder: &'a Path,
     cancel: &'a CancelToken,
+    /// Total CPU time of the repeated runs.
+    cpu_time: &'a Cell<Duration>,
 }
 
 impl TimelineRecorder<'_> {
@@ -117,7 +123,7 @@ impl TimelineRecorder<'_> {
         seed: u64,
         is_same: impl Fn(&RunResult) -> bool,
     ) -> Result<Option<String>> {
-        let Self { session, test, folder, cancel } = *self;
+        let Self { session, test, folder, cancel, cpu_time } = *self;
         if cancel.is_cancelled() {
             return Ok(None);
         }
@@ -133,7 +139,9 @@ impl TimelineRecorder<'_> {
         if program.observer.as_ref().is_some_and(|observer| !observer.wants(&request)) {
             return Ok(None);
         }
-        let result = run_once(program, &request, &session.run_allowance(test, seed), cancel);
+        let allowance = session.run_allowance(test, seed);
+        let (result, used) = run_and_measure(program, &request, &allowance, cancel);
+        cpu_time.set(cpu_time.get().saturating_add(used));
         ensure!(
             is_same(&result),
             "a second run with seed {seed} behaved differently from the first run"

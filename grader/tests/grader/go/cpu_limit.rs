@@ -1,0 +1,80 @@
+//! Tests how `grader` tells a stalled simulated run from a run that the simulation cannot judge.
+
+use needs::needs;
+
+use super::{FLAKY, UNDETERMINED, first_failure, grader, run_and_read_report};
+use crate::TestDir;
+
+/// Hashing costs CPU time but no simulated time, so `retry` reaches the CPU limit first.
+const TESTS_SOURCE: &str = r#"package stall
+
+import ("crypto/sha256"; "math/rand"; "net"; "os"; "testing"; "time")
+
+func retry() {
+	for state := make([]byte, 32<<20); ; time.Sleep(time.Microsecond) {
+		sha256.Sum256(state)
+	}
+}
+
+func TestRetries(t *testing.T) { if rand.Intn(3) == 0 { retry() } }
+func TestWorks(t *testing.T)   { go retry(); time.Sleep(900 * time.Millisecond) }
+
+func TestListens(t *testing.T) {
+	listener, err := net.Listen("unix", os.TempDir()+"/socket")
+	if err != nil { t.Fatal(err) }
+	go listener.Accept()
+	if rand.Intn(3) == 0 { <-make(chan bool) }
+}
+
+func TestReadsFileTime(t *testing.T) {
+	about, _ := os.Stat(".")
+	if about.ModTime(); os.Getpid() == 5000000 { t.Fatal("simulated") }
+}
+"#;
+
+fn dir_with_stalls() -> TestDir {
+    let dir = super::dir_with_go_course();
+    std::fs::create_dir_all(dir.path("stall")).expect("created");
+    dir.write("stall/go.mod", "module stall\n\ngo 1.22\n");
+    dir.write("stall/stall_test.go", TESTS_SOURCE);
+    dir
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn a_stall_fails_with_its_goroutines_and_its_cpu_time_is_counted() {
+    let dir = dir_with_stalls();
+    let words = "-S stall --seed 1 --count 20 --jobs 1 --fail-fast --time-limit 1 retries";
+    let report = run_and_read_report(&dir, words, FLAKY);
+    let failure = first_failure(&report);
+    assert_eq!(failure["kind"], "time-limit", "{report:#}");
+    assert!(failure["details"].to_string().contains("stall.retry at stall_test.go:"), "{failure}");
+    assert!(report["totals"]["cpu_s"].as_f64() >= Some(6.0), "{report:#}");
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn heavy_background_work_is_not_a_stall() {
+    let words = "replay -S stall --test go/works --seed 1 --time-limit 1";
+    grader(&dir_with_stalls(), words).assert().code(UNDETERMINED);
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn a_listening_socket_does_not_excuse_a_rare_deadlock() {
+    let words = "-S stall --seed 1 --count 20 listens";
+    let report = run_and_read_report(&dir_with_stalls(), words, FLAKY);
+    assert_eq!(first_failure(&report)["kind"], "deadlock", "{report:#}");
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn a_pass_after_a_fallback_has_a_replay_line_for_the_simulated_attempt() {
+    let report = run_and_read_report(&dir_with_stalls(), "-S stall --count 1 reads-file-time", 0);
+    let replay = report["suites"][0]["tests"][0]["warnings"][0]["replay"].as_str();
+    assert!(replay.is_some_and(|line| !line.contains("--clock real")), "{report:#}");
+}
