@@ -24,8 +24,10 @@ use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::Workspace;
 use class_ledger::history::short;
 
-/// Maximum wall-clock time for one git command.
-const GIT_TIMEOUT: Duration = Duration::from_mins(2);
+/// Git is stopped if it uses no processor time during this much wall-clock time.
+const GIT_IDLE_TIMEOUT: Duration = Duration::from_mins(2);
+/// Maximum processor time of one git command, in the kernel's ticks of 10 ms.
+const MAX_GIT_TICKS: u64 = 120 * 100;
 
 /// Git attributes that override the student's `.gitattributes`, so that the files of a commit are
 /// extracted exactly as they are stored.
@@ -47,6 +49,13 @@ pub(crate) fn find_enclosing(path: &Path, top: &Path) -> Option<PathBuf> {
     };
     let ancestors = path.ancestors().take_while(|folder| folder.starts_with(top)).chain([top]);
     ancestors.into_iter().find(has_history).map(Path::to_owned)
+}
+
+/// Returns the processor time that the process `pid` has used in user mode and in the kernel.
+fn processor_ticks(pid: Pid) -> Option<u64> {
+    let stat = fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero())).ok()?;
+    let times = stat.rsplit_once(") ")?.1.split(' ').skip(11).take(2);
+    times.map(|ticks| ticks.parse::<u64>().ok()).sum()
 }
 
 impl Repository {
@@ -139,11 +148,18 @@ impl Repository {
         let (output, pid) = (child.stdout.take().expect("a pipe"), Pid::from_child(&child));
         let (done_sender, done_receiver) = bounded::<()>(0);
         let value = thread::scope(|scope| {
-            // Kill git after a timeout, because an object file could be a named pipe on which git
-            // blocks forever.
+            // Kill git if it makes no progress, because an object file could be a named pipe on
+            // which git blocks forever. A limit on wall-clock time would reject a student's commit
+            // on a busy machine.
             scope.spawn(move || {
-                if done_receiver.recv_timeout(GIT_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
-                    let _ = kill_process(pid, Signal::KILL);
+                let mut previous_ticks = 0;
+                while done_receiver.recv_timeout(GIT_IDLE_TIMEOUT) == Err(RecvTimeoutError::Timeout)
+                {
+                    let ticks = processor_ticks(pid).unwrap_or_default();
+                    if ticks == previous_ticks || ticks > MAX_GIT_TICKS {
+                        let _ = kill_process(pid, Signal::KILL);
+                    }
+                    previous_ticks = ticks;
                 }
             });
             let _done = done_sender;
