@@ -33,6 +33,16 @@ const CLUTTER_FILES: &str = ".git .gitignore .gitattributes .classpath .project 
 const CLUTTER_SUFFIXES: &str =
     "~ .swp .swo .bk .orig .rej .iml .code-workspace .log .prof .hprof :Zone.Identifier";
 
+/// The archives with the toolkit that `grader new` and `grader setup` put into a starter.
+const TOOLKIT_ARCHIVES: [&str; 3] =
+    [".devcontainer/toolkit.tar.gz", "ci/grader.tar.gz", "classroom50/toolkit.tar.gz"];
+
+/// Returns whether `path` is an archive with the toolkit, which contains no work of the student.
+#[doc(hidden)]
+pub fn is_toolkit_archive(path: &Path) -> bool {
+    TOOLKIT_ARCHIVES.iter().any(|archive| path.ends_with(archive))
+}
+
 /// Returns whether `name` is the name of a metadata file or folder that an operating system
 /// creates.
 #[doc(hidden)]

@@ -51,6 +51,7 @@ Then run the tests to see what you still need to implement:
     snapbox::assert_data_eq!(
         list_files(&dir.path("my-raft")),
         str![[r#"
+.devcontainer/.gitattributes
 .devcontainer/Dockerfile
 .devcontainer/devcontainer.json
 .devcontainer/install.sh

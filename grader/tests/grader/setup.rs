@@ -185,9 +185,11 @@ kept     .devcontainer/devcontainer.json (your version). The new version is in .
 updated  .devcontainer/Dockerfile
 added    .devcontainer/install.sh
 updated  .devcontainer/toolkit.tar.gz
+added    .devcontainer/.gitattributes
 updated  .gitlab-ci.yml
 added    ci/install-grader.sh
 added    ci/grader.tar.gz
+added    ci/.gitattributes
 updated  autograder.zip
 
 "#]]

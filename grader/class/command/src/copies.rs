@@ -144,7 +144,7 @@ impl CopyStore {
 
     /// Returns the workspace into which the copy `name` is restored.
     pub(crate) fn workspace(&self, name: &str) -> Workspace {
-        Workspace::new(&self.folder.with_file_name("work")).part(name)
+        Workspace::with_shared_toolkit(&self.folder.with_file_name("work")).part(name)
     }
 
     /// Imports the stored files from the grades folder `other`, under the same names. Skips a

@@ -42,6 +42,8 @@ pub struct Part {
     pub(crate) rank: u64,
     /// Whether the file is a receipt that the platform generated for the upload attempt.
     pub(crate) is_receipt: bool,
+    /// The hash of the part as it was handed in, if its copy on disk omits the toolkit.
+    pub(crate) original_hash: Option<String>,
 }
 
 /// The platform's metadata about one upload attempt. A later attempt compares as greater.
@@ -76,7 +78,14 @@ impl Person {
 impl Part {
     pub(crate) fn new(path: PathBuf) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Self { path, name, attempt: Attempt::default(), rank: 0, is_receipt: false }
+        Self {
+            path,
+            name,
+            attempt: Attempt::default(),
+            rank: 0,
+            is_receipt: false,
+            original_hash: None,
+        }
     }
 
     /// Returns the files below this part if the part is a folder. Otherwise returns the part
@@ -108,8 +117,9 @@ impl Upload {
     /// Returns a hash of all files in the upload. The hash does not depend on the file names that a
     /// platform generated.
     pub fn content(&self) -> String {
-        let mut parts: Vec<String> =
-            self.parts.iter().map(|part| content::hash(&part.path)).collect();
+        let hash =
+            |part: &Part| part.original_hash.clone().unwrap_or_else(|| content::hash(&part.path));
+        let mut parts: Vec<String> = self.parts.iter().map(hash).collect();
         parts.sort();
         parts.concat()
     }
@@ -188,6 +198,6 @@ impl Upload {
         // Allocate space for only one part at first, because most uploads have one part and a class
         // may have thousands of uploads.
         self.parts.reserve_exact(usize::from(self.parts.is_empty()));
-        self.parts.push(part);
+        self.parts.push(Part { original_hash: extraction.original_hash, ..part });
     }
 }

@@ -70,6 +70,14 @@ pub(super) fn install_files(installer: &Installer<'_>, script: &str) -> [File; 2
     ]
 }
 
+/// Returns the `.gitattributes` file that excludes the file `archive` from `git archive`, and thus
+/// from the zip files that GitHub and GitLab offer. Clones still contain the file.
+pub(super) fn export_ignore(archive: &str) -> File {
+    let (folder, name) = archive.rsplit_once('/').expect("the archive is in a subfolder");
+    let comment = "# An upload does not need this large file, so `git archive` leaves it out.";
+    File::new(format!("{folder}/.gitattributes"), format!("{comment}\n/{name} export-ignore\n"))
+}
+
 /// Returns the files that an autograder needs for grading: its settings file and the labs that the
 /// course defines itself.
 pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>> {
@@ -152,6 +160,7 @@ pub fn service_files(
 pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
     let Installer { project, settings, hidden_tests: hidden, .. } = installer;
     let mut files = install_files(installer, INSTALL_SCRIPT_PATH).to_vec();
+    files.push(export_ignore(ARCHIVE_PATH));
     if needs_course_copy(installer) {
         hidden.check_workflow(project)?;
         let suites = workflow_suites(installer);

@@ -33,6 +33,7 @@ pub(super) fn files(installer: &Installer<'_>) -> Vec<File> {
         File::new(".devcontainer/Dockerfile", text(image)),
         installer.script(".devcontainer/install.sh", context! { archive => "toolkit.tar.gz" }),
         installer.archive(ARCHIVE_PATH),
+        super::ci::export_ignore(ARCHIVE_PATH),
     ];
     if installer.project.kind == ProjectKind::GoCourse {
         files.push(File::new(".devcontainer/README.md", text(README_SECTION) + GUIDE_FOR_GO));

@@ -13,6 +13,8 @@ use crate::platforms::pattern::{NamePattern, presets};
 use crate::unpack::archive::{self, EntryKind, UnpackError};
 use crate::unpack::extract::{Extraction, Usage};
 use crate::unpack::refusal::Refusal;
+use crate::unpack::shared::SharedFiles;
+use crate::unpack::slim;
 use crate::unpack::workspace::{self, Workspace};
 use crate::{Error, Result, platforms};
 use handin::clutter::is_metadata;
@@ -62,8 +64,13 @@ pub(crate) fn list(
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let target = workspace.part(&format!("download {name}"));
-        let (target_folder, unpacked) =
-            target.fill(&workspace::stamp(&folder), |to| unpack(&folder, to))?;
+        let (target_folder, unpacked) = target.fill(&workspace::stamp(&folder), |to| {
+            let mut unpacked = unpack(&folder, to)?;
+            if let (Ok(extractions), Some(store)) = (&mut unpacked, &workspace.shared_files) {
+                slim_uploads(to, extractions, store);
+            }
+            Ok(unpacked)
+        })?;
         extractions =
             unpacked.map_err(|reason| Error::input(format!("the download `{shown}` {reason}")))?;
         let ownerless = extractions.remove("").unwrap_or_default();
@@ -138,6 +145,25 @@ fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extracti
         Ok(()) => Ok(Ok(extractions)),
         Err(UnpackError::Refused(reason)) => Ok(Err(reason.to_string())),
         Err(UnpackError::Disk(error)) => Err(error),
+    }
+}
+
+/// [Slims](slim) the students' archives in the unpacked download `folder`. Records the original
+/// hash of each changed item in `extractions`.
+fn slim_uploads(
+    folder: &Path,
+    extractions: &mut BTreeMap<String, Extraction>,
+    store: &SharedFiles,
+) {
+    let mut unpacked: Vec<_> = extractions.iter_mut().collect();
+    unpacked.retain(|(name, extraction)| !name.is_empty() && extraction.refusal.is_none());
+    let items: Vec<PathBuf> = unpacked.iter().map(|(name, _)| folder.join(name)).collect();
+    let original_hashes = runner::parallel::map(&items, |item| {
+        // The items of an inner download keep their Git history.
+        if is_download(item, true) { None } else { slim::slim_item(item, store) }
+    });
+    for ((_, extraction), hash) in unpacked.into_iter().zip(original_hashes) {
+        extraction.original_hash = hash;
     }
 }
 

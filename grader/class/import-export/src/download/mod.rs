@@ -351,7 +351,7 @@ fn upload_from_platform_name(
     // Blackboard's receipt is a text file whose name has no student-chosen part after the time.
     let is_text = item.path.extension().is_some_and(|ending| ending == "txt");
     let is_receipt = is_text && original == item.name();
-    Ok((upload, Part { path: item.path.clone(), name, attempt, rank, is_receipt }))
+    Ok((upload, Part { name, attempt, rank, is_receipt, ..Part::new(item.path.clone()) }))
 }
 
 /// Creates an `Upload` and its `Part` for an `item` whose name no platform generated. The upload is

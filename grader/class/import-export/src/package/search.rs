@@ -23,7 +23,7 @@ use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::{self, Workspace};
 use crate::upload::{Attempt, Part};
 use crate::{Result, stored_keys};
-use handin::clutter::is_metadata;
+use handin::clutter::{is_metadata, is_toolkit_archive};
 use handin::folders::{below, files_below, is_source};
 
 /// Maximum depth of archives that are nested inside each other.
@@ -398,8 +398,10 @@ fn archives_in(location: &Location, depth: usize, has_work: bool) -> Vec<Part> {
     let folders = below(&location.folder, depth).into_iter().filter(is_inside);
     let is_file = |entry: &walk::Entry| entry.kind.is_file() && !is_metadata(entry.name());
     let paths = folders.flat_map(walk::entries).filter(is_file).map(|entry| entry.path);
-    let mut paths: Vec<PathBuf> =
-        paths.filter(|path| is_archive(path)).take(MAX_ARCHIVES + 1).collect();
+    let mut paths: Vec<PathBuf> = paths
+        .filter(|path| is_archive(path) && !is_toolkit_archive(path))
+        .take(MAX_ARCHIVES + 1)
+        .collect();
     paths.sort();
     let part = |path| {
         let part = Part::new(path);

@@ -20,6 +20,7 @@ use super::search::{Candidate, Search, content_hash};
 use super::similarity::{SourceText, is_named_after};
 use crate::unpack::kind::{FileKind, Language};
 use crate::{Result, names};
+use handin::clutter::is_toolkit_archive;
 use handin::folders::files_below;
 
 /// An uploaded file that could be student work but is not tested.
@@ -118,7 +119,7 @@ pub(crate) fn find_files<F: Finder>(
             let kind = FileKind::detect(&file);
             let is_ignored = match &kind {
                 FileKind::Document => true,
-                FileKind::Archive => search.has_opened(&file),
+                FileKind::Archive => search.has_opened(&file) || is_toolkit_archive(&file),
                 FileKind::Source(language) => {
                     has_package
                         && ((finder.is_auxiliary(&file, &top) && !is_version(&file))

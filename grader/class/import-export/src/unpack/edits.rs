@@ -126,8 +126,12 @@ fn newer_than_record(folder: &Path) -> Vec<String> {
     // class folder was copied, only `mtime` is meaningful.
     let is_copy = changed_at(&record) != written_at(&record);
     let time = if is_copy { written_at } else { changed_at };
+    // The `ctime` of a shared file also changes whenever another upload gets a link to the file.
+    let file_time = |file: &Metadata| {
+        if file.is_file() && file.nlink() > 1 { written_at(file) } else { time(file) }
+    };
     let is_new =
-        |path: &Path| path.symlink_metadata().is_ok_and(|metadata| time(&metadata) > time(&record));
+        |path: &Path| path.symlink_metadata().is_ok_and(|file| file_time(&file) > time(&record));
     // If a folder has changed but contains no new entry, a file was removed from the folder.
     let has_lost_entry = |path: &Path| walk::entries(path).all(|entry| !is_new(&entry.path));
     let is_edit = |path: &Path| is_new(path) && (!path.is_dir() || has_lost_entry(path));

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::archive::{self, ContentCopier, Entry, EntryKind, UnpackError};
 use super::refusal::Refusal;
 use crate::stored_keys;
-use handin::clutter::is_metadata;
+use handin::clutter::{is_metadata, is_toolkit_archive};
 pub(crate) use handin::folders::MAX_DEPTH;
 
 /// Maximum number of bytes that are unpacked for one student. A package with its build output, logs
@@ -74,6 +74,10 @@ pub(crate) struct Extraction {
     pub(crate) refusal: Option<Refusal>,
     /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,
+    /// The [hash](super::content::hash) of the unpacked item before its archives were
+    /// [slimmed](super::slim). It is `None` if no archive was changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) original_hash: Option<String>,
     /// The links and special files that were not unpacked.
     links: SkippedEntries,
     /// The entries that were not unpacked because their paths lead outside the target folder.
@@ -212,7 +216,27 @@ impl Extraction {
                 self.modified = self.modified.max(entry.modified);
             }
         }
-        Ok(entry.kind != EntryKind::Link)
+        Ok(entry.kind != EntryKind::Link && !is_container_toolkit(path))
+    }
+
+    /// Returns the number of bytes in `archive` that are never unpacked for a student. Returns
+    /// `None` if the archive exceeds a limit or cannot be listed.
+    pub(crate) fn unused_bytes(archive: &Path) -> Option<u64> {
+        let (mut trial, mut bytes) = (Self::default(), 0_u64);
+        let listing = archive::read(archive, &mut |entry, _| {
+            if Self::is_unused(&entry.path) || is_toolkit_archive(&entry.path) {
+                bytes = bytes.saturating_add(entry.size);
+            }
+            trial.admit(entry, &entry.path).map(drop)
+        });
+        listing.ok().map(|()| bytes)
+    }
+
+    /// Returns `true` if the entry at `path` of a student's archive is skipped without a note.
+    pub(crate) fn is_unused(path: &Path) -> bool {
+        let parts: Vec<&OsStr> = path.iter().collect();
+        let is_inside = !path.components().any(|part| part == Component::ParentDir);
+        is_inside && (Self::default().should_skip(&parts) || is_container_toolkit(path))
     }
 
     /// Returns `true` if the path with these `parts` is Cargo's build output, Git history, or
@@ -254,6 +278,12 @@ impl Extraction {
         let escapes = self.escapes.note("paths that point outside the archive were");
         escapes.into_iter().chain(self.links.note("links in the archive were"))
     }
+}
+
+/// Returns `true` if `path` is the toolkit archive of the dev container. No digest covers the dev
+/// container's folder, so the archive need not be unpacked.
+fn is_container_toolkit(path: &Path) -> bool {
+    is_toolkit_archive(path) && path.with_file_name("").ends_with(".devcontainer")
 }
 
 /// Returns `true` if `error` means that a file could not be created because of its name, which

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::edits::{self, EDITS_FOLDER, Edit, SCHEMA, hashes, record_path};
+use super::shared::SharedFiles;
 use crate::files::{self, Links};
 use crate::{Error, Result, lookup, stored};
 use confine::walk::{self, Walk};
@@ -26,25 +27,33 @@ pub struct Workspace {
     folder: PathBuf,
     /// The root folder of the whole workspace, if manual [edits](super::edits) must be preserved.
     root: Option<PathBuf>,
+    /// The store of the toolkit's files, if all folders of the workspace share these files.
+    pub(crate) shared_files: Option<SharedFiles>,
 }
 
 impl Workspace {
     /// Creates a workspace in `folder`.
     pub fn new(folder: &Path) -> Self {
-        Self { folder: files::absolute(folder), root: None }
+        Self { folder: files::absolute(folder), root: None, shared_files: None }
     }
 
     /// Creates the workspace of a class in `folder`. In this workspace, manual edits are saved
     /// before a folder is unpacked again.
     #[doc(hidden)]
     pub fn of_class(folder: &Path) -> Self {
-        Self { root: Some(files::absolute(folder)), ..Self::new(folder) }
+        Self { root: Some(files::absolute(folder)), ..Self::with_shared_toolkit(folder) }
+    }
+
+    /// Creates a workspace in `folder` that stores the toolkit's files only once.
+    #[doc(hidden)]
+    pub fn with_shared_toolkit(folder: &Path) -> Self {
+        Self { shared_files: Some(SharedFiles::new(&files::absolute(folder))), ..Self::new(folder) }
     }
 
     /// Returns the workspace in the subfolder for the student or archive called `name`.
     #[must_use]
     pub fn part(&self, name: &str) -> Self {
-        Self { folder: self.folder.join(files::folder_name(name)), root: self.root.clone() }
+        Self { folder: self.folder.join(files::folder_name(name)), ..self.clone() }
     }
 
     /// Returns the path of the workspace folder.
@@ -113,6 +122,9 @@ impl Workspace {
                 }
                 fs::create_dir(&folder)?;
                 let value = fill(&folder)?;
+                if let Some(shared_files) = &self.shared_files {
+                    shared_files.link_copies(&folder)?;
+                }
                 fs::write(&record, serde_json::to_vec(&(stamp, &value))?)?;
                 value
             }
