@@ -1,14 +1,41 @@
-//! Manages cache folders, which are created once and removed after a week without use.
+//! Manages the cache, which contains the programs, libraries and logs that `grader` generates.
+//!
+//! The cache has one size limit, and the least recently used entries are removed first. Code that
+//! uses an entry calls [`hold`] or [`hold_until_exit`], and code that adds data calls [`trim`].
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `layout` | defines which folders belong to the cache |
+//! | `holds` | protects the entries that a running command uses |
+//! | `eviction` | measures the cache, and removes entries |
+//! | `health` | detects that the cache is full or read-only |
+
+mod eviction;
+mod health;
+mod holds;
+mod layout;
+#[cfg(test)]
+mod tests;
 
 use std::fmt::Write;
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
+use std::time::{Duration, Instant};
 
 use confine::walk;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
+
+use crate::exit::{Result, Stop};
+#[doc(hidden)]
+pub use {
+    health::{check_folder, storage_error},
+    holds::{Hold, hold, hold_until_exit, lend_to_parent, temp_folder},
+    layout::Cache,
+};
 
 /// File name of the built program inside a cache folder.
 pub const PROGRAM: &str = "submission";
@@ -16,8 +43,101 @@ pub const PROGRAM: &str = "submission";
 /// Message to print while a build waits for the build of another `grader` process.
 pub const OTHER_BUILDS: &str = "waiting for another `grader` process to finish its build";
 
-/// A cache folder is removed if it has not been used for this long.
-const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);
+/// Name of the cache's folder, both in cargo's target directory and in `XDG_CACHE_HOME`.
+const ROOT_NAME: &str = "grader";
+
+/// Name of the file that identifies the cache's entries at the last time that they fit the limit.
+/// A process locks this file while it removes entries.
+const CHECKED_STATE_FILE: &str = "checked";
+
+/// Minimum time between two measurements of the cache while a command runs.
+const MIN_TRIM_INTERVAL: Duration = Duration::from_secs(2);
+/// After a measurement of the cache, the next one waits this many times as long as the first took.
+const TRIM_PAUSE_FACTOR: u32 = 20;
+
+/// The cache of this process, and the earliest time at which [`trim`] measures it again.
+static CACHE: OnceLock<(Cache, Mutex<Instant>)> = OnceLock::new();
+/// Whether this process has used a cache entry.
+static IS_USED: AtomicBool = AtomicBool::new(false);
+/// Whether this process has added data since it last measured the cache.
+static HAS_GROWN: AtomicBool = AtomicBool::new(false);
+
+/// Selects the cache of this process. Only the first call has an effect.
+#[doc(hidden)]
+pub fn select(cache: Cache) {
+    let _ = CACHE.set((cache, Mutex::new(Instant::now() + MIN_TRIM_INTERVAL)));
+}
+
+/// Records that this process uses the cache, and protects the folder of an installed toolkit from
+/// other versions of `grader`.
+fn note_use() {
+    static TOOLKIT_HOLD: OnceLock<Hold> = OnceLock::new();
+    if let Some((cache, _)) = CACHE.get()
+        && !IS_USED.swap(true, Ordering::Relaxed)
+        && cache.toolkits_folder().is_some()
+    {
+        TOOLKIT_HOLD.get_or_init(|| hold(&cache.target));
+    }
+}
+
+/// Enforces the size limit after data was added to the cache. Measuring the cache takes time, so
+/// the work may be postponed until a later call or until [`close`].
+#[doc(hidden)]
+pub fn trim() {
+    HAS_GROWN.store(true, Ordering::Relaxed);
+    let Some((cache, next_trim)) = CACHE.get() else { return };
+    let start = Instant::now();
+    if let Some(mut next_trim) = next_trim.try_lock().ok().filter(|time| **time <= start) {
+        enforce_limit(cache, false);
+        *next_trim = Instant::now() + MIN_TRIM_INTERVAL.max(start.elapsed() * TRIM_PAUSE_FACTOR);
+    }
+}
+
+/// Enforces the size limit at the end of a command, and releases the command's entries.
+#[doc(hidden)]
+pub fn close() {
+    if let Some((cache, _)) = CACHE.get().filter(|_| IS_USED.load(Ordering::Relaxed)) {
+        enforce_limit(cache, true);
+    }
+    holds::release_all();
+}
+
+/// Removes entries until `cache` fits its limit. Skips the measurement if nothing has changed since
+/// the cache last fit. If another process is removing entries, returns unless `waits` is set.
+fn enforce_limit(cache: &Cache, waits: bool) {
+    let state = || {
+        let mut entries = [cache.entries(), cache.other_toolkits()].concat();
+        entries.sort();
+        short_name(Sha256::new_with_prefix(format!("{} {entries:?}", cache.limit)))
+    };
+    let path = cache.root().join(CHECKED_STATE_FILE);
+    let is_unchanged = || fs::read_to_string(&path).is_ok_and(|checked| checked == state());
+    if !HAS_GROWN.load(Ordering::Relaxed) && is_unchanged() {
+        return;
+    }
+    let Ok(mut file) = File::create(&path) else { return };
+    if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) && !(waits && file.lock().is_ok()) {
+        return;
+    }
+    HAS_GROWN.store(false, Ordering::Relaxed);
+    if cache.evict() {
+        let _ = io::Write::write_all(&mut file, state().as_bytes());
+    }
+}
+
+/// Checks that the cache of this process is writable and has free space.
+#[doc(hidden)]
+pub fn check() -> Result<()> {
+    CACHE.get().map_or(Ok(()), |(cache, _)| cache.check())
+}
+
+/// Returns the error for a failed step that writes to the cache. If the cache is full or read-only,
+/// the result names that cause. Otherwise the result is `stop`.
+#[doc(hidden)]
+pub fn explain(stop: Stop) -> Stop {
+    let is_interrupt = stop.code > crate::exit::interrupted(0);
+    if is_interrupt { stop } else { check().err().unwrap_or(stop) }
+}
 
 /// Returns the first 16 hexadecimal digits of `hash`, for use as the name of a cache folder.
 pub fn short_name(hash: Sha256) -> String {
@@ -31,13 +151,16 @@ pub fn short_name(hash: Sha256) -> String {
 
 /// Marks a cache folder as recently used by updating its modification time. Errors are ignored,
 /// because the worst result is that the folder is removed early and created again.
+#[deprecated = "this does not protect the folder from removal, and `grader` no longer uses it"]
 pub fn touch(folder: &Path) {
-    let _ = File::open(folder).and_then(|folder| folder.set_modified(SystemTime::now()));
+    let _ = holds::mark_used(folder);
 }
 
 /// Removes the folders in `cache_root` that have not been used for a week, including incomplete
 /// folders. Errors during removal are ignored.
+#[deprecated = "`grader` limits the size of its cache instead of the age of the folders"]
 pub fn prune(cache_root: &Path) {
+    const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);
     for entry in walk::entries(cache_root) {
         let last_used = entry.path.symlink_metadata().and_then(|metadata| metadata.modified());
         let is_expired = last_used

@@ -9,7 +9,7 @@
 //! | [`trial`] | runs a known-good submission before a failure is blamed on a student |
 //! | [`diagnosis`] | collects compiler errors |
 //! | [`refusal`] | errors for forbidden content in a submission |
-//! | [`cache`] | cached folders, which are removed after a week without use |
+//! | [`cache`] | the cache of builds and logs, and its size limit |
 //! | [`machine`] | checks that the machine has the required resources |
 //! | [`process`] | runs a subprocess and reads its output line by line |
 //! | [`signals`] | handles Ctrl-C, SIGTERM and SIGHUP |

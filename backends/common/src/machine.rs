@@ -79,7 +79,7 @@ const INSTALL_RUST_ADVICE: &str =
     "Install a stable Rust toolchain from https://rustup.rs, and add `cargo` and `rustc` to PATH";
 
 /// Minimum free disk space, in bytes, for temporary files and programs.
-const MIN_FREE_BYTES: u64 = 64 << 20;
+pub(crate) const MIN_FREE_BYTES: u64 = 64 << 20;
 
 /// Error messages that tools print if the machine has a problem, each with advice for the user. A
 /// submission's source code may contain the same strings. If a submission has failed, the caller
@@ -318,7 +318,7 @@ pub fn check_folder(folder: &Path) -> Result<()> {
 
 /// Returns the available space, in bytes, on the file system that contains `folder`. Returns `None`
 /// if the query fails.
-fn free_bytes(folder: &Path) -> Option<u64> {
+pub(crate) fn free_bytes(folder: &Path) -> Option<u64> {
     let stats = rustix::fs::statvfs(folder).ok()?;
     Some(stats.f_bavail.saturating_mul(stats.f_frsize))
 }

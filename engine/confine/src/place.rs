@@ -22,6 +22,8 @@ pub struct Placed {
     /// The temporary folder that contains the link or copy of the program, if any. The folder is
     /// removed on drop.
     _folder: Option<TempDir>,
+    /// A locked file that prevents the removal of the program.
+    _lock: Option<fs::File>,
 }
 
 impl Placed {
@@ -30,9 +32,16 @@ impl Placed {
         &self.path
     }
 
+    /// Keeps the file `lock` open for as long as the program is placed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_lock(self, lock: Option<fs::File>) -> Self {
+        Self { _lock: lock, ..self }
+    }
+
     /// Uses `program` at its current path, without a link or a copy.
     pub(crate) fn at_original_path(program: &Path) -> Self {
-        Self { path: program.to_owned(), _folder: None }
+        Self { path: program.to_owned(), _folder: None, _lock: None }
     }
 
     /// Makes `program` accessible to all users. If it is not accessible already, it is hard-linked
@@ -50,7 +59,7 @@ impl Placed {
             fs::copy(program, &path)?;
             fs::set_permissions(&path, Permissions::from_mode(0o755))?;
         }
-        Ok(Self { path, _folder: Some(folder) })
+        Ok(Self { path, _folder: Some(folder), _lock: None })
     }
 }
 

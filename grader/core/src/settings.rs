@@ -20,7 +20,7 @@ use protocol::{Clock, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
-use crate::cli::values::{Count, ExploreLimit, Seconds, Seed, TimeSpan};
+use crate::cli::values::{CacheSize, Count, ExploreLimit, Seconds, Seed, TimeSpan};
 use crate::cli::{JunitFlaky, NoTests, ReportFiles, SandboxMode};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP, absolute};
@@ -55,6 +55,9 @@ pub struct Settings {
     pub node: Option<String>,
     /// See `--toolkit`.
     pub toolkit: Option<PathBuf>,
+    /// See `--cache-size`.
+    #[serde(deserialize_with = "deserialize_text")]
+    pub cache_size: Option<CacheSize>,
     /// Folders with the course's own labs, tests or libraries. Their code is trusted.
     pub labs: Vec<PathBuf>,
     /// See `--suite`.

@@ -8,6 +8,7 @@ use std::process::Command;
 
 use anstyle::{AnsiColor, Style};
 use anyhow::ensure;
+use backend::cache::{self, Cache};
 use confine::{Mode, children};
 use go_labs::build::toolchain;
 use protocol::{Clock, harmless};
@@ -85,6 +86,9 @@ pub(crate) fn diagnose_machine(args: &DoctorArgs, base: &BaseConfig) -> Result<u
         show("style", check_style_tools(base))?;
     }
     show("disk", check_disk(base))?;
+    if let Ok(toolkit) = base.toolkit() {
+        show("cache", describe_cache(&base.cache(&toolkit)))?;
+    }
     show("sandbox", check_sandbox(base))?;
     if scope.requirement_for(SubmissionKind::GoTest) != Requirement::Unused {
         show("network", check_network(base))?;
@@ -288,9 +292,8 @@ fn check_disk(base: &BaseConfig) -> CheckOutcome {
     let target =
         base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
     let folder = nearest_existing_folder(&target);
-    if let Err(error) = access(folder, Access::WRITE_OK) {
-        let context = format!("cannot write to the build folder `{}`", target.display());
-        return Missing(machine::fault(context, error).message);
+    if let Err(stop) = cache::check() {
+        return Missing(stop.message);
     }
     let Ok(stats) = statvfs(folder) else {
         return Degraded(format!("cannot determine the free disk space in `{}`", folder.display()));
@@ -303,6 +306,17 @@ fn check_disk(base: &BaseConfig) -> CheckOutcome {
     } else {
         Satisfied(text)
     }
+}
+
+fn describe_cache(cache: &Cache) -> CheckOutcome {
+    // Use decimal units, as the default limit does.
+    let [size, limit] =
+        [cache.size(), cache.limit].map(|bytes| bytes.saturating_add(500_000) / 1_000_000);
+    let folder = cache.folder();
+    Satisfied(format!(
+        "{size} MB are used in `{}`. The limit is {limit} MB (--cache-size)",
+        folder.display()
+    ))
 }
 
 /// Returns `folder` if it exists, and otherwise its nearest existing ancestor.

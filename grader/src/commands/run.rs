@@ -539,5 +539,7 @@ fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
     let folder =
         base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
     let now = jiff::Zoned::now().strftime("%Y-%m-%d-%H%M%S").to_string();
-    folder.join("grader").join("logs").join(format!("{now}-{}", std::process::id()))
+    let folder = folder.join("grader").join("logs").join(format!("{now}-{}", std::process::id()));
+    backend::cache::hold_until_exit(&folder);
+    folder
 }

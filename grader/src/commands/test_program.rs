@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
+use backend::cache;
 use protocol::{Isolation, NODE_MARKER, NodeProgram, SCENARIOS_MARKER};
 
 use crate::build::lock_rules;
@@ -53,6 +54,8 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
             let is_joined = wants_single_process || !builder.artifacts.lacks_suites()?;
             let isolation = if is_joined { Isolation::None } else { Isolation::Full };
             let programs = builder.build_programs(&package, isolation)?;
+            let executables = programs.single_process.iter().chain([&programs.node]);
+            executables.filter_map(|file| file.parent()).for_each(cache::hold_until_exit);
             // If the submission uses locks that the lab penalizes, prefer to run the judge and the
             // submission as separate programs. Only a separate judge receives the list of those
             // locks.
@@ -61,6 +64,7 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
             create_launcher(&programs.node, programs.single_process.filter(|_| may_join), builder)
         },
     )?;
+    cache::lend_to_parent(&base.toolkit()?.target_dir().join("grader"));
     Screen::Stdout.command(&format!("{}\n", program.display()))?;
     Ok(PASSED)
 }
@@ -112,6 +116,7 @@ fn create_launcher(
         Ok(temp_path.persist(&script)?)
     };
     write_script()
-        .map_err(|error| machine::fault("cannot write the script that starts the tests", error))?;
+        .map_err(|error| machine::fault("cannot write the script that starts the tests", error))
+        .map_err(cache::explain)?;
     Ok(script)
 }

@@ -7,6 +7,7 @@
 
 mod audit;
 mod build;
+mod cache;
 mod ci;
 mod class;
 mod classroom50;

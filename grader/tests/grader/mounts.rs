@@ -50,6 +50,22 @@ fn read_points(dir: &TestDir, grades: &str) -> Vec<f64> {
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
+fn a_full_or_read_only_cache_is_named_as_the_cause() {
+    let dir = dir_with_class();
+    fs::create_dir(dir.path("small")).expect("a folder");
+    for (options, problem) in [("size=4k", "is on a full disk"), ("ro", "is read-only")] {
+        let mount = format!("mount -t tmpfs -o {options} none small && exec \"$@\"");
+        let mut command = unshare_command(&dir);
+        command.args(["sh", "-c", &mount, "sh"]).arg(grader_path());
+        command.args(["run", "-S", "class/ann"]).env("CARGO_TARGET_DIR", dir.path("small"));
+        let output = run_for_output(command, 97);
+        assert!(output.contains(&format!("small/grader` {problem}")), "{output}");
+    }
+}
+
+#[needs(mounts)]
+#[test]
+#[ignore = "slow"]
 fn a_read_only_root_takes_a_few_folders_that_are_not() {
     let dir = dir_with_class();
     // Make the root file system read-only, except for the test folder.
@@ -67,9 +83,7 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
     doctor.env("CARGO_TARGET_DIR", "/opt/target").env("GRADER_HISTORY", "/opt/history");
     let output = run_for_output(doctor, 97);
     for line in [
-        "missing  disk      cannot write to the build folder `/opt/target`: Read-only file system \
-         (os error 30). Give the current user permission to write files and run programs in that \
-         folder, or set CARGO_TARGET_DIR",
+        "missing  disk      the cache folder `/opt/target/grader` is read-only",
         "lacking  history   0 sessions stored in `/opt/history`, but new sessions cannot be saved \
          there: Read-only file system (os error 30). Set GRADER_HISTORY to a writable folder",
     ] {

@@ -15,7 +15,7 @@ use sha2::{Digest, Sha256};
 use super::imports::STAGED_VENDOR_FOLDER;
 use super::lab::{Lab, SourceFile};
 use super::{GoBuilder, multi_lab, stage};
-use crate::cache::{short_name, touch};
+use crate::cache::{self, short_name};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::constraints::{is_built, is_built_with_cgo};
@@ -131,11 +131,11 @@ impl GoBuilder<'_> {
         let folder = self
             .programs_folder()?
             .join(format!("cgo-{}", short_name(Sha256::new_with_prefix(key))));
+        let _hold = cache::hold(&folder);
         let cache_file = folder.join("packages.json");
         if let Some(cached_packages) =
             fs::read(&cache_file).ok().and_then(|json| serde_json::from_slice(&json).ok())
         {
-            touch(&folder);
             return Ok(CgoPackages(cached_packages));
         }
         let stage = self.create_stage()?;

@@ -108,7 +108,9 @@ impl<'a> GoCommand<'a> {
         };
         if !is_ok {
             machine::check_room(MIN_THREADS)?;
+            crate::cache::check()?;
         }
+        crate::cache::trim();
         match errors.first().and_then(|line| job.refusal(line)) {
             Some(reason) => Err(run_error(reason.to_owned())),
             None => Ok(GoOutcome { is_ok, errors }),

@@ -20,7 +20,7 @@ use super::fetch::FetchOutcome;
 use super::lab::{Lab, base_name};
 use super::{GoBuilder, judge, stage};
 use crate::cache::PROGRAM;
-use crate::cache::{short_name, touch};
+use crate::cache::{self, short_name};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 
@@ -229,14 +229,14 @@ fn check_c_compiler(go: &GoCommand<'_>) -> Result<()> {
 /// Hard-links the cached executable to `output`. The link stays valid even if another build
 /// replaces the cache entry.
 fn link_from_cache(cache_path: &Path, output: &Path) -> io::Result<()> {
-    fs::hard_link(cache_path, output)?;
-    touch(cache_path.parent().unwrap_or(cache_path));
-    Ok(())
+    let _hold = cache::hold(cache_path.parent().unwrap_or(cache_path));
+    fs::hard_link(cache_path, output)
 }
 
 /// Stores the executable `output` in the cache, and removes the previously cached version.
 fn store_in_cache(output: &Path, cache_path: &Path) -> io::Result<()> {
     let slot = cache_path.parent().unwrap_or(cache_path);
+    let _hold = cache::hold(slot);
     let _ = fs::remove_dir_all(slot);
     fs::create_dir_all(slot)?;
     fs::hard_link(output, cache_path)

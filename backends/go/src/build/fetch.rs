@@ -89,7 +89,9 @@ impl GoBuilder<'_> {
         command.envs([("GO111MODULE", "on"), ("GOTOOLCHAIN", "local"), ("GOWORK", "off")]);
         command.env("GOCACHE", self.shared_cache());
         if ["HOME", "GOPATH", "GOMODCACHE"].iter().all(|name| std::env::var_os(name).is_none()) {
-            command.env("GOMODCACHE", self.target_folder.join(FALLBACK_MODULE_CACHE));
+            let modules = self.target_folder.join(FALLBACK_MODULE_CACHE);
+            crate::cache::hold_until_exit(&modules);
+            command.env("GOMODCACHE", modules);
         }
         command
     }

@@ -69,7 +69,9 @@ pub fn install_version(version: &str, interrupt: &Interrupt) -> Result<PathBuf> 
         return Ok(destination);
     }
     let io_error = |error: io::Error| {
-        machine::fault(format_args!("cannot install Go in `{}`", destination.display()), error)
+        let action = format!("cannot install Go in `{}`", destination.display());
+        crate::cache::storage_error("data folder", &destination, "XDG_DATA_HOME", &error)
+            .unwrap_or_else(|| machine::fault(action, error))
     };
     let parent = destination.parent().expect("it is in a folder of ours");
     std::fs::create_dir_all(parent).map_err(io_error)?;

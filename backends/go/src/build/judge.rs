@@ -15,8 +15,8 @@ use super::stage::{HARNESS_PACKAGE, SOURCES_FOLDER};
 use super::versions::Release;
 use super::{GoBuilder, errors};
 use crate::cache::OTHER_BUILDS;
+use crate::cache::{self, short_name};
 use crate::cache::{PROGRAM, keep};
-use crate::cache::{short_name, touch};
 use crate::diagnosis::CompileError;
 use crate::exit::{Result, Stop};
 use crate::machine;
@@ -79,6 +79,7 @@ impl GoBuilder<'_> {
     pub(super) fn ensure_judge(&self, activity: &mut Activity) -> Result<PathBuf> {
         let programs_folder = self.programs_folder()?;
         let folder = programs_folder.join(format!("judge-{}", self.judge_cache_key()));
+        cache::hold_until_exit(&folder);
         let is_built = || folder.join(PROGRAM).is_file();
         if !is_built() {
             let _lock = self.acquire_build_lock("go.lock", activity)?;
@@ -89,7 +90,6 @@ impl GoBuilder<'_> {
                     .map_err(|error| self.build_folder_error(&error))?;
             }
         }
-        touch(&folder);
         Ok(folder)
     }
 

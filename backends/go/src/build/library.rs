@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 use super::GoBuilder;
 use super::command::GoCommand;
 use super::toolchain::Toolchain;
-use crate::cache::{short_name, touch};
+use crate::cache::{self, short_name};
 use crate::date::StartDate;
 use crate::exit::Result;
 use crate::machine;
@@ -102,6 +102,7 @@ impl GoBuilder<'_> {
         let key = format!("{version} {} {VARIABLES:?} {PRECOMPILED_PACKAGES}", root.display());
         let name = format!("library-{}", short_name(Sha256::new_with_prefix(key)));
         let folder = self.programs_folder()?.join(name);
+        cache::hold_until_exit(&folder);
         if !folder.is_dir() {
             let _lock = self.acquire_build_lock("go-library.lock", activity)?;
             if !folder.is_dir() {
@@ -109,7 +110,6 @@ impl GoBuilder<'_> {
                 self.compile_library(&folder)?;
             }
         }
-        touch(&folder);
         Ok(folder)
     }
 

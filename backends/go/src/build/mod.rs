@@ -108,7 +108,7 @@ use runner::Program;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
-use crate::cache::{prune, short_name};
+use crate::cache::{self, short_name};
 use crate::diagnosis::CompileError;
 use crate::exit::{Defect, NO_TESTS, Result, Stop};
 use crate::harness::{Harness, Wanted, adopt_orphans};
@@ -454,15 +454,14 @@ impl<'a> GoBuilder<'a> {
     /// Returns the path of the Go build cache that all packages share. Only Go's own tools write to
     /// this cache.
     fn shared_cache(&self) -> PathBuf {
-        self.target_folder.join("go/build")
+        let folder = self.target_folder.join("go/build");
+        cache::hold_until_exit(&folder);
+        folder
     }
 
-    /// Creates a temporary build folder inside the folder of built programs. Prunes old programs
-    /// first.
+    /// Creates a temporary build folder inside the folder of built programs.
     fn create_stage(&self) -> Result<TempDir> {
-        let programs_folder = self.programs_folder()?;
-        prune(&programs_folder);
-        let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&programs_folder);
+        let stage = cache::temp_folder(&self.programs_folder()?, "building");
         stage.map_err(|error| self.build_folder_error(&error))
     }
 
@@ -476,10 +475,10 @@ impl<'a> GoBuilder<'a> {
 
     /// Converts an I/O error in the build folder to an error that blames the machine.
     fn build_folder_error(&self, error: &io::Error) -> Stop {
-        machine::fault(
+        cache::explain(machine::fault(
             format_args!("cannot use the build folder `{}`", self.target_folder.display()),
             error,
-        )
+        ))
     }
 
     /// Compiles `lab`, and returns the temporary folder that contains its executables. Error

@@ -66,7 +66,7 @@ impl GoBuilder<'_> {
     /// Builds the sample lab and runs its tests. The course's suites and test flags are not applied
     /// to the sample.
     fn run_sample(&self, clock: Clock, jobs: usize) -> Result<()> {
-        machine::check_folder(&self.programs_folder()?)?;
+        crate::cache::check()?;
         let child = self.patched_runtime.is_some().then_some(SUBPROCESS_TEST);
         let root = trial::write(&[&SAMPLE_FILES, child.as_slice()].concat())?;
         let folder = root.path().join("sample");

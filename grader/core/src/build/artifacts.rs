@@ -13,6 +13,7 @@ use std::time::Duration;
 use reports::terms::COMPILER;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::cache;
 use super::cargo::{self, BuildOutputs};
 use super::compiler::{self, Compiler};
 use super::prebuilt::{BuildFor, BuildScope, HARNESS, Prebuilt, SUITES_BUILD_CPU_TIME};
@@ -119,14 +120,21 @@ impl<'a> Artifacts<'a> {
         if !self.is_packaged() {
             return self.both_sides();
         }
-        get_or_try_init(&self.node_side, || Prebuilt::build(self, BuildScope::Node))
+        get_or_try_init(&self.node_side, || self.build(BuildScope::Node))
+    }
+
+    /// Builds the libraries in `scope`. If that fails and the cache is full or read-only, the error
+    /// names the cache. A missing compiler may only be a consequence, because the packaged judge
+    /// cannot be unpacked into such a cache.
+    fn build(&self, scope: BuildScope) -> Result<Prebuilt> {
+        Prebuilt::build(self, scope).map_err(cache::explain)
     }
 
     /// Returns the node's libraries together with the [suites](Prebuilt::suites), which are needed
     /// for runs in a single process. Builds them on first use.
     pub fn both_sides(&self) -> Result<&Prebuilt> {
         get_or_try_init(&self.both_sides, || {
-            let prebuilt = Prebuilt::build(self, BuildScope::NodeAndJudge)?;
+            let prebuilt = self.build(BuildScope::NodeAndJudge)?;
             let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
             if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
                 // Record the labs whose suites were built. If the write fails, sessions with few
@@ -181,7 +189,7 @@ impl<'a> Artifacts<'a> {
         let version = self.compiler().and_then(Compiler::version);
         let (version, content) = match self.packaged_judge {
             Some(_) => (version.ok(), embedded::folder_name()),
-            None => (Some(version?), self.both_sides()?.content_hash()?),
+            None => (Some(version.map_err(cache::explain)?), self.both_sides()?.content_hash()?),
         };
         let compiler = version.map(|version| (COMPILER, version));
         Ok(compiler.into_iter().chain([("the toolkit's content", content)]).collect())

@@ -17,7 +17,7 @@ use std::process::Command;
 use protocol::course::{APIS, SUITES};
 use sha2::{Digest, Sha256};
 
-use super::cache::{prune, short_name, touch};
+use super::cache::{self, short_name};
 use super::manifest::Manifest;
 use super::rustc::{
     self, extern_arguments, library_file, option, path_argument, remap_path_arguments,
@@ -299,12 +299,10 @@ impl Builder<'_> {
             JUDGE_CRATE => ("bin", folder.join(JUDGE_CRATE)),
             name => ("lib", library_file(&folder, name)),
         };
+        cache::hold_until_exit(&folder);
         if !file.is_file() {
             let _activity = Activity::new("building the course's labs".to_owned());
-            fs::create_dir_all(&self.cache).map_err(build_io_error)?;
-            prune(&self.cache);
-            let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&self.cache);
-            let stage = stage.map_err(build_io_error)?;
+            let stage = cache::temp_folder(&self.cache, "building").map_err(build_io_error)?;
             self.compile(unit, kind, stage.path())?;
             // The rename may fail because another grader process has built the same crate in the
             // meantime, which is not an error.
@@ -313,7 +311,6 @@ impl Builder<'_> {
                 .or_else(|error| file.is_file().then_some(()).ok_or(error))
                 .map_err(build_io_error)?;
         }
-        touch(&folder);
         self.built_files.push(file.clone());
         Ok(file)
     }
@@ -326,6 +323,7 @@ impl Builder<'_> {
     fn lock_work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {
         let key = short_name(Sha256::new_with_prefix(origin.as_os_str().as_encoded_bytes()));
         let folder = self.cache.join(format!("incremental-{key}"));
+        cache::hold_until_exit(&folder);
         fs::create_dir_all(&folder)?;
         let lock = File::create(folder.join("lock"))?;
         lock.lock()?;

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use confine::walk;
 use sha2::{Digest, Sha256};
 
-use super::cache::{short_name, touch};
+use super::cache::{self, Hold, short_name};
 use super::lock_rules::LockSearch;
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
@@ -70,6 +70,7 @@ impl RustBuilder<'_> {
 pub(super) struct IncrementalDir<'a> {
     pub(super) folder: &'a Path,
     _lock: File,
+    _hold: Hold,
 }
 
 impl<'a> IncrementalDir<'a> {
@@ -78,10 +79,10 @@ impl<'a> IncrementalDir<'a> {
     /// # Errors
     /// Fails if another process holds the lock, or if the folder cannot be created or cleaned.
     pub(super) fn acquire(folder: &'a Path) -> io::Result<Self> {
+        let hold = cache::hold(folder);
         fs::create_dir_all(folder)?;
         let lock = File::create(folder.join(LOCK_FILE))?;
         lock.try_lock()?;
-        touch(folder);
         for entry in walk::entries(folder)
             .filter(|entry| entry.name() != CACHE_DIR && entry.name() != LOCK_FILE)
         {
@@ -91,7 +92,7 @@ impl<'a> IncrementalDir<'a> {
                 fs::remove_file(entry.path)?;
             }
         }
-        Ok(Self { folder, _lock: lock })
+        Ok(Self { folder, _lock: lock, _hold: hold })
     }
 
     /// Deletes the compiler's incremental cache.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
-use super::cache::{prune, short_name, touch};
+use super::cache::{self, short_name};
 
 /// Returns a folder below `target` that contains exactly `files`, under their original names. An
 /// existing folder for the same files is reused.
@@ -36,9 +36,8 @@ pub(super) fn pin_executable(program: &Path, target: &Path) -> io::Result<PathBu
 
 fn link_into(parent: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf> {
     let folder = parent.join(name);
+    cache::hold_until_exit(&folder);
     fs::create_dir_all(&folder)?;
-    touch(&folder);
-    prune(parent);
     for file in files {
         let Some(name) = file.file_name() else { continue };
         link_or_copy(file, &folder.join(name), &folder)?;

@@ -60,6 +60,7 @@ impl CargoCache {
     /// Returns the cached result, or `None` if there is no entry or a file has changed since it was
     /// stored.
     pub(super) fn load<T: DeserializeOwned>(&self) -> Option<T> {
+        super::cache::hold_until_exit(&self.file);
         let Entry { answer, files } = serde_json::from_slice(&fs::read(&self.file).ok()?).ok()?;
         files.iter().all(|(file, old_stamp)| file_stamp(file) == *old_stamp).then_some(answer)
     }

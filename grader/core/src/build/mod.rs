@@ -73,7 +73,7 @@ use std::time::Duration;
 pub use backend::harness::{Harness, Needs};
 use backend::harness::{TOOL_LIMITS, adopt_orphans, place, request};
 use backend::{cache, diagnosis};
-use confine::Sandbox;
+use confine::{Placed, Sandbox};
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use reports::remarks::{Note, Subject};
 use runner::{Judge, Program};
@@ -108,6 +108,13 @@ fn harness_from_executable(
     let sources = catalogue.sources.clone();
     let program = Program { sources, ..Program::confined(executable.path(), sandbox) };
     Ok(Harness::new(program, (vec![executable], None), sandbox, catalogue))
+}
+
+/// Makes a submission's `program` available to sandboxed runs. The program stays in the cache until
+/// the result is dropped.
+fn place_cached(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
+    let hold = cache::hold(program.parent().unwrap_or(program));
+    Ok(place(program, sandbox)?.with_lock(hold.into_lock()))
 }
 
 /// Applies the course's scenarios and limits to `harness`.
@@ -360,7 +367,7 @@ impl RustBuilder<'_> {
     /// has compiled.
     fn harness_for_program(&self, program: &Path) -> Result<Harness> {
         let Self { sandbox, interrupt, artifacts, settings, .. } = self;
-        let executable = place(program, sandbox)?;
+        let executable = place_cached(program, sandbox)?;
         let judge = place(artifacts.judge()?, sandbox)?;
         adopt_orphans();
         let catalogue =
@@ -384,7 +391,7 @@ impl RustBuilder<'_> {
     fn harness_for_submission(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
         let mut harness = self.harness_for_program(&programs.node)?;
         if let Some(joined) = &programs.single_process {
-            let executable = place(joined, self.sandbox)?;
+            let executable = place_cached(joined, self.sandbox)?;
             harness.program.joined = Some(executable.path().to_owned());
             harness.files.0.push(executable);
         }

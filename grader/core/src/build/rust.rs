@@ -18,7 +18,7 @@ use protocol::{Isolation, Locks};
 use sha2::{Digest, Sha256};
 
 use super::artifacts::Artifacts;
-use super::cache::{PROGRAM, keep, prune, short_name, touch};
+use super::cache::{self, Hold, PROGRAM, keep, short_name};
 use super::incremental::CACHE_DIR;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
@@ -64,6 +64,8 @@ pub struct Programs {
     pub node: PathBuf,
     /// The judge with the submission linked in. It is only built if runs may use a single process.
     pub single_process: Option<PathBuf>,
+    /// Keeps both executables in the cache.
+    _holds: Vec<Hold>,
 }
 
 /// Version of the cache key. Changing this value causes every program to be rebuilt.
@@ -159,11 +161,8 @@ impl RustBuilder<'_> {
         let failed = |error: io::Error| {
             machine::fault("cannot create a build folder for a sample submission", error)
         };
-        let programs_dir = self.toolkit.programs_folder();
-        std::fs::create_dir_all(&programs_dir).map_err(failed)?;
-        machine::check_folder(&programs_dir)?;
-        let stage =
-            tempfile::Builder::new().prefix("trial-").tempdir_in(&programs_dir).map_err(failed)?;
+        cache::check()?;
+        let stage = cache::temp_folder(&self.toolkit.programs_folder(), "trial").map_err(failed)?;
         let (parts, folder) = (self.empty_submission()?, stage.path());
         let stage =
             StagedBuild { builder: self, parts: &parts, staging_dir: folder, final_dir: folder };
@@ -212,59 +211,57 @@ impl RustBuilder<'_> {
         isolation: Isolation,
     ) -> Result<Programs, BuildError> {
         #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
-        let node = self.get_or_build(parts, &parts.prebuilt.node, |stage| stage.build())?;
+        let (node, node_hold) =
+            self.get_or_build(parts, &parts.prebuilt.node, |stage| stage.build())?;
         if isolation == Isolation::Full {
-            return Ok(Programs { node, single_process: None });
+            return Ok(Programs { node, single_process: None, _holds: vec![node_hold] });
         }
         let harness = &parts.prebuilt.suites().harness;
-        let single_process =
+        let (program, hold) =
             self.get_or_build(parts, harness, |stage| stage.link_with_judge(&node, harness))?;
-        Ok(Programs { node, single_process: Some(single_process) })
+        Ok(Programs { node, single_process: Some(program), _holds: vec![node_hold, hold] })
     }
 
-    /// Returns the path of the program whose `main` function comes from the library `host`. Calls
-    /// `build` to create the program unless it is cached.
+    /// Returns the path of the program whose `main` function comes from the library `host`, and the
+    /// hold on its cache entry. Calls `build` to create the program unless it is cached.
     fn get_or_build(
         &self,
         parts: &ProgramInputs<'_>,
         host: &Path,
         build: impl FnOnce(&StagedBuild<'_>) -> Result<(), BuildError>,
-    ) -> Result<PathBuf, BuildError> {
+    ) -> Result<(PathBuf, Hold), BuildError> {
         let failed = |error: io::Error| {
             let folder = self.toolkit.target_dir();
-            machine::fault(
+            cache::explain(machine::fault(
                 format_args!(
                     "cannot build the submission in the build folder `{}`",
                     folder.display()
                 ),
                 error,
-            )
+            ))
         };
         let programs_dir = self.toolkit.programs_folder();
-        std::fs::create_dir_all(&programs_dir).map_err(failed)?;
         let folder = programs_dir.join(format!(
             "{}-{}",
             parts.name,
             self.cache_key(parts, host).map_err(failed)?
         ));
-        let program = folder.join(PROGRAM);
+        let (program, hold) = (folder.join(PROGRAM), cache::hold(&folder));
         if program.is_file() {
-            touch(&folder);
-            return Ok(program);
+            return Ok((program, hold));
         }
-        prune(&programs_dir);
-        let stage = tempfile::Builder::new()
-            .prefix("building-")
-            .tempdir_in(&programs_dir)
-            .map_err(failed)?;
-        build(&StagedBuild {
-            builder: self,
-            parts,
-            staging_dir: stage.path(),
-            final_dir: &folder,
-        })?;
+        let stage = cache::temp_folder(&programs_dir, "building").map_err(failed)?;
+        let staged =
+            StagedBuild { builder: self, parts, staging_dir: stage.path(), final_dir: &folder };
+        if let Err(error) = build(&staged) {
+            // Check the cache while the files of the failed build still take up space.
+            cache::check()?;
+            cache::trim();
+            return Err(error);
+        }
         keep(stage, &folder).map_err(failed)?;
-        Ok(program)
+        cache::trim();
+        Ok((program, hold))
     }
 
     /// Returns the cache key of a program, which is a hash of all its inputs.

@@ -9,7 +9,7 @@ use std::{fs, io};
 
 use sha2::{Digest, Sha256};
 
-use super::cache::{prune, short_name, touch};
+use super::cache::{self, short_name};
 use super::prebuilt::Prebuilt;
 use super::rustc::{extern_arguments, option, path_argument};
 use crate::cli::DOCUMENTED_CRATES;
@@ -27,7 +27,9 @@ pub fn build_docs(
     prebuilt: &Prebuilt,
     interrupt: &Interrupt,
 ) -> Result<PathBuf> {
-    let failed = |error: io::Error| machine::fault("cannot write the API documentation", error);
+    let failed = |error: io::Error| {
+        cache::explain(machine::fault("cannot write the API documentation", error))
+    };
     // Use the modification time of the judge library as the cache key, because the judge depends on
     // all documented crates.
     let mtime = prebuilt
@@ -38,15 +40,14 @@ pub fn build_docs(
         .map_err(failed)?;
     let docs_dir = toolkit.target_dir().join("grader/docs");
     let folder = docs_dir.join(short_name(Sha256::new_with_prefix(format!("{mtime:?}"))));
+    cache::hold_until_exit(&folder);
     if !folder.is_dir() {
-        fs::create_dir_all(&docs_dir).map_err(failed)?;
-        prune(&docs_dir);
-        let stage =
-            tempfile::Builder::new().prefix("building-").tempdir_in(&docs_dir).map_err(failed)?;
+        let stage = cache::temp_folder(&docs_dir, "building").map_err(failed)?;
         let mut activity = Activity::new("generating the API documentation".to_owned());
         for package in DOCUMENTED_CRATES {
             activity.at(package);
-            run(&mut command(package, toolkit, prebuilt, stage.path())?, interrupt)?;
+            run(&mut command(package, toolkit, prebuilt, stage.path())?, interrupt)
+                .map_err(cache::explain)?;
         }
         // The rename may fail because another grader process has generated the same documentation
         // in the meantime, which is not an error.
@@ -55,7 +56,6 @@ pub fn build_docs(
             .or_else(|error| folder.is_dir().then_some(()).ok_or(error))
             .map_err(failed)?;
     }
-    touch(&folder);
     Ok(folder)
 }
 

@@ -26,7 +26,7 @@ use runner::{Allowance, Ending, Program, RunResult, run_once};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::cache::{prune, touch};
+use super::cache;
 use super::rust::RustBuilder;
 use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
@@ -94,14 +94,18 @@ pub(super) fn prepare(
     if let Some(build_command) = &servers.build {
         let cached_build =
             cache_dir.map(|cache_dir| cache_dir.join(build_key(build_command, servers, builder)));
+        let _hold = cached_build.as_deref().map(cache::hold);
         if let Some(cached_build) =
             cached_build.as_ref().filter(|cached_build| cached_build.is_dir())
         {
-            touch(cached_build);
             files = read_build_outputs(cached_build)?;
         } else {
             write_files(&mut files, build_command, &stage.path().join(BUILD_DIR))?;
             let result = build(build_command, servers, stage.path(), cache_dir, builder);
+            cache::trim();
+            if result.is_err() && cache_dir.is_some() && builder.interrupt.signal().is_none() {
+                cache::check()?;
+            }
             result.map_err(|stop| with_file_notes(stop, &notes))?;
             // Give the servers a copy of the build outputs. The original files belong to the user
             // ID that ran the build, and may be symlinks.
@@ -112,9 +116,9 @@ pub(super) fn prepare(
                 let _ = fs::remove_dir_all(stage.path().join(subfolder));
             }
             if let (Some(cache_dir), Some(cached_build)) = (cache_dir, &cached_build) {
-                prune(cache_dir);
-                let temp_dir = tempfile::tempdir_in(cache_dir).map_err(create_folder_error)?;
-                files.write(&temp_dir.path().join(BUILD_DIR)).map_err(create_folder_error)?;
+                let cache_error = |error| cache::explain(create_folder_error(error));
+                let temp_dir = cache::temp_folder(cache_dir, "building").map_err(cache_error)?;
+                files.write(&temp_dir.path().join(BUILD_DIR)).map_err(cache_error)?;
                 // Ignore errors, because another session may have cached the same build first.
                 let _ = fs::rename(temp_dir.path().join(BUILD_DIR), cached_build);
             }
@@ -264,6 +268,7 @@ fn build(
         format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
     let cache =
         cache_dir.filter(|_| !sandbox.has_ids()).map(|cache_dir| cache_dir.join(cache_name));
+    cache.iter().for_each(|folder| cache::hold_until_exit(folder));
     let cache = cache.unwrap_or_else(|| temp.clone());
     // Copy the precompiled Go standard library only into a new cache. A cache that a build has used
     // may contain symlinks that redirect the copy to any location.
@@ -278,7 +283,6 @@ fn build(
     }
     let folders = [Some(&*temp), Some(&*cache), cache_dir];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(create_folder_error)?;
-    touch(&cache);
     let build =
         BuildCommand { text, command: &command, reads: &reads, path, cache: &cache, temp: &temp };
     build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(version_note.as_slice()))

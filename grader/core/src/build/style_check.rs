@@ -52,11 +52,8 @@ impl RustBuilder<'_> {
                 error,
             )
         };
-        let programs_folder = self.toolkit.programs_folder();
-        fs::create_dir_all(&programs_folder).map_err(io_fault)?;
-        let temp_folder = tempfile::Builder::new()
-            .prefix("looking-")
-            .tempdir_in(&programs_folder)
+        let io_fault = |error| super::cache::explain(io_fault(error));
+        let temp_folder = super::cache::temp_folder(&self.toolkit.programs_folder(), "looking")
             .map_err(io_fault)?;
         let check = StyleCheck {
             builder: self,

@@ -287,6 +287,13 @@ pub struct GlobalArgs {
     /// The default is `~/.local/state/grader/history`.
     #[arg(long, global = true, env = "GRADER_HISTORY", value_name = "DIR", hide_env_values = true)]
     pub history: Option<PathBuf>,
+    /// Size limit of the cache of builds and logs [default: 2GB]
+    ///
+    /// Above this size, `grader` removes what was used least recently. It never removes files that
+    /// a running command needs. `grader doctor` shows the cache's folder and its current size.
+    #[arg(long, global = true, env = "GRADER_CACHE_SIZE", value_name = "SIZE")]
+    #[arg(hide_env_values = true)]
+    pub cache_size: Option<values::CacheSize>,
     /// How to show progress [default: auto]
     ///
     /// `bar` shows progress bars, `plain` prints lines of text, and `none` shows no progress.

@@ -66,7 +66,7 @@ pub struct RunArgs {
     pub no_history: Option<bool>,
     /// Folder for the logs of failed runs
     ///
-    /// The default is a new folder under `target/grader/logs` of the toolkit.
+    /// The default is a new folder in the cache, from which old logs are removed (--cache-size).
     #[arg(long, env = "GRADER_LOGS", value_name = "DIR", hide_env_values = true)]
     pub logs: Option<PathBuf>,
 }

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result, ensure};
+use bytesize::ByteSize;
 use scenario::MAX_SERVERS;
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
@@ -105,6 +106,28 @@ impl FromStr for TimeSpan {
         span.filter(|span| !span.is_zero())
             .map(Self)
             .context("expected a positive duration, such as `60s`, `10m` or a number of seconds")
+    }
+}
+
+/// The size limit of the cache, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CacheSize(pub u64);
+
+impl Default for CacheSize {
+    fn default() -> Self {
+        Self(ByteSize::gb(2).as_u64())
+    }
+}
+
+impl FromStr for CacheSize {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        // Require a unit, because somebody who writes `2` does not mean two bytes.
+        let has_unit = text == "0" || text.ends_with(char::is_alphabetic);
+        let size = text.parse::<ByteSize>().ok().filter(|_| has_unit);
+        size.map(|size| Self(size.as_u64()))
+            .context("expected a size with a unit, such as `500MB` or `2GB`")
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use backend::cache::storage_error;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use flate2::read::GzDecoder;
 use toml::{Table, Value};
@@ -32,6 +33,9 @@ pub fn ensure_unpacked() -> Result<Toolkit> {
     let name = folder_name();
     let root = folders.data_dir().join("grader").join(&name);
     unpack(&root).map_err(|error| {
+        if let Some(stop) = storage_error("data folder", &root, "XDG_DATA_HOME", &error) {
+            return stop;
+        }
         let root = root.display();
         let advice = "Give the current user permission to write to that folder, or set \
                       `XDG_DATA_HOME` to another folder";

@@ -19,12 +19,14 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use backend::cache::{self, Cache};
 use confine::Sandbox;
+use etcetera::base_strategy::{BaseStrategy, Xdg};
 use go_labs::build::GoBuilder;
 use go_labs::date::StartDate;
 use reports::Shard;
 
-use crate::cli::values::{Count, ExploreLimit, Seed};
+use crate::cli::values::{CacheSize, Count, ExploreLimit, Seed};
 use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
@@ -67,6 +69,8 @@ pub struct BaseConfig {
     toolkit: OnceLock<Result<Toolkit>>,
     /// The history folder from `--history` or the settings file, if one was specified.
     history_override: Option<PathBuf>,
+    /// The size limit of the cache.
+    cache_size: CacheSize,
 }
 
 impl BaseConfig {
@@ -93,6 +97,7 @@ impl BaseConfig {
         }
         let start_date = StartDate::default();
         Ok(Self {
+            cache_size: args.cache_size.or(settings.cache_size).unwrap_or_default(),
             hidden_tests: scoring::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
@@ -114,7 +119,17 @@ impl BaseConfig {
 
     /// Returns the toolkit, and locates it on the first call.
     pub fn toolkit(&self) -> Result<Toolkit> {
-        self.toolkit.get_or_init(|| Toolkit::find(self.toolkit_override.as_deref())).clone()
+        let find = || {
+            Toolkit::find(self.toolkit_override.as_deref())
+                .inspect(|toolkit| cache::select(self.cache(toolkit)))
+        };
+        self.toolkit.get_or_init(find).clone()
+    }
+
+    /// Returns the cache in which `toolkit` and the submissions are built.
+    pub fn cache(&self, toolkit: &Toolkit) -> Cache {
+        let cache_home = Xdg::new().ok().map(|folders| folders.cache_dir());
+        Cache::new(toolkit.target_dir(), cache_home.as_deref(), self.cache_size.0)
     }
 
     /// Returns the toolkit that a student's package should link to.

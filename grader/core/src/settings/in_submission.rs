@@ -164,6 +164,7 @@ mod tests {
         assert_eq!(check_text("suite = ['part1']\ncount = 5\ncolor = 'never'\n"), Ok(()));
         for refused in [
             "toolkit = '..'",
+            "cache-size = '0'",
             "submission = 'other'",
             "sandbox = 'auto'",
             "json = 'report.json'",

@@ -71,11 +71,16 @@ pub fn resolve_source_with_notes(
         None => SubmissionKind::Any,
     };
     let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
-    let workspace =
-        Workspace::new(&cache.join("grader/unpacked")).part(&real_path.to_string_lossy());
+    let unpacked = cache.join("grader/unpacked");
+    let workspace = Workspace::new(&unpacked).part(&real_path.to_string_lossy());
+    backend::cache::hold_until_exit(workspace.path());
     let reader = Reader { finder: &finder, assumptions: &Assumptions::new(), has_one_row: false };
-    let mut opened =
-        reader.read(&Upload::named(PathBuf::new(), real_path.clone()), &real_path, &workspace)?;
+    let opened =
+        reader.read(&Upload::named(PathBuf::new(), real_path.clone()), &real_path, &workspace);
+    if opened.is_err() {
+        backend::cache::check_folder(&unpacked, "XDG_CACHE_HOME")?;
+    }
+    let mut opened = opened?;
     if !opened.has_row_each {
         opened.found.truncate(1);
     }

@@ -156,7 +156,7 @@ fn settings_with_labs<'a>(
 
 /// The settings keys that apply only on the course's own machine, and are not copied to an
 /// autograder. The keys for report formats are omitted for the same reason.
-const LOCAL_KEYS: [&str; 5] = ["class", "download", "history", "logs", "profile"];
+const LOCAL_KEYS: [&str; 6] = ["cache-size", "class", "download", "history", "logs", "profile"];
 
 /// Returns the settings, tests and Go modules with which an autograder grades the Go labs of
 /// `course`.

@@ -56,6 +56,8 @@ pub(in crate::build) fn unpack_if_compatible(
             memo.store(&built, Vec::new(), &[], built.library_files());
             Some(built)
         }
+        // If the cache is full or read-only, the build reports that cause.
+        Err(_) if backend::cache::check().is_err() => None,
         Err(error) => {
             terminal::warn(&format!(
                 "cannot use the precompiled libraries in `grader`: {error}. The libraries will be \

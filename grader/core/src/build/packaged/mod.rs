@@ -24,6 +24,7 @@ use anyhow::ensure;
 use flate2::CrcReader;
 use zip::ZipArchive;
 
+use super::cache;
 use crate::plan::embedded;
 use crate::plan::toolkit::Toolkit;
 use crate::terminal;
@@ -99,6 +100,8 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
         let archive = open_archive().ok()?.filter(|_| sources_match())?;
         let file = unpack_folder(toolkit).join("judge");
         if let Err(error) = unpack_judge(archive, &file).and_then(|()| check_judge_starts(&file)) {
+            // Do not mention Rust if the cache is the cause. The build then reports that cause.
+            cache::check().ok()?;
             terminal::warn(&format!(
                 "cannot use the prebuilt test program in `grader`: {error}. The test program will \
                  be built from source instead, which needs Rust"
@@ -112,7 +115,9 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
 
 /// Returns the folder into which the prebuilt judge and crates are unpacked.
 fn unpack_folder(toolkit: &Toolkit) -> PathBuf {
-    toolkit.target_dir().join("grader/packaged").join(embedded::folder_name())
+    let folder = toolkit.target_dir().join("grader/packaged").join(embedded::folder_name());
+    cache::hold_until_exit(&folder);
+    folder
 }
 
 /// Opens the zip archive at the end of this executable. Returns `None` if there is no archive, and

@@ -19,7 +19,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
-use crate::build::cache::touch;
+use crate::build::cache;
 use crate::build::servers;
 use crate::plan::command::program::CLASS_PATH_OPTIONS;
 use crate::trace::TraceFile;
@@ -204,7 +204,7 @@ fn archive_cache_path(
     let key = format!("{:?}", (xxh3_128(jar), java, version, arguments, optimizer.sample_test));
     let path_hash = xxh3_64(optimizer.servers.folder.as_os_str().as_encoded_bytes());
     let folder = cache_folder.join(format!("classes-{path_hash:016x}"));
-    touch(&folder);
+    cache::hold_until_exit(&folder);
     Some(folder.join(format!("{:032x}", xxh3_128(key.as_bytes()))))
 }
 
