@@ -18,7 +18,7 @@ use protocol::{Clock, Failure, FailureKind, Policy, Record, Request, Verdict, Wa
 
 use crate::nodes::{self, Nodes, affinity};
 use crate::work::Work;
-use crate::{Harness, blame, busy_wait, outcome};
+use crate::{Harness, blame, busy_wait, load, outcome};
 
 /// The result of the function that runs a test or a scenario.
 pub(crate) type WorkResult = Result<(), WorkError>;
@@ -58,6 +58,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         return result;
     }
     labkit::limit::set(request.named_limits.clone());
+    load::use_measurements(request);
     let work = Work::find(harness, request)?;
     let request = &Request { policy: effective_policy(request.policy, &work), ..request.clone() };
     let limits = request.limits.or(work.default_limits());
@@ -68,28 +69,16 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     install_logger(request.vlevel);
     node::prints::listen(request.trace.is_some(), Box::new(node::prints::write));
     labrpc::describe::set_logged(request.trace.is_some());
-    let Request { vlevel, probe, .. } = *request;
-    let program = request.node.as_ref().map(|node| node.path.clone()).unwrap_or_default();
-    let (context_nodes, has_command) = (nodes.clone(), request.command.is_some());
-    let schedule = request.schedule.clone();
-    let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
-    let adapt = move |context: Context| {
-        probe.into_iter().for_each(labrt::diagnosis::set_probe);
-        let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
-        let context = context.with_locks(locks).with_slow_starts(has_command);
-        match context_nodes {
-            Some(nodes) => context.with_lives(move || host::stand_still(|| nodes.threads())),
-            // Report no threads for servers in other languages. The threads that communicate with
-            // them belong to the toolkit, and would not help a student.
-            None if has_command => context.with_lives(Vec::new),
-            None => context,
-        }
-    };
+    let (adapt, has_command) = (context_adapter(request, nodes.clone()), request.command.is_some());
     let harness = if work.spawns_processes() { harness.without_submission() } else { harness };
     let submission = submission_factory(harness, nodes.clone());
     #[cfg(feature = "json-lines")]
     let (lives, submission) = crate::external_servers::prepare_submission(request, submission)?;
     let (outcome, context) = run_in_world(config, submission, work, adapt);
+    let test_time = outcome.stats.time;
+    let virtual_s = test_time.saturating_sub(labrt::load::lost_time()).as_secs_f64();
+    let timing_cause =
+        |failure: &Failure| load::timing_cause(request.clock, failure.kind, test_time, context);
     let tally = context.map(Context::tally).unwrap_or_default();
     let traffic = |counter| context.map_or(0, |context| context.traffic(counter));
     let mut stats = outcome.stats;
@@ -110,6 +99,9 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let cause = nodes.as_ref().and_then(|nodes| nodes.loss_cause());
     #[cfg(feature = "json-lines")]
     let cause = cause.or_else(|| crate::external_servers::server_loss_cause(&lives));
+    if failure.as_ref().and_then(timing_cause).is_some() {
+        labrt::load::wait_for_measurement();
+    }
     if let Some(nodes) = nodes {
         nodes.stop();
     }
@@ -120,7 +112,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         history: tally.history.clone(),
         situations: tally.situations.clone(),
         leads: context.map(Context::leads).unwrap_or_default(),
-        virtual_s: stats.time.as_secs_f64(),
+        virtual_s,
         wall_s: start.elapsed().as_secs_f64(),
         cpu_s: cpu_s(),
         servers: tally.servers,
@@ -147,8 +139,32 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
             crate::external_servers::adapt_result(failure, notes, request, &lives);
         (failure, notes, if had_passed { lives.cause() } else { cause })
     };
-    let record = Record { cause: cause.filter(|_| failure.is_some()), ..record };
-    Ok(finish_record(record, failure, tally, notes))
+    let cause = failure.as_ref().and_then(|failure| cause.or(timing_cause(failure)));
+    Ok(finish_record(Record { cause, ..record }, failure, tally, notes))
+}
+
+/// Returns a closure that applies the settings of `request` to the test's context.
+fn context_adapter(
+    request: &Request,
+    nodes: Option<Arc<Nodes>>,
+) -> impl FnOnce(Context) -> Context + Send + use<> {
+    let Request { vlevel, probe, .. } = *request;
+    let program = request.node.as_ref().map(|node| node.path.clone()).unwrap_or_default();
+    let has_command = request.command.is_some();
+    let schedule = request.schedule.clone();
+    let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
+    move |context: Context| {
+        probe.into_iter().for_each(labrt::diagnosis::set_probe);
+        let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
+        let context = context.with_locks(locks).with_slow_starts(has_command);
+        match nodes {
+            Some(nodes) => context.with_lives(move || host::stand_still(|| nodes.threads())),
+            // Report no threads for servers in other languages. The threads that communicate with
+            // them belong to the toolkit, and would not help a student.
+            None if has_command => context.with_lives(Vec::new),
+            None => context,
+        }
+    }
 }
 
 /// Formats the trace hash for the record. The result is empty on the real clock. It is also empty

@@ -139,6 +139,8 @@ struct State {
     leads: BTreeSet<Lead>,
     step: Option<Cow<'static, str>>,
     round: Option<Round>,
+    /// Whether the test has declared that a delay cannot make it fail.
+    ignores_timing: bool,
 }
 
 impl State {

@@ -28,6 +28,9 @@ pub enum Cause {
     Refused,
     /// The grader has found that the machine may be at fault.
     Machine,
+    /// A run on the real clock failed in a way that a delay can cause. The failure counts unless
+    /// the grader has measured such a delay.
+    Timing,
 }
 
 /// The numbers of SIGHUP, SIGINT, SIGKILL and SIGTERM, which are the same on every Unix.

@@ -142,7 +142,8 @@ pub struct Record {
     /// them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub leads: BTreeSet<Lead>,
-    /// Duration of the run, in seconds on the run's clock (simulated or real).
+    /// Duration of the run, in seconds on the run's clock (simulated or real). On the real clock,
+    /// this excludes the time that the run lost to the machine's load.
     pub virtual_s: f64,
     /// Wall-clock duration of the run, in seconds.
     pub wall_s: f64,

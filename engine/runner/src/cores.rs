@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use rustix::process::Pid;
+
 /// Number of active runs on each CPU core, keyed by the core's number.
 static RUNS_PER_CORE: Mutex<BTreeMap<u32, usize>> = Mutex::new(BTreeMap::new());
 
@@ -23,7 +25,7 @@ impl AssignedCore {
     /// the usable cores.
     pub(crate) fn least_busy() -> Option<Self> {
         let mut runs = lock_runs_per_core();
-        let core = usable_cores().min_by_key(|core| runs.get(core).copied())?;
+        let core = usable_cores(None).min_by_key(|core| runs.get(core).copied())?;
         *runs.entry(core).or_default() += 1;
         Some(Self(core))
     }
@@ -40,18 +42,18 @@ impl Drop for AssignedCore {
     }
 }
 
-/// Returns the numbers of the CPU cores that this process may use.
+/// Returns the numbers of the CPU cores that `process` may use. `None` means this process.
 #[cfg(target_os = "linux")]
-fn usable_cores() -> impl Iterator<Item = u32> {
+pub(crate) fn usable_cores(process: Option<Pid>) -> impl Iterator<Item = u32> {
     use rustix::thread::{CpuSet, sched_getaffinity};
 
-    let cpu_set = sched_getaffinity(None).unwrap_or_default();
+    let cpu_set = sched_getaffinity(process).unwrap_or_default();
     (0..CpuSet::MAX_CPU).filter(move |&core| cpu_set.is_set(core)).map(|core| core as u32)
 }
 
 /// Returns no cores, because a process can be pinned to a core only on Linux.
 #[cfg(not(target_os = "linux"))]
-fn usable_cores() -> impl Iterator<Item = u32> {
+pub(crate) fn usable_cores(_process: Option<Pid>) -> impl Iterator<Item = u32> {
     std::iter::empty()
 }
 

@@ -12,12 +12,12 @@ use std::time::{Duration, Instant};
 
 use bytesize::ByteSize;
 use protocol::Schedule;
+use protocol::lost_time::LostTime;
 use protocol::schedule::Thread;
 use rustix::process::Pid;
 
 use crate::Allowance;
 use crate::schedule_file::ScheduleFile;
-use crate::shares::cores;
 
 /// A resource limit that a run has exceeded, with the measured usage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,18 +89,14 @@ impl<'a> UsageMeter<'a> {
         self.process_ids().iter().map(|process| process_memory_bytes(process)).sum()
     }
 
-    /// Returns how long the run has waited for CPU cores that other programs were using. `elapsed`
-    /// is the time since the run started. Time that the run's processes spent waiting for each
-    /// other is not counted.
-    pub(crate) fn cpu_wait_time(&self, elapsed: Duration) -> Duration {
-        let processes = self.process_ids();
-        let threads: Vec<Thread> =
-            processes.iter().flat_map(|process| thread_stats(process)).collect();
-        let worked = Duration::from_nanos(threads.iter().map(|thread| thread.worked_ns).sum());
-        let waited = Duration::from_nanos(threads.iter().map(|thread| thread.waited_ns).sum());
-        // A run with node processes uses only one core, which the nodes share with their judge.
-        let cores = if self.allowance.nodes { 1 } else { cores() as u32 };
-        waited.min((elapsed * cores).saturating_sub(worked))
+    /// Returns the ID of the run's main process.
+    pub(crate) fn leader(&self) -> Pid {
+        self.leader
+    }
+
+    /// Returns the CPU time and the CPU waiting time of each thread of the run.
+    pub(crate) fn threads(&self) -> Vec<Thread> {
+        self.process_ids().iter().flat_map(|process| thread_stats(process)).collect()
     }
 
     /// Returns whether any process of the run is currently suspended by a signal.
@@ -133,12 +129,23 @@ impl<'a> UsageMeter<'a> {
         Duration::from_millis(10 * ticks)
     }
 
+    /// Returns whether measurements are published for the run's judge.
+    pub(crate) fn has_schedule_file(&self) -> bool {
+        self.schedule_file.is_some()
+    }
+
     /// Writes the current CPU statistics of the run's threads to the schedule file, if the run has
-    /// such a file. `elapsed` is the time since the run started.
+    /// such a file and its test starts processes. `elapsed` is the time since the run started.
     pub(crate) fn publish_schedule(&self, elapsed: Duration) {
-        let Some(schedule_file) = self.schedule_file else { return };
-        let threads = self.process_ids().iter().flat_map(|process| thread_stats(process)).collect();
-        schedule_file.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads });
+        let Some(file) = self.schedule_file.filter(|_| self.allowance.processes) else { return };
+        file.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads: self.threads() });
+    }
+
+    /// Publishes `lost_time` for the run's judge, if the run has a schedule file.
+    pub(crate) fn publish_lost_time(&self, lost_time: LostTime) {
+        if let Some(file) = self.schedule_file {
+            file.write_lost_time(lost_time);
+        }
     }
 
     /// Returns the IDs of the run's processes.

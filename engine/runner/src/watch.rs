@@ -15,9 +15,10 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
+use crate::delays::Delays;
 use crate::live_log::LiveLog;
 use crate::process::Process;
-use crate::stall::{self, MOST_LOST};
+use crate::stall;
 use crate::usage::{Excess, UsageMeter};
 use crate::{Allowance, CancelToken, Log};
 
@@ -54,6 +55,8 @@ pub(crate) struct ProcessOutput {
     pub(crate) log: Log,
     /// Whether a process of the run, or this process, was found to be suspended during the run.
     pub(crate) was_suspended: bool,
+    /// The time that the run lost to the machine's load.
+    pub(crate) lost_time: Duration,
 }
 
 /// Limits the CPU time of `child` and disables its core dumps. The limits are set from outside with
@@ -97,12 +100,8 @@ pub(crate) fn watch(
     let mut output = Vec::new();
     let mut stdout = OutputPipe::new(child.stdout.take());
     let mut stderr = OutputPipe::new(child.stderr.take());
-    let start = stall::now();
-    let (mut last_check, mut cpu_wait, mut suspended_time) =
-        (start, Duration::ZERO, Duration::ZERO);
-    // The CPU waiting time that has already been passed to `add_lost_time`. `None` before the first
-    // check.
-    let mut reported_wait = None::<Duration>;
+    let mut delays = Delays::start(meter, add_lost_time);
+    let (start, mut last_check) = (delays.start, delays.start);
     let mut keep_output = |chunk: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {
             output.extend_from_slice(chunk);
@@ -125,17 +124,12 @@ pub(crate) fn watch(
         if cancel.is_cancelled() {
             break StopReason::Cancelled;
         }
-        let elapsed = stall::elapsed(start);
-        let time_left_after = |lost: Duration| {
-            let lost = lost.min(allowance.wall.saturating_mul(MOST_LOST));
-            allowance.wall.saturating_add(lost).checked_sub(elapsed)
-        };
-        if time_left_after(cpu_wait + suspended_time).is_none() {
+        if delays.time_left(allowance.wall).is_none() {
             // Before timing out, measure how long the run waited for a CPU, because a busy machine
             // may have delayed it.
-            cpu_wait = meter.cpu_wait_time(elapsed);
+            delays.measure_load();
         }
-        let Some(time_left) = time_left_after(cpu_wait + suspended_time) else {
+        let Some(time_left) = delays.time_left(allowance.wall) else {
             break StopReason::TimedOut;
         };
         if last_check.elapsed() >= meter.poll_interval() {
@@ -143,16 +137,7 @@ pub(crate) fn watch(
                 break StopReason::LimitExceeded(excess);
             }
             meter.publish_schedule(start.elapsed());
-            let interval = stall::elapsed(last_check);
-            if meter.is_stopped() {
-                suspended_time += interval;
-                add_lost_time(interval);
-            } else {
-                let (before, waited) =
-                    (reported_wait.unwrap_or_default(), meter.cpu_wait_time(elapsed));
-                add_lost_time(waited.saturating_sub(before).min(interval));
-                reported_wait = Some(waited.max(before));
-            }
+            delays.update(stall::elapsed(last_check));
             last_check = stall::now();
         }
         wait_for_event(
@@ -165,14 +150,14 @@ pub(crate) fn watch(
         stdout.read(1, &mut keep_output);
         stderr.read(1, &mut keep_log);
     };
-    let was_suspended = !suspended_time.is_zero() || stall::was_suspended_since(start);
+    let was_suspended = delays.was_suspended();
     // Kill the process group before reaping the child. After reaping, the kernel could reuse the
     // child's ID, which is also the group's ID.
     let _ = kill_process_group(pid, Signal::KILL);
     let status = child.wait()?;
-    if reported_wait.is_none() {
-        // The run ended before the first check, so assume that it was busy the whole time and
-        // estimate its CPU waiting time.
+    if !delays.load.has_measured() {
+        // The run ended before the first measurement, so assume that it was busy the whole time
+        // and estimate its CPU waiting time.
         add_lost_time(stall::elapsed(last_check).mul_f64(stall::cpu_contention()));
     }
     let is_shutdown = stop_reason == StopReason::Exited && cancel.explains(status);
@@ -180,7 +165,14 @@ pub(crate) fn watch(
     stdout.read(MAX_FINAL_CHUNKS, &mut keep_output);
     stderr.read(MAX_FINAL_CHUNKS, &mut keep_log);
     keep_text(sanitizer.end());
-    Ok(ProcessOutput { stop_reason, status, output, log, was_suspended })
+    Ok(ProcessOutput {
+        stop_reason,
+        status,
+        output,
+        log,
+        was_suspended,
+        lost_time: delays.load.total(),
+    })
 }
 
 /// Returns a file descriptor that becomes readable when the process exits, or `None` if the kernel

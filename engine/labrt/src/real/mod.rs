@@ -10,10 +10,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::panics;
 use crate::sim::task::ThreadIdentity;
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::world::{Config, EndReason, Stats};
+use crate::{load, panics};
 
 /// The shared state of a run on the real clock.
 pub(crate) struct RealWorld {
@@ -62,12 +62,15 @@ impl RealWorld {
             ^ self.seed_counter.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15)
     }
 
-    /// Blocks until the run has ended or has exceeded its time limit. Returns the reason for the
-    /// end, and the notes.
+    /// Blocks until the run has ended or has exceeded its time limit. Time that is lost to the
+    /// machine's load does not count toward the limit. Returns the reason for the end, and the
+    /// notes.
     fn wait_for_end(&self) -> (EndReason, Vec<String>) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         while state.ending.is_none() {
-            let remaining = self.time_limit.map(|limit| limit.saturating_sub(self.elapsed()));
+            let extended_limit =
+                self.time_limit.map(|limit| limit.saturating_add(load::lost_time()));
+            let remaining = extended_limit.map(|limit| limit.saturating_sub(self.elapsed()));
             state = match remaining {
                 Some(Duration::ZERO) => {
                     state.ending = Some(EndReason::Verdict(time_limit_failure(self.time_limit)));

@@ -8,6 +8,7 @@ use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, 
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
+use super::solo_run::SoloRuns;
 
 /// A source of runs for the worker pool.
 pub trait RunSource: Sync {
@@ -70,7 +71,8 @@ pub fn run_all<W: RunSource>(
     on_message: impl FnMut(Message<W::Job>),
 ) {
     let take = || if cancel.is_cancelled() { None } else { work.next_job() };
-    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, cancel, send);
+    let solo_runs = SoloRuns::new(workers);
+    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, &solo_runs, cancel, send);
     parallel::run(workers as usize, MAX_PENDING_MESSAGES, take, run, on_message);
 }
 
@@ -80,6 +82,7 @@ fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
     holder: &Holder<'_>,
+    solo_runs: &SoloRuns,
     cancel: &CancelToken,
     send: &dyn Fn(Message<W::Job>),
 ) {
@@ -92,6 +95,14 @@ fn run_job<W: RunSource>(
     let run = || run_with_nonce(work.program(&job), request, &work.allowance(&job), cancel);
     let result = run_with_retries(work.retries(&job), run, &shares);
     let (result, _shares) = match work.fallback_clock(&job, &result) {
+        None if work.required_shares(&job) < holder.count()
+            && solo_runs.claim(&result, || request(String::new()).test) =>
+        {
+            drop(shares);
+            let shares = holder.take(holder.count());
+            let repeat = || run_with_retries(work.retries(&job), run, &shares);
+            (solo_runs.final_result(result, repeat), shares)
+        }
         None => (result, shares),
         Some(fallback) => {
             drop(shares);

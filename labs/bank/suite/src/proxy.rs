@@ -12,6 +12,8 @@ pub(crate) struct Bank(pub(crate) Instance<Accounts>);
 impl Bank {
     /// Creates a bank that has no accounts.
     pub(crate) fn new(ctx: &Context) -> Result<Self, Failure> {
+        // A bank has no timers, so a delay cannot make its answers wrong.
+        ctx.set_depends_on_timing(false);
         let instance = ctx.submission().start("bank", &(), Env::default());
         instance.map(Self).ok_or_else(|| {
             Failure::check(

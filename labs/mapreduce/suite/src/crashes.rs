@@ -2,6 +2,7 @@
 
 use labkit::suite::test;
 use labkit::{Context, Failure, Test};
+use labrt::load::Stopwatch;
 use labrt::time::{Duration, Instant};
 
 use super::app::App;
@@ -75,7 +76,7 @@ fn run_crash_test(
 
     ctx.step(2);
     let mut last_worker_start = Instant::now();
-    let (mut event_count, mut last_event_time) = (0, Instant::now());
+    let (mut event_count, mut last_event_time) = (0, Stopwatch::start());
     let timeout = reissue_after + max_stall + SHORT_TIMEOUT.time();
     job.wait_for("expected the job to finish", time_limit, |job| {
         if last_worker_start.elapsed() > MIN_RESTART_INTERVAL && job.replace_worker(&app)? {
@@ -83,8 +84,8 @@ fn run_crash_test(
         }
         let current_count = job.journal().len();
         if current_count > event_count {
-            (event_count, last_event_time) = (current_count, Instant::now());
-        } else if last_event_time.elapsed() > timeout {
+            (event_count, last_event_time) = (current_count, Stopwatch::start());
+        } else if last_event_time.has_exceeded(timeout) {
             return Err(job.no_progress_failure(timeout, reissue_after));
         }
         Ok(job.is_job_over()?.then_some(()))

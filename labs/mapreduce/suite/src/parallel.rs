@@ -63,6 +63,12 @@ fn run_with_two_workers(ctx: &Context, phase: Phase) -> Result<Vec<JournalEntry>
     Ok(job.journal())
 }
 
+/// Declares that a delay may explain a repeated call, if the test has run for so long that the
+/// coordinator was allowed to reassign a task.
+fn allow_for_reissue(ctx: &Context, reissue_after: Duration) {
+    ctx.set_depends_on_timing(labrt::world::elapsed() >= reissue_after);
+}
+
 fn expect_parallel_calls(
     ctx: &Context,
     entries: &[JournalEntry],
@@ -72,6 +78,7 @@ fn expect_parallel_calls(
     // Reject repeated calls. Otherwise one worker could do the whole job while the other worker
     // repeats calls only to appear busy.
     if let Some(name) = first_repeated_call(entries, phase) {
+        allow_for_reissue(ctx, LONG_REISSUE_AFTER);
         let message = format!(
             "`{calls_label}` was called twice for `{name}`. No worker fails in this test, so each \
              task must run exactly once"
@@ -119,6 +126,7 @@ pub(super) const JOB_COUNT: Test = test(
         job.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
             if let Some(name) = first_repeated_call(&entries, Phase::Map) {
+                allow_for_reissue(ctx, job.reissue_after);
                 let message = format!(
                     "the map task for `{name}` ran twice. The coordinator may reassign an \
                      unfinished task only after `job.reissue_after` (10 s in this test)"

@@ -7,7 +7,8 @@
 
 use labkit::suite::test;
 use labkit::{Context, Failure, PropertyCheck, Test};
-use labrt::time::{Duration, Instant};
+use labrt::load::Stopwatch;
+use labrt::time::Duration;
 use mapreduce_api::process::hold::{Hold, Stop};
 
 use super::app::App;
@@ -269,9 +270,10 @@ impl TestJob<'_> {
     /// Waits until `condition` is true, for at most [`OPTIONAL_STEP_TIMEOUT`]. A timeout is not a
     /// failure, because workers are not required to meet the condition.
     fn wait_for_optional_step(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), Failure> {
-        let start = Instant::now();
+        let start = Stopwatch::start();
         self.wait_for("expected the test's own short wait to finish", JOB_TIMEOUT.time(), |job| {
-            Ok((condition(job) || start.elapsed() > OPTIONAL_STEP_TIMEOUT).then_some(()))
+            let is_over = job.have_all_exited() || start.has_exceeded(OPTIONAL_STEP_TIMEOUT);
+            Ok((condition(job) || is_over).then_some(()))
         })
     }
 }

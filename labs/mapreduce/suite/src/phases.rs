@@ -5,7 +5,8 @@ use std::path::Path;
 
 use labkit::suite::test;
 use labkit::{Failure, Limit, Test};
-use labrt::time::{Duration, Instant};
+use labrt::load::Stopwatch;
+use labrt::time::Duration;
 use protocol::Schedule;
 
 use super::app::App;
@@ -23,8 +24,11 @@ pub(super) const MAX_IDLE_CPU_SHARE: Limit = Limit::new(
     "maximum fraction of one CPU core that idle processes may try to use",
 );
 /// Minimum CPU usage that can count as busy-waiting, as a fraction of one core. Processes that
-/// together use less pass the check, regardless of `MAX_IDLE_CPU_SHARE`.
+/// together use less do not fail the check, regardless of `MAX_IDLE_CPU_SHARE`.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
+/// If on average this many threads are running or waiting for a CPU, the two idle workers hardly
+/// ever sleep.
+const MIN_SPINNING_THREADS: f64 = 1.8;
 /// Number of measurements that must all show too much CPU usage before the test fails.
 const MAX_CPU_MEASUREMENTS: u32 = 2;
 /// Interval between checks for a new sample of the processes' CPU times.
@@ -146,6 +150,17 @@ pub(super) const EARLY_EXIT: Test = test(
     },
 );
 
+/// Returns the average number of threads that were running or waiting for a CPU between two
+/// samples. A thread is counted only if `is_selected` returns `true` for its process ID.
+fn runnable_threads(before: &Schedule, after: &Schedule, is_selected: impl Fn(u32) -> bool) -> f64 {
+    let runnable_ns = |sample: &Schedule| -> u64 {
+        let threads = sample.threads.iter().filter(|thread| is_selected(thread.process));
+        threads.map(|thread| thread.worked_ns + thread.waited_ns).sum()
+    };
+    let interval_ns = after.at_ns.saturating_sub(before.at_ns).max(1);
+    runnable_ns(after).saturating_sub(runnable_ns(before)) as f64 / interval_ns as f64
+}
+
 impl TestJob<'_> {
     /// Fails if the coordinator or any worker has exited. `when` describes the situation for the
     /// failure message.
@@ -188,14 +203,19 @@ impl TestJob<'_> {
             }
             let processes = self.processes().map(|process| (process.id(), process.name.clone()));
             let processes: Vec<(u32, String)> = processes.collect();
-            let total_usage =
-                after.used(&before, |id| processes.iter().any(|process| process.0 == id));
-            if total_usage.worked < MIN_SPIN_CPU_USAGE
-                || total_usage.wanted < MAX_IDLE_CPU_SHARE.value()
-            {
+            let is_in_job = |id| processes.iter().any(|process| process.0 == id);
+            let total_usage = after.used(&before, is_in_job);
+            let never_sleeps = runnable_threads(&before, &after, is_in_job) >= MIN_SPINNING_THREADS;
+            let is_measurable = total_usage.worked >= MIN_SPIN_CPU_USAGE;
+            if total_usage.wanted < MAX_IDLE_CPU_SHARE.value() || !(is_measurable || never_sleeps) {
                 return Ok(());
             }
             if attempt == MAX_CPU_MEASUREMENTS {
+                // On a busy machine, workers that sleep between polls also wait for a CPU for much
+                // of the time. The result is certain only if the processes clearly do more.
+                let is_certain = total_usage.worked >= MAX_IDLE_CPU_SHARE.value()
+                    || (is_measurable && never_sleeps);
+                self.ctx.set_depends_on_timing(!is_certain);
                 let cpu_usage =
                     |process: &(u32, String)| after.used(&before, |id| id == process.0).worked;
                 let busiest = processes.iter().max_by(|a, b| cpu_usage(a).total_cmp(&cpu_usage(b)));
@@ -226,8 +246,8 @@ impl TestJob<'_> {
     ) -> Result<Option<Schedule>, Failure> {
         let Some(file) = self.ctx.schedule().map(Path::to_owned) else { return Ok(None) };
         let mut sample = None;
-        let start = Instant::now();
-        while sample.is_none() && start.elapsed() < 3 * BLOCK_DURATION {
+        let start = Stopwatch::start();
+        while sample.is_none() && !start.has_exceeded(3 * BLOCK_DURATION) {
             self.watch_for(POLL_INTERVAL, &mut *check_invariant)?;
             sample = Schedule::read(&file).filter(|sample| sample.at_ns >= at_ns);
         }

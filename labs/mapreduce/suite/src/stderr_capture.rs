@@ -5,8 +5,9 @@ use std::io::{BufRead, BufReader, Read};
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
+use labrt::load::Stopwatch;
 use labrt::thread;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 use protocol::trace::stderr::Panic;
 
 /// Maximum number of recent lines that are stored for each process.
@@ -52,8 +53,8 @@ impl StderrCapture {
     /// Waits until the pipe is closed, for at most `DRAIN_TIMEOUT`. Call this method after the
     /// process has exited.
     pub(super) fn wait_for_eof(&self) {
-        let start = Instant::now();
-        while !self.0.lock().is_closed && start.elapsed() < DRAIN_TIMEOUT {
+        let start = Stopwatch::start();
+        while !self.0.lock().is_closed && !start.has_exceeded(DRAIN_TIMEOUT) {
             thread::sleep(POLL_INTERVAL);
         }
     }

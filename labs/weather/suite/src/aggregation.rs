@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use labkit::{Context, Failure, Limit, PropertyCheck};
 use labrt::channel::{self, Receiver, Sender};
+use labrt::load::lost_time;
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use labrt::waits::told;
@@ -178,6 +179,7 @@ impl<'a> Aggregation<'a> {
                 )));
             };
             if report.batch != self.report_count {
+                self.ctx.set_depends_on_timing(false);
                 return Err(self.ctx.failure(format!(
                     "expected the report of batch {}, but the aggregator sent the report of batch \
                      {}",
@@ -227,6 +229,7 @@ impl<'a> Aggregation<'a> {
         let batch = self.report_count;
         if report.batch != batch {
             let actual = report.batch;
+            self.ctx.set_depends_on_timing(false);
             return Err(self.ctx.failure(format!(
                 "expected the report of batch {batch}, but the aggregator sent the report of batch \
                  {actual}"
@@ -240,6 +243,10 @@ impl<'a> Aggregation<'a> {
         }
         if !expected.accepts(report.value) {
             let value = report.value;
+            // A delay can change which answers arrive in time, but not how they are averaged.
+            let may_be_delay = world::clock() == labrt::Clock::Real
+                && self.stations.possible_averages(batch).accepts(value);
+            self.ctx.set_depends_on_timing(may_be_delay);
             return Err(self.ctx.failure(format!(
                 "the aggregator reported the wrong average {value:.3} for batch {batch}. The \
                  expected value is {expected}"
@@ -298,6 +305,7 @@ impl<'a> Aggregation<'a> {
     pub(super) fn expect_no_leak(self) -> Result<(), Failure> {
         drop(self.release_calls);
         let deadline = Instant::now() + self.period + THREAD_EXIT_LIMIT.time();
+        let lost_before = lost_time();
         let live_threads = loop {
             let live_threads = self.host.threads();
             let not_observed = live_threads
@@ -307,11 +315,12 @@ impl<'a> Aggregation<'a> {
                 self.ctx.record_check(PropertyCheck::new(NO_LEAK_PROPERTY, 1, not_observed));
                 return Ok(());
             }
-            if Instant::now() >= deadline {
+            if Instant::now() >= deadline + lost_time().saturating_sub(lost_before) {
                 break live_threads.unwrap_or_default();
             }
             thread::sleep(POLL_INTERVAL);
         };
+        self.ctx.set_depends_on_timing(false);
         let live_count = live_threads.len();
         let noun = if live_count == 1 { "thread" } else { "threads" };
         let failure = self.ctx.failure(format!(

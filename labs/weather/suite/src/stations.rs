@@ -102,6 +102,7 @@ impl Stations {
     /// exist, or was already called for this batch.
     fn record_call(&self, ctx: &Context, id: usize, batch: usize) -> usize {
         if id >= self.station_count {
+            ctx.set_depends_on_timing(false);
             ctx.fail(ctx.failure(format!(
                 "the aggregator queried station {id} for batch {batch}, but that station does not \
                  exist. The station IDs are 0 to {}",
@@ -115,6 +116,7 @@ impl Stations {
         let call_index = calls.len() - 1;
         drop(calls);
         if let Some(earlier_call) = earlier_call {
+            ctx.set_depends_on_timing(false);
             ctx.fail(ctx.failure(format!(
                 "the aggregator queried station {id} twice for batch {batch}, at {} and at {}. \
                  Call `get_weather_data` exactly once for each station in each batch",
@@ -137,6 +139,18 @@ impl Stations {
     pub(super) fn first_call_time(&self, batch: usize) -> Option<Moment> {
         let calls = self.calls.lock();
         calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
+    }
+
+    /// Returns the temperatures for the average of `batch`, if any subset of its answers may have
+    /// arrived in time.
+    pub(super) fn possible_averages(&self, batch: usize) -> ExpectedAverage {
+        let calls = self.calls.lock();
+        let answers =
+            calls.iter().filter(|call| call.batch == batch).filter_map(|call| call.answer);
+        ExpectedAverage {
+            required: Vec::new(),
+            optional: answers.map(|(value, _)| value).collect(),
+        }
     }
 
     /// Returns the temperatures for the average of `batch`, which ended at `end`. The average must

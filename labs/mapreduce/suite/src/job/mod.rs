@@ -15,7 +15,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use labkit::{Context, Failure, Limit};
-use labrt::time::{Duration, Instant};
+use labrt::load::Stopwatch;
+use labrt::time::Duration;
 use mapreduce_api::process::hold::{Hold, Stop};
 use mapreduce_api::process::look::DumpFolder;
 use mapreduce_api::process::{CoordinatorConfig, Part, Place, Role};
@@ -39,8 +40,8 @@ pub(super) const LONG_REISSUE_AFTER: Duration = Duration::from_mins(1);
 /// Maximum duration of a job in which no process crashes.
 pub(super) const JOB_TIMEOUT: Limit =
     Limit::new("job-s", 60.0, "maximum seconds for a job in which no worker crashes");
-/// Timeout for events that should happen immediately but may be delayed on a busy machine. This
-/// timeout also applies to the startup of a coordinator.
+/// Timeout for events that should happen immediately. This timeout also applies to the startup of a
+/// coordinator.
 pub(super) const SHORT_TIMEOUT: Limit = Limit::new(
     "soon-s",
     10.0,
@@ -75,13 +76,16 @@ pub(super) struct TestJob<'a> {
     /// The folder through which the judge requests and receives thread dumps from the processes.
     dump_folder: DumpFolder,
     folder: TempDir,
-    /// Time at which the test first saw that all workers had exited while the coordinator was still
-    /// running.
-    no_workers_since: Option<Instant>,
+    /// Measures the time since the test first saw that all workers had exited while the coordinator
+    /// was still running.
+    no_workers_since: Option<Stopwatch>,
 }
 
 impl<'a> TestJob<'a> {
     pub(super) fn new(ctx: &'a Context) -> Result<Self, Failure> {
+        // The waits of a job do not count lost time. The few checks that a delay can still fail
+        // declare that themselves.
+        ctx.set_depends_on_timing(false);
         let folder = create_short_temp_folder().map_err(|error| {
             ctx.failure(format!("cannot create a temporary folder for the test: {error}"))
         })?;

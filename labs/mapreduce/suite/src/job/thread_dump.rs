@@ -7,6 +7,7 @@ use labrt::time::{Duration, Instant};
 use labrt::waits::{Thread, told};
 
 use super::TestJob;
+use crate::probe::{Phase, first_repeated_call};
 use crate::process::{Process, still_running_message};
 
 /// Maximum time to wait for the thread dumps of the processes. Resolving the source locations can
@@ -31,6 +32,7 @@ impl TestJob<'_> {
         message: impl Into<String>,
         extra_process: Option<&mut Process>,
     ) -> Failure {
+        self.ctx.set_depends_on_timing(self.may_have_reissued_under_load());
         let dumps = self.collect_thread_dumps(extra_process);
         let mut failure = self.failure(message);
         // Remove the line "is still running" for each process that has a thread dump, because the
@@ -40,6 +42,15 @@ impl TestJob<'_> {
         failure.details.retain(|line| !is_redundant(line));
         failure.details.extend(describe_waits(dumps.into_iter().map(|(_, dump)| dump).collect()));
         Failure { kind: FailureKind::Liveness, ..failure }
+    }
+
+    /// Returns whether the machine's load may have made the coordinator reassign a task. Such a
+    /// task can block the worker that the test needs for another task.
+    fn may_have_reissued_under_load(&self) -> bool {
+        let entries = self.journal();
+        let has_repeated = |phase| first_repeated_call(&entries, phase).is_some();
+        labrt::load::lost_time() >= self.reissue_after / 2
+            && (has_repeated(Phase::Map) || has_repeated(Phase::Reduce))
     }
 
     /// Requests a thread dump from each running process, including `extra_process`. Returns the

@@ -1,9 +1,10 @@
 //! Waits for events in a test job, and detects failures such as unexpected process exits while
-//! waiting.
+//! waiting. No timeout counts the time that the run loses to the machine's load.
 
 use labkit::{Failure, FailureKind};
+use labrt::load::Stopwatch;
 use labrt::thread::sleep;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 
 use super::{JOB_TIMEOUT, REDUCES, SHORT_TIMEOUT, TestJob};
 use crate::app::App;
@@ -45,20 +46,28 @@ impl TestJob<'_> {
         })
     }
 
-    /// Calls `check` repeatedly until it returns a value, and fails after `timeout`. Unlike
-    /// `wait_for`, this method does not check how processes exit.
+    /// Calls `check` repeatedly until it returns a value, and fails after `timeout` or as soon as
+    /// all processes have exited. Unlike `wait_for`, this method does not check how processes exit.
     pub(crate) fn poll<T>(
         &mut self,
         expectation: &str,
         timeout: Duration,
         mut check: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
     ) -> Result<T, Failure> {
-        let start = Instant::now();
+        let start = Stopwatch::start();
         loop {
+            // Look at the processes first, so that `check` sees everything that they did.
+            let has_ended = self.have_all_exited();
             if let Some(value) = check(self)? {
                 return Ok(value);
             }
-            if start.elapsed() > timeout {
+            if has_ended {
+                return Err(self.failure(format!(
+                    "{expectation}, but the job ended without that. The coordinator and all \
+                     workers have exited"
+                )));
+            }
+            if start.has_exceeded(timeout) {
                 return Err(self.timeout_failure(timeout_message(expectation, timeout)));
             }
             sleep(POLL_INTERVAL);
@@ -74,9 +83,9 @@ impl TestJob<'_> {
         description: &str,
         timeout: Duration,
     ) -> Result<(), Failure> {
-        let start = Instant::now();
+        let start = Stopwatch::start();
         while process.poll_exit().is_none() {
-            if start.elapsed() > timeout {
+            if start.has_exceeded(timeout) {
                 let message = timeout_message(&format!("expected {description} to exit"), timeout);
                 return Err(self.timeout_failure_with(message, Some(process)));
             }
@@ -85,17 +94,21 @@ impl TestJob<'_> {
         Ok(())
     }
 
-    /// Calls `check_invariant` repeatedly for `duration`. Fails if `check_invariant` fails or if a
-    /// process exits unexpectedly.
+    /// Calls `check_invariant` repeatedly for `duration`, or until all processes have exited. Fails
+    /// if `check_invariant` fails or if a process exits unexpectedly.
     pub(crate) fn watch_for(
         &mut self,
         duration: Duration,
         mut check_invariant: impl FnMut(&mut Self) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let start = Instant::now();
-        while start.elapsed() < duration {
+        let start = Stopwatch::start();
+        while !start.has_exceeded(duration) {
+            let has_ended = self.have_all_exited();
             check_invariant(self)?;
             self.expect_no_process_failure()?;
+            if has_ended {
+                break;
+            }
             sleep(POLL_INTERVAL);
         }
         Ok(())
@@ -113,14 +126,14 @@ impl TestJob<'_> {
     /// within `SHORT_TIMEOUT`.
     pub(crate) fn wait_for_job(&mut self, app: &App) -> Result<(), Failure> {
         let expected = self.expected_output(app)?;
-        let (mut last_check, mut complete_since) = (Instant::now(), None);
+        let (mut last_check, mut complete_since) = (Stopwatch::start(), None);
         self.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
-            if last_check.elapsed() > OUTPUT_POLL_INTERVAL {
-                last_check = Instant::now();
+            if last_check.has_exceeded(OUTPUT_POLL_INTERVAL) {
+                last_check = Stopwatch::start();
                 let is_complete = job.read_output()?.difference(&expected).is_none();
                 complete_since = complete_since.or(is_complete.then_some(last_check));
             }
-            if complete_since.is_some_and(|since| since.elapsed() > SHORT_TIMEOUT.time()) {
+            if complete_since.is_some_and(|since| since.has_exceeded(SHORT_TIMEOUT.time())) {
                 let message = format!(
                     "the output has been complete for {} s, but the coordinator is still running. \
                      Check that `Coordinator::done` returns `Ok(true)` once all reduce tasks have \
@@ -215,14 +228,19 @@ impl TestJob<'_> {
     /// `COORDINATOR_EXIT_GRACE`. The grace period is needed because a coordinator may close its
     /// socket shortly before it exits.
     fn coordinator_succeeds_soon(&mut self) -> bool {
-        let start = Instant::now();
+        let start = Stopwatch::start();
         loop {
             match self.coordinator.as_mut().and_then(Process::poll_exit) {
                 Some(exit) => return exit.status.success(),
-                None if start.elapsed() > COORDINATOR_EXIT_GRACE => return false,
+                None if start.has_exceeded(COORDINATOR_EXIT_GRACE) => return false,
                 None => sleep(POLL_INTERVAL),
             }
         }
+    }
+
+    /// Returns whether no process of the job is still running.
+    pub(crate) fn have_all_exited(&mut self) -> bool {
+        self.processes().all(|process| process.poll_exit().is_some())
     }
 
     pub(crate) fn is_coordinator_running(&mut self) -> bool {
@@ -239,8 +257,8 @@ impl TestJob<'_> {
             self.no_workers_since = None;
             return Ok(());
         }
-        let since = *self.no_workers_since.get_or_insert_with(Instant::now);
-        if since.elapsed() > SHORT_TIMEOUT.time() {
+        let since = *self.no_workers_since.get_or_insert_with(Stopwatch::start);
+        if since.has_exceeded(SHORT_TIMEOUT.time()) {
             let failure = self.timeout_failure(
                 "all workers have exited, but the coordinator is still running. Check that workers \
                  do not exit before the job is done, and that they report every finished or failed \

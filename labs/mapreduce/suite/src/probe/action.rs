@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
+use labrt::load::Stopwatch;
 use labrt::thread::sleep;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 use rand::RngExt;
 
 use super::journal::{self, EventKind, Journal, Phase};
@@ -175,9 +176,9 @@ impl CallContext<'_> {
     /// Waits until `condition` is true or the worker process has exited. Returns `false` if
     /// `timeout` expires first.
     fn wait_until(&self, timeout: Duration, condition: impl Fn() -> bool) -> bool {
-        let start = Instant::now();
+        let start = Stopwatch::start();
         while !condition() && self.process.status().is_none() {
-            if start.elapsed() > timeout {
+            if start.has_exceeded(timeout) {
                 return false;
             }
             sleep(POLL_INTERVAL);

@@ -1,0 +1,290 @@
+//! Measures the time that a run [loses](protocol::lost_time) to the machine's load, and reports a
+//! failure as undetermined if the load may have caused it.
+//!
+//! The kernel reports how long each thread has waited for a CPU, but not who used the CPU
+//! meanwhile. A run with many threads mostly waits for itself, and must not gain time from that.
+//! Waiting therefore counts only up to the CPU time that other programs have used on the run's
+//! cores, unless a CPU quota was used up.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use protocol::lost_time::{LostTime, MIN_DISTURBANCE};
+use protocol::{Cause, Failure, FailureKind};
+
+use crate::stall::MOST_LOST;
+use crate::usage::UsageMeter;
+use crate::watch::{ProcessOutput, StopReason};
+use crate::{Allowance, Ending, RunResult, cores, cpu_supply, shares};
+
+/// Minimum time between two regular measurements. The kernel reports idle time in units of 10 ms,
+/// which is too coarse for a shorter interval.
+const MIN_INTERVAL: Duration = Duration::from_millis(200);
+
+/// If other programs use less than this fraction of one core, the machine is considered idle. The
+/// margin covers rounding errors, the kernel's own work, and the work of measuring the run.
+const MAX_IDLE_MACHINE_USAGE: f64 = 0.25;
+
+/// The use of the CPUs between two measurements. All times are in seconds.
+#[derive(Clone, Copy, Debug)]
+struct IntervalUsage {
+    length: f64,
+    /// Number of cores that the run could have used on an idle machine.
+    cores: f64,
+    /// CPU time of the run, summed over its threads.
+    worked: f64,
+    /// Time for which the run's threads waited for a CPU, summed over the threads.
+    waited: f64,
+    /// CPU time that other programs used on the run's cores. It is infinite if it is unknown, or if
+    /// a quota kept the run from using idle cores.
+    used_by_others: f64,
+}
+
+impl IntervalUsage {
+    /// Returns how much sooner the run would have done the same work on an idle machine.
+    fn lost_time(self) -> Duration {
+        let Self { length, cores, worked, waited, used_by_others } = self;
+        let denied = waited.min(used_by_others).min(length * cores - worked);
+        if denied <= 0.0 || used_by_others < length * MAX_IDLE_MACHINE_USAGE {
+            return Duration::ZERO;
+        }
+        let runnable_time = length.min(worked + waited);
+        Duration::from_secs_f64(runnable_time * denied / (worked + denied))
+    }
+}
+
+/// The kernel's counters for the cores that a run may use.
+#[derive(Debug)]
+struct MachineCounters {
+    cores: Vec<u32>,
+    idle_time: Option<Duration>,
+    throttle_count: u64,
+}
+
+impl MachineCounters {
+    fn read(meter: &UsageMeter<'_>) -> Self {
+        let cores: Vec<u32> = cores::usable_cores(Some(meter.leader())).collect();
+        let idle_time = cpu_supply::idle_time(&cores);
+        Self { cores, idle_time, throttle_count: cpu_supply::throttle_count() }
+    }
+
+    /// Returns the seconds of CPU time that all programs have used in the `length` seconds since
+    /// `before`. Returns `None` if that is unknown, or if a quota was used up.
+    fn busy_time_since(&self, before: &Self, length: f64) -> Option<f64> {
+        let idle_time = self.idle_time?.saturating_sub(before.idle_time?).as_secs_f64();
+        (self.cores == before.cores && self.throttle_count == before.throttle_count)
+            .then_some(length * self.cores.len() as f64 - idle_time)
+    }
+}
+
+/// Adds up the time that one run loses.
+#[derive(Debug)]
+pub(crate) struct LoadMeter<'a> {
+    meter: &'a UsageMeter<'a>,
+    interval_start: Instant,
+    /// The nanoseconds that each thread had worked and waited at `interval_start`, by thread ID.
+    thread_times: HashMap<u32, (u64, u64)>,
+    /// The run's CPU time at `interval_start`, including that of threads that have exited.
+    cpu_time: Duration,
+    /// The machine's counters at `interval_start`, if they were read.
+    machine: Option<MachineCounters>,
+    lost: LostTime,
+}
+
+impl<'a> LoadMeter<'a> {
+    /// Starts measuring the run that `meter` observes.
+    pub(crate) fn start(meter: &'a UsageMeter<'a>) -> Self {
+        let lost = LostTime::default();
+        meter.publish_lost_time(lost);
+        Self {
+            meter,
+            interval_start: Instant::now(),
+            thread_times: HashMap::new(),
+            cpu_time: Duration::ZERO,
+            // Skip the counters for a simulated run, which usually ends within milliseconds.
+            machine: meter.has_schedule_file().then(|| MachineCounters::read(meter)),
+            lost,
+        }
+    }
+
+    /// Returns the time that the run has lost up to the latest measurement.
+    pub(crate) fn total(&self) -> Duration {
+        self.lost.total
+    }
+
+    /// Returns the CPU time that the run has used up to the latest measurement.
+    pub(crate) fn cpu_time(&self) -> Duration {
+        self.cpu_time
+    }
+
+    /// Returns whether the run has been measured at least once.
+    pub(crate) fn has_measured(&self) -> bool {
+        self.lost.measurements > 0
+    }
+
+    /// Returns whether it is time for the next regular measurement.
+    pub(crate) fn is_due(&self) -> bool {
+        self.machine.is_none() || self.interval_start.elapsed() >= MIN_INTERVAL
+    }
+
+    /// Measures the run, and publishes the new total for its judge. Returns the time that the run
+    /// has lost since the previous measurement.
+    pub(crate) fn measure(&mut self) -> Duration {
+        let threads = self.meter.threads().into_iter();
+        let times: HashMap<_, _> =
+            threads.map(|thread| (thread.id, (thread.worked_ns, thread.waited_ns))).collect();
+        // The kernel reports a wait only when it ends. If no thread has run, continue the interval,
+        // so that a long wait fits into it.
+        let lost =
+            if times == self.thread_times { Duration::ZERO } else { self.end_interval(times) };
+        self.lost.total += lost;
+        self.lost.measurements += 1;
+        self.meter.publish_lost_time(self.lost);
+        lost
+    }
+
+    /// Starts a new interval, and returns the time that the run lost in the previous interval.
+    fn end_interval(&mut self, thread_times: HashMap<u32, (u64, u64)>) -> Duration {
+        let (mut worked, mut waited) = (Duration::ZERO, Duration::ZERO);
+        for (id, (worked_ns, waited_ns)) in &thread_times {
+            let before = self.thread_times.get(id).copied().unwrap_or_default();
+            worked += Duration::from_nanos(worked_ns.saturating_sub(before.0));
+            waited += Duration::from_nanos(waited_ns.saturating_sub(before.1));
+        }
+        let cpu_time = self.meter.cpu_time();
+        let worked = worked.max(cpu_time.saturating_sub(self.cpu_time)).as_secs_f64();
+        let (machine, now) = (MachineCounters::read(self.meter), Instant::now());
+        let length = (now - self.interval_start).as_secs_f64();
+        let busy_time =
+            self.machine.as_ref().and_then(|before| machine.busy_time_since(before, length));
+        let usage = IntervalUsage {
+            length,
+            cores: machine.cores.len().clamp(1, shares::cores()) as f64,
+            worked,
+            waited: waited.as_secs_f64(),
+            used_by_others: busy_time.map_or(f64::INFINITY, |busy_time| busy_time - worked),
+        };
+        (self.interval_start, self.thread_times) = (now, thread_times);
+        (self.cpu_time, self.machine) = (cpu_time, Some(machine));
+        usage.lost_time()
+    }
+}
+
+/// Makes `result` undetermined if the machine's load may have caused its failure. `has_command`
+/// means that the servers are programs in another language.
+pub(crate) fn adjust_for_load(
+    result: &mut RunResult,
+    finished: &ProcessOutput,
+    allowance: &Allowance,
+    has_command: bool,
+) {
+    let (lost, wall) = (finished.lost_time, Duration::from_secs_f64(result.wall_s));
+    let is_disturbed = match result.record.as_ref().map(|record| record.cause) {
+        Some(Some(Cause::Timing)) => lost >= MIN_DISTURBANCE,
+        // The judge waits a fixed wall-clock time for each response of such a server.
+        Some(Some(Cause::Limit)) if has_command => lost > wall.saturating_sub(lost) * MOST_LOST,
+        Some(_) => false,
+        None => {
+            finished.stop_reason == StopReason::TimedOut
+                && lost > allowance.wall.saturating_mul(MOST_LOST)
+        }
+    };
+    if let Ending::Failed(failure) = &mut result.ending
+        && is_disturbed
+        && !failure.kind.says_nothing()
+    {
+        *failure = undetermined_failure(failure, lost, wall);
+        result.cause = Some(Cause::Machine);
+    }
+}
+
+fn undetermined_failure(failure: &Failure, lost: Duration, wall: Duration) -> Failure {
+    let message = "the machine was too busy to judge this run. Run the test again when the machine \
+                   has less load, or run fewer tests at once with `--jobs`";
+    let explanation = [
+        format!(
+            "the run waited {:.2} s of its {:.2} s for a CPU, because of other programs or a CPU \
+             quota",
+            lost.as_secs_f64(),
+            wall.as_secs_f64()
+        ),
+        format!("that delay may have caused this failure: {}", failure.message),
+    ];
+    Failure {
+        step: failure.step.clone(),
+        details: explanation.into_iter().chain(failure.details.iter().cloned()).collect(),
+        ..Failure::new(FailureKind::Undetermined, message)
+    }
+    .bounded()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::ExitStatusExt;
+    use std::process::ExitStatus;
+
+    use protocol::{Clock, Record, Request};
+
+    use super::*;
+    use crate::Log;
+
+    /// Returns the milliseconds that a run loses in one second.
+    fn lost_ms(cores: f64, worked: f64, waited: f64, used_by_others: f64) -> u128 {
+        let usage = IntervalUsage { length: 1.0, cores, worked, waited, used_by_others };
+        (usage.lost_time().as_micros() + 500) / 1000
+    }
+
+    #[test]
+    fn a_run_loses_the_time_that_other_programs_or_a_quota_take_from_it() {
+        assert_eq!(lost_ms(1.0, 0.2, 0.8, 0.8), 800, "one thread and four busy loops");
+        assert_eq!(lost_ms(1.0, 0.01, 0.04, 0.99), 40, "a thread that mostly sleeps");
+        assert_eq!(lost_ms(4.0, 2.0, 98.0, 2.0), 500, "many threads on half of the machine");
+        assert_eq!(lost_ms(1.0, 0.5, 99.5, f64::INFINITY), 500, "a quota of half a core");
+    }
+
+    #[test]
+    fn a_run_gains_no_time_by_sleeping_or_by_waiting_for_itself() {
+        assert_eq!(lost_ms(1.0, 0.0, 0.0, 1.0), 0, "a deadlock on a busy machine");
+        assert_eq!(lost_ms(2.0, 1.9, 98.0, 0.1), 0, "many threads that spin");
+        assert_eq!(lost_ms(2.0, 0.05, 3.0, 0.02), 0, "many threads that wake up together");
+        assert_eq!(lost_ms(2.0, 2.0, 98.0, f64::INFINITY), 0, "a run that uses its whole quota");
+    }
+
+    /// Returns whether a failed run of 100 s with a wall-clock limit of 20 s is undetermined after
+    /// it has lost `lost_ms`. A run without a record has timed out.
+    fn is_undetermined(record: Option<Record>, lost_ms: u64, has_command: bool) -> bool {
+        let finished = ProcessOutput {
+            stop_reason: if record.is_some() { StopReason::Exited } else { StopReason::TimedOut },
+            status: ExitStatus::from_raw(0),
+            output: Vec::new(),
+            log: Log::default(),
+            was_suspended: false,
+            lost_time: Duration::from_millis(lost_ms),
+        };
+        let mut result = RunResult {
+            clock: Clock::Real,
+            ending: Ending::Failed(Failure::check("no leader")),
+            cause: None,
+            record,
+            exit: String::new(),
+            wall_s: 100.0,
+            log: Log::default(),
+            pages: Vec::new(),
+        };
+        let allowance = Allowance::for_test(Clock::Real, 10.0);
+        adjust_for_load(&mut result, &finished, &allowance, has_command);
+        result.failure().unwrap().kind == FailureKind::Undetermined
+    }
+
+    #[test]
+    fn load_excuses_only_the_failures_that_it_can_cause() {
+        let record = |cause| Some(Record { cause, ..Record::passed(&Request::new("test", 1, "")) });
+        assert!(is_undetermined(record(Some(Cause::Timing)), 300, false));
+        assert!(!is_undetermined(record(Some(Cause::Timing)), 10, false));
+        assert!(!is_undetermined(record(None), 99_000, false));
+        assert!(is_undetermined(record(Some(Cause::Limit)), 90_000, true));
+        assert!(!is_undetermined(record(Some(Cause::Limit)), 50_000, true));
+        assert!(is_undetermined(None, 81_000, false));
+        assert!(!is_undetermined(None, 79_000, false));
+    }
+}

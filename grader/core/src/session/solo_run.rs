@@ -1,0 +1,96 @@
+//! Repeats a real-clock run without other runs beside it, if the machine's load left the run
+//! undetermined.
+//!
+//! Several real-clock runs share a core. If a submission spins, its runs take the CPU from each
+//! other, and all of them would be undetermined although the machine is otherwise idle. The repeated
+//! run shows whether the test also fails without that load. A pass does not replace the first
+//! result, because the seed does not determine a run on the real clock.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, PoisonError};
+
+use protocol::{Cause, Clock};
+use runner::RunResult;
+
+/// Decides which runs of one worker pool are repeated alone.
+#[derive(Debug, Default)]
+pub(super) struct SoloRuns {
+    /// IDs of the tests that were already repeated. Each test is repeated only once, because no
+    /// other run can execute meanwhile.
+    repeated_tests: Mutex<BTreeSet<String>>,
+    /// Whether repeating a run is useless, because the load does not come from the pool's runs.
+    is_useless: AtomicBool,
+}
+
+impl SoloRuns {
+    /// Creates the state for a pool with the given number of `workers`.
+    pub(super) fn new(workers: u64) -> Self {
+        Self { is_useless: AtomicBool::new(workers == 1), ..Self::default() }
+    }
+
+    /// Returns whether the run that produced `result` must be repeated alone. `test` returns the ID
+    /// of its test.
+    pub(super) fn claim(&self, result: &RunResult, test: impl FnOnce() -> String) -> bool {
+        is_disturbed(result)
+            && !self.is_useless.load(Relaxed)
+            && self.repeated_tests.lock().unwrap_or_else(PoisonError::into_inner).insert(test())
+    }
+
+    /// Calls `repeat`, and returns its result if that is a failure that counts. Otherwise returns
+    /// `first`. The caller must have reserved the whole machine.
+    pub(super) fn final_result(
+        &self,
+        first: RunResult,
+        repeat: impl FnOnce() -> RunResult,
+    ) -> RunResult {
+        if self.is_useless.load(Relaxed) {
+            return first;
+        }
+        let second = repeat();
+        self.is_useless.fetch_or(is_disturbed(&second), Relaxed);
+        let has_failed = second.failure().is_some_and(|failure| !failure.kind.says_nothing());
+        if has_failed { second } else { first }
+    }
+}
+
+fn is_disturbed(result: &RunResult) -> bool {
+    result.clock == Clock::Real && result.cause == Some(Cause::Machine)
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::{Failure, FailureKind};
+    use runner::{Ending, Log};
+
+    use super::*;
+
+    fn run_result(ending: Ending, cause: Option<Cause>) -> RunResult {
+        let (clock, exit, log) = (Clock::Real, String::new(), Log::default());
+        RunResult { clock, ending, cause, record: None, exit, wall_s: 0.0, log, pages: Vec::new() }
+    }
+
+    fn disturbed() -> RunResult {
+        let failure = Failure::new(FailureKind::Undetermined, "too busy");
+        run_result(Ending::Failed(failure), Some(Cause::Machine))
+    }
+
+    #[test]
+    fn only_a_failure_replaces_an_undetermined_run() {
+        let solo_runs = SoloRuns::new(4);
+        let after =
+            |second| solo_runs.final_result(disturbed(), || run_result(second, None)).ending;
+        let failed = Ending::Failed(Failure::check("no leader"));
+        assert_eq!(after(failed.clone()), failed);
+        assert_eq!(after(Ending::Passed), disturbed().ending);
+    }
+
+    #[test]
+    fn each_test_is_repeated_once_until_the_load_proves_to_come_from_outside() {
+        let solo_runs = SoloRuns::new(4);
+        let claim = |test: &str| solo_runs.claim(&disturbed(), || test.to_owned());
+        assert!(claim("first") && !claim("first") && claim("second"));
+        solo_runs.final_result(disturbed(), disturbed);
+        assert!(!claim("third"));
+    }
+}
