@@ -219,7 +219,9 @@ fn temporary_files_on_the_real_clock_go_with_the_run() {
 fn a_process_that_does_not_end_is_killed() {
     for script in ["sleep 1000", "trap '' TERM INT; sleep 1000 & wait", "kill -STOP $$"] {
         let result = run(script, &passing_record(), Duration::from_millis(50));
-        assert_eq!(result.failure().unwrap().kind, FailureKind::Killed, "{script}");
+        // On a very busy machine, the shell may wait for a CPU for most of this short limit.
+        let is_starved = result.cause == Some(protocol::Cause::Machine);
+        assert!(is_starved || result.failure().unwrap().kind == FailureKind::Killed, "{script}");
     }
 }
 

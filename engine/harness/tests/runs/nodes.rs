@@ -21,7 +21,7 @@ use raft_suite::{Setup, on_cluster};
 use runner::{Allowance, CancelToken, Program, RunResult, run_once};
 
 use crate::check;
-use crate::processes::request;
+use crate::processes::{failure_despite_load, request};
 
 /// Environment variable that selects how the nodes of a run misbehave.
 pub(crate) const MISBEHAVIOR_ENV_VAR: &str = "NODE_MISCHIEF";
@@ -155,7 +155,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         applicable_cases.map(move |&(misbehavior, kind, expected_text)| {
             check(format!("node::{clock}::{test}::{misbehavior}"), move || {
                 let result = run_with_misbehavior(test, clock, misbehavior);
-                let failure = result.failure().unwrap_or_else(|| panic!("{result:?}"));
+                let failure = failure_despite_load(&result).unwrap_or_else(|| panic!("{result:?}"));
                 assert_eq!(failure.kind, kind, "{result:?}");
                 assert!(failure.message.contains(expected_text), "{result:?}");
             })

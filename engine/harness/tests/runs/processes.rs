@@ -3,7 +3,7 @@
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use protocol::{Clock, Request};
+use protocol::{Cause, Clock, Failure, Request};
 use runner::{Allowance, CancelToken, Program, RunResult};
 
 use crate::AS_HARNESS;
@@ -23,6 +23,15 @@ pub(crate) fn run_within(request: &Request, wall: Duration) -> RunResult {
 /// Runs `request` in a subprocess with a timeout of one minute.
 pub(crate) fn run(request: &Request) -> RunResult {
     run_within(request, Duration::from_mins(1))
+}
+
+/// Returns the run's failure. If the machine's load has made the run undetermined, returns the
+/// failure that the judge reported.
+pub(crate) fn failure_despite_load(result: &RunResult) -> Option<&Failure> {
+    match &result.record {
+        Some(record) if result.cause == Some(Cause::Machine) => record.failure.as_ref(),
+        _ => result.failure(),
+    }
 }
 
 /// Runs this binary as the harness with the given arguments and environment variables, and returns

@@ -5,11 +5,10 @@ use std::time::{Duration, Instant};
 
 use libtest_mimic::Trial;
 use protocol::{Clock, FailureKind, Limits, Request};
-use runner::Ending;
 
 use crate::check;
 use crate::fixtures::{EXPECTED_VERDICTS, ExpectedVerdict};
-use crate::processes::{request, run, run_within};
+use crate::processes::{failure_despite_load, request, run, run_within};
 
 pub(crate) fn trials() -> Vec<Trial> {
     let fixtures = EXPECTED_VERDICTS.iter().map(|&(test, clock, expected)| {
@@ -33,10 +32,10 @@ pub(crate) fn trials() -> Vec<Trial> {
 
 fn assert_verdict(test: &str, clock: Clock, expected: ExpectedVerdict) {
     let result = run(&Request { clock, ..request(test) });
-    let actual = match &result.ending {
-        Ending::Passed => ExpectedVerdict::Pass,
-        Ending::Failed(failure) => ExpectedVerdict::Fail(failure.kind),
-        Ending::Cancelled => panic!("cancelled"),
+    let actual = match failure_despite_load(&result) {
+        Some(failure) => ExpectedVerdict::Fail(failure.kind),
+        None if result.passed() => ExpectedVerdict::Pass,
+        None => panic!("cancelled"),
     };
     assert_eq!(actual, expected, "{result:?}");
 }
@@ -106,7 +105,9 @@ fn descriptors_do_not_leak() {
 fn what_spins_is_killed() {
     let spinning = Request { clock: Clock::Real, ..request("tiny/spins-outside") };
     let result = run_within(&spinning, Duration::from_millis(200));
-    assert_eq!(result.failure().unwrap().kind, FailureKind::Killed);
+    // The run is undetermined if it got less than a fifth of a CPU.
+    let is_starved = result.cause == Some(protocol::Cause::Machine);
+    assert!(is_starved || result.failure().unwrap().kind == FailureKind::Killed, "{result:?}");
 }
 
 fn grandchildren_do_not_stay() {

@@ -16,6 +16,17 @@ fn sequential_output(dir: &TestDir, files: &str) -> Vec<String> {
     dir.output_lines()
 }
 
+/// Writes the input of a job whose map phase takes so long that a test cannot miss it, even on a
+/// busy machine. Returns the file names. The files are links to one book, so they need no space.
+fn write_endless_input(dir: &TestDir) -> String {
+    let book = dir.path(&dir.write_books(1, LONG_BOOK_BYTES));
+    let names: Vec<String> = (0..2000).map(|number| format!("link-{number}.txt")).collect();
+    for name in &names {
+        fs::hard_link(&book, dir.path(name)).expect("a link to the book");
+    }
+    names.join(" ")
+}
+
 fn start_coordinator(dir: &TestDir, args: &str) -> Process {
     let coordinator = Process::start(dir, &format!("coordinator --output out {args}"));
     wait_for("a coordinator", || dir.path("out/mr.sock").exists().then_some(()));
@@ -164,7 +175,7 @@ fn a_worker_of_another_build() {
 fn ctrl_c_ends_a_job_and_leaves_nothing() {
     for (signal, code) in [(Signal::INT, 130), (Signal::TERM, 143)] {
         let dir = TestDir::new();
-        let books = dir.write_books(1, LONG_BOOK_BYTES);
+        let books = write_endless_input(&dir);
         let run = Process::start(&dir, &format!("run --app wc --workers 2 --output out {books}"));
         let workers = run.stop_workers_in_a_task(2, &dir);
         run.signal(signal);
@@ -177,7 +188,7 @@ fn ctrl_c_ends_a_job_and_leaves_nothing() {
 #[test]
 fn ctrl_c_ends_the_sequential_runner_and_leaves_nothing() {
     let dir = TestDir::new();
-    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let books = write_endless_input(&dir);
     let run = Process::start(&dir, &format!("sequential --app wc --output out {books}"));
     // Suspend the runner before it starts the reduce phase.
     let is_mapping = || {
