@@ -80,7 +80,7 @@ pub struct Request {
     pub core: Option<u32>,
     /// The file with the [`Schedule`](crate::Schedule) of the run's processes, which is rewritten
     /// several times per second. `None` if the run does not need these statistics, for example
-    /// because it has only one process.
+    /// because it uses the simulated clock. The run's lost time is published in the same folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<PathBuf>,
     /// The program that hosts the submission's code. `None` if that code runs in the harness

@@ -17,6 +17,9 @@ pub(crate) struct Delays<'a> {
     cpu_wait: Duration,
     /// The time for which a process of the run was suspended by a signal.
     suspended_time: Duration,
+    /// The time for which this process was stalled while the run was not using a CPU either. A run
+    /// with many spinning threads can stall this process, and that is no suspension.
+    frozen_time: Duration,
 }
 
 impl<'a> Delays<'a> {
@@ -31,6 +34,7 @@ impl<'a> Delays<'a> {
             last_measurement: start,
             cpu_wait,
             suspended_time,
+            frozen_time: Duration::ZERO,
         }
     }
 
@@ -41,8 +45,15 @@ impl<'a> Delays<'a> {
     }
 
     pub(crate) fn measure_load(&mut self) {
+        let cpu_before = self.load.cpu_time();
         let lost = self.load.measure();
-        let interval = stall::elapsed(std::mem::replace(&mut self.last_measurement, stall::now()));
+        let previous = std::mem::replace(&mut self.last_measurement, stall::now());
+        let interval = stall::elapsed(previous);
+        let stalled_time = previous.elapsed().saturating_sub(interval);
+        // A stall that the run spent computing or waiting for a CPU is explained by load.
+        if self.load.cpu_time().saturating_sub(cpu_before) + lost < stalled_time / 2 {
+            self.frozen_time += stalled_time;
+        }
         self.cpu_wait = (self.cpu_wait + lost).min(stall::elapsed(self.start));
         (self.add_lost_time)(lost.min(interval));
     }
@@ -57,13 +68,14 @@ impl<'a> Delays<'a> {
         }
     }
 
-    /// Returns whether the run or the whole machine was suspended. Call this before the run's
-    /// processes are killed.
-    pub(crate) fn was_suspended(&self) -> bool {
-        // A run with many spinning threads can stall this process. That is no suspension, and the
-        // run then uses CPU time during the stall.
-        let stalled_time = self.start.elapsed().saturating_sub(stall::elapsed(self.start));
-        let has_worked = || self.load.cpu_time().max(self.meter.cpu_time()) > stalled_time / 2;
-        !self.suspended_time.is_zero() || (stall::was_suspended_since(self.start) && !has_worked())
+    /// Returns whether the run or the whole machine was suspended. Call this when the run has
+    /// ended, before its processes are killed.
+    pub(crate) fn was_suspended(&mut self) -> bool {
+        if stall::elapsed(self.last_measurement) + stall::MIN_SUSPENSION
+            < self.last_measurement.elapsed()
+        {
+            self.measure_load();
+        }
+        !self.suspended_time.is_zero() || self.frozen_time > stall::MIN_SUSPENSION
     }
 }

@@ -13,6 +13,9 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 /// or had no CPU.
 const MAX_HEARTBEAT_GAP: Duration = Duration::from_millis(250);
 
+/// Stalls of this process that add up to less than this time are not considered a suspension.
+pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
+
 /// A time limit is extended by the time that a process was suspended or waited for a CPU. This
 /// constant is the maximum extension, as a multiple of the limit. The maximum is needed because a
 /// submission can suspend or starve itself.
@@ -58,12 +61,6 @@ pub fn elapsed(start: Instant) -> Duration {
     let stalled_time = gaps.map(|(begin, end)| *end - start.max(*begin)).sum();
     let now = heartbeat.last_beat.unwrap_or_else(Instant::now);
     now.saturating_duration_since(start).saturating_sub(stalled_time)
-}
-
-/// Returns whether this process has been suspended since `start`, for longer than a busy machine
-/// would explain.
-pub(crate) fn was_suspended_since(start: Instant) -> bool {
-    start.elapsed().saturating_sub(elapsed(start)) > 2 * MAX_HEARTBEAT_GAP
 }
 
 /// Estimates the fraction of time, from 0 to 1, that a busy thread currently spends waiting for a

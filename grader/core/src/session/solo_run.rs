@@ -2,9 +2,9 @@
 //! undetermined.
 //!
 //! Several real-clock runs share a core. If a submission spins, its runs take the CPU from each
-//! other, and all of them would be undetermined although the machine is otherwise idle. The repeated
-//! run shows whether the test also fails without that load. A pass does not replace the first
-//! result, because the seed does not determine a run on the real clock.
+//! other, and all of them would be undetermined although the machine is otherwise idle. The
+//! repeated run shows whether the test also fails without that load. A pass does not replace the
+//! first result, because the seed does not determine a run on the real clock.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};

@@ -6,6 +6,7 @@ use std::path::Path;
 use labkit::suite::test;
 use labkit::{Failure, Limit, Test};
 use labrt::load::Stopwatch;
+use labrt::thread::sleep;
 use labrt::time::Duration;
 use protocol::Schedule;
 
@@ -26,9 +27,9 @@ pub(super) const MAX_IDLE_CPU_SHARE: Limit = Limit::new(
 /// Minimum CPU usage that can count as busy-waiting, as a fraction of one core. Processes that
 /// together use less do not fail the check, regardless of `MAX_IDLE_CPU_SHARE`.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
-/// If on average this many threads are running or waiting for a CPU, the two idle workers hardly
-/// ever sleep.
-const MIN_SPINNING_THREADS: f64 = 1.8;
+/// If on average this many threads are running or waiting for a CPU, the test's two idle workers
+/// hardly ever sleep.
+const MIN_SPINNING_THREADS: f64 = 1.5;
 /// Number of measurements that must all show too much CPU usage before the test fails.
 const MAX_CPU_MEASUREMENTS: u32 = 2;
 /// Interval between checks for a new sample of the processes' CPU times.
@@ -205,16 +206,18 @@ impl TestJob<'_> {
             let processes: Vec<(u32, String)> = processes.collect();
             let is_in_job = |id| processes.iter().any(|process| process.0 == id);
             let total_usage = after.used(&before, is_in_job);
-            let never_sleeps = runnable_threads(&before, &after, is_in_job) >= MIN_SPINNING_THREADS;
+            let runnable = runnable_threads(&before, &after, is_in_job);
             let is_measurable = total_usage.worked >= MIN_SPIN_CPU_USAGE;
-            if total_usage.wanted < MAX_IDLE_CPU_SHARE.value() || !(is_measurable || never_sleeps) {
+            // Low CPU usage proves nothing if some thread was always waiting for a CPU.
+            let has_slept = !is_measurable && runnable < 1.0;
+            if has_slept || total_usage.wanted < MAX_IDLE_CPU_SHARE.value() {
                 return Ok(());
             }
             if attempt == MAX_CPU_MEASUREMENTS {
                 // On a busy machine, workers that sleep between polls also wait for a CPU for much
                 // of the time. The result is certain only if the processes clearly do more.
                 let is_certain = total_usage.worked >= MAX_IDLE_CPU_SHARE.value()
-                    || (is_measurable && never_sleeps);
+                    || (is_measurable && runnable >= MIN_SPINNING_THREADS);
                 self.ctx.set_depends_on_timing(!is_certain);
                 let cpu_usage =
                     |process: &(u32, String)| after.used(&before, |id| id == process.0).worked;
@@ -248,7 +251,9 @@ impl TestJob<'_> {
         let mut sample = None;
         let start = Stopwatch::start();
         while sample.is_none() && !start.has_exceeded(3 * BLOCK_DURATION) {
-            self.watch_for(POLL_INTERVAL, &mut *check_invariant)?;
+            check_invariant(self)?;
+            self.expect_no_process_failure()?;
+            sleep(POLL_INTERVAL);
             sample = Schedule::read(&file).filter(|sample| sample.at_ns >= at_ns);
         }
         Ok(sample)

@@ -207,7 +207,7 @@ impl TestJob<'_> {
     ///
     /// Also fails if the coordinator is still running `SHORT_TIMEOUT` after all workers have
     /// exited.
-    fn expect_no_process_failure(&mut self) -> Result<(), Failure> {
+    pub(crate) fn expect_no_process_failure(&mut self) -> Result<(), Failure> {
         let unexpected_exit = |process: &mut Process| {
             let exit = process.poll_exit()?;
             let is_expected = exit.status.success() || exit.is_planned_crash;
