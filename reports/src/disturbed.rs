@@ -2,9 +2,11 @@
 
 use protocol::{Failure, FailureKind};
 
-use crate::model::Report;
+use crate::model::{Report, TestReport};
 use crate::remarks::listed;
+use crate::second_opinion::verdict_from_counts;
 use crate::units::plural;
+use crate::verdict::TestVerdict;
 
 /// Converts `failure` into an undetermined failure, which is not counted against the submission.
 ///
@@ -20,6 +22,25 @@ pub fn undetermined(failure: &Failure) -> Failure {
 }
 
 impl Report {
+    /// Removes the undetermined runs of each test for which `should_discard` returns `true`. Such a
+    /// test is then judged on its other runs, or counts as not run if it has no other runs.
+    #[doc(hidden)]
+    pub fn discard_undetermined_runs(&mut self, should_discard: impl Fn(&TestReport) -> bool) {
+        self.amend_tests(|test| {
+            if test.errors == 0 || !should_discard(test) {
+                return;
+            }
+            let discarded = std::mem::take(&mut test.errors);
+            if test.runs > 0 {
+                test.planned = test.planned.saturating_sub(discarded);
+                test.verdict = verdict_from_counts(test.runs, test.failed, 0);
+            }
+            if test.verdict == TestVerdict::Pass {
+                test.failures.clear();
+            }
+        });
+    }
+
     /// Returns a remark that lists the tests in which a failed run was replaced by a second run.
     /// Returns `None` if no run was replaced.
     pub fn disturbed(&self) -> Option<String> {

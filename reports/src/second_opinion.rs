@@ -184,7 +184,7 @@ impl Report {
     }
 
     /// Applies `amend` to each test, and recomputes the totals.
-    fn amend_tests(&mut self, amend: impl Fn(&mut TestReport)) {
+    pub(crate) fn amend_tests(&mut self, amend: impl Fn(&mut TestReport)) {
         let Totals { wall_s, cpu_s, virtual_s, .. } = self.totals;
         self.totals = Totals { wall_s, cpu_s, virtual_s, ..Totals::default() };
         for test in self.suites.iter_mut().flat_map(|suite| &mut suite.tests) {

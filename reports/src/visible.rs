@@ -68,7 +68,7 @@ pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec
     let deadline_notes = report.subjects.iter().filter(|note| note.subject == Subject::Deadline);
     let deadline_notes: Vec<&str> = deadline_notes.map(|note| note.text.as_str()).collect();
     let deadline = (!deadline_notes.is_empty())
-        .then(|| ("time limit of the grader".to_owned(), deadline_notes.join("\n")));
+        .then(|| ("incomplete grading".to_owned(), deadline_notes.join("\n")));
     let overruns = plain_text::describe_overruns(&visible_report);
     overruns.into_iter().chain(disputes).chain(deadline).collect()
 }

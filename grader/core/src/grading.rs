@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
 use reports::{Aggregate, Report, SourceCheck, part};
-use runner::load_meter::LoadMeter;
+use runner::session_delay::DelayMeter;
 use runner::shares::{Holder, Load};
 use runner::{CancelToken, Program};
 
@@ -57,7 +57,7 @@ pub struct Grading<'a> {
     pub deadline: Option<Deadline>,
     /// Measures the load on the machine. If this field and `deadline` are set, runs that are
     /// missing only because the machine was busy cost no points.
-    pub load_meter: Option<&'a LoadMeter>,
+    pub delay_meter: Option<&'a DelayMeter>,
     /// Callback that receives interim reports while the session is still running.
     pub interim: Option<interim::WriteReport<'a>>,
     /// The file that records each individual run, if this session is a shard.
@@ -114,7 +114,7 @@ impl<'a> Grading<'a> {
             harness,
             suites,
             deadline: None,
-            load_meter: None,
+            delay_meter: None,
             interim: None,
             part: None,
             order: RunOrder::RoundRobin,
@@ -287,7 +287,7 @@ impl<'a> Grading<'a> {
         let mut collector = Collector::new(aggregate, logs, self.origin, interim, tests);
         collector.warnings_fail = self.warnings_fail;
         collector.part_file = self.part;
-        collector.forecast = (self.deadline.zip(self.load_meter))
+        collector.forecast = (self.deadline.zip(self.delay_meter))
             .map(|(deadline, meter)| Forecast::new(session, search.as_ref(), deadline, meter));
         for check in checks.into_iter().flatten() {
             collector.record_check(check);
@@ -329,10 +329,11 @@ impl<'a> Grading<'a> {
         for note in log_error_note.into_iter().chain(early_end_notes) {
             report.add_note(&note.text, note.subject);
         }
-        if let Some(forecast) = &collector.forecast
-            && forecast.is_out_of_time()
-        {
-            forecast.excuse_missing_runs(&mut report);
+        if let Some(forecast) = &collector.forecast {
+            forecast.discard_disturbed_runs(&mut report);
+            if forecast.is_out_of_time() {
+                forecast.excuse_missing_runs(&mut report);
+            }
         }
         unfinished.mark_given_up(&mut report);
         // The holder has also counted the runs that the report omits, such as cancelled runs.

@@ -11,7 +11,7 @@ use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard, TestVerdict, Writer};
 use runner::fork_server::ForkServers;
-use runner::load_meter::LoadMeter;
+use runner::session_delay::DelayMeter;
 use runner::shares::Shares;
 
 use super::next_step;
@@ -107,7 +107,7 @@ struct RunCommand<'a> {
 struct Timing<'a> {
     start: Instant,
     /// `None` unless the session has a time limit and awards points.
-    meter: Option<&'a LoadMeter>,
+    meter: Option<&'a DelayMeter>,
 }
 
 impl RunCommand<'_> {
@@ -124,7 +124,7 @@ impl RunCommand<'_> {
         let interrupt = Interrupt::listen()?;
         let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
         let needs_meter = plan.session_time.is_some() && awards_points && plan.part_file.is_none();
-        let meter = needs_meter.then(LoadMeter::start);
+        let meter = needs_meter.then(DelayMeter::start);
         let timing = Timing { start, meter: meter.as_ref() };
         let Some(deadline) = self.platform_deadline(start) else {
             return self.build_and_run(timing, &interrupt);
@@ -219,7 +219,7 @@ impl RunCommand<'_> {
         grading.interim = Some(&write_interim);
         grading.part = part.as_ref();
         grading.progress = self.progress_mode();
-        grading.load_meter = timing.meter;
+        grading.delay_meter = timing.meter;
         let start = timing.start;
         grading.deadline = self.platform_deadline(start).or_else(|| {
             plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time))

@@ -71,6 +71,11 @@ impl Deadline {
         (self.time_limit / 10).min(MAX_WRITING_TIME)
     }
 
+    /// Returns whether this is the deadline of a grading platform.
+    pub(crate) fn is_for_platform(self) -> bool {
+        self.is_for_platform
+    }
+
     /// Returns the time limit.
     pub(crate) fn time_limit(self) -> Duration {
         self.time_limit

@@ -6,12 +6,13 @@
 
 use std::time::Duration;
 
-use protocol::Clock;
+use protocol::{Cause, Clock};
 use reports::Report;
+use reports::model::TestReport;
 use reports::remarks::Subject;
 use reports::units::plural;
 use runner::RunResult;
-use runner::load_meter::{LoadMeter, Reading};
+use runner::session_delay::{DelayMeter, Reading};
 
 use super::Session;
 use super::deadline::Deadline;
@@ -32,6 +33,8 @@ struct TestCost {
     id: String,
     planned_runs: u64,
     finished_runs: u64,
+    /// Number of finished runs that are undetermined because the load may have made them fail.
+    disturbed_runs: u64,
     /// Total weight of the finished runs. See `run_weight`.
     weight: f64,
 }
@@ -50,7 +53,7 @@ struct MissingWork {
 pub(crate) struct Forecast<'a> {
     session: &'a Session,
     deadline: Deadline,
-    meter: &'a LoadMeter,
+    meter: &'a DelayMeter,
     /// The meter's reading before the first run.
     start: Reading,
     /// The costs of the tests, by their index in the session.
@@ -77,7 +80,7 @@ impl<'a> Forecast<'a> {
         session: &'a Session,
         search: Option<&SearchConfig>,
         deadline: Deadline,
-        meter: &'a LoadMeter,
+        meter: &'a DelayMeter,
     ) -> Self {
         let cost = |id: &str, planned_runs| TestCost {
             id: id.to_owned(),
@@ -100,7 +103,10 @@ impl<'a> Forecast<'a> {
     /// Records a finished run of the test with index `test`.
     pub(crate) fn record_run(&mut self, test: usize, result: &RunResult) {
         let shares = self.session.jobs.shares_per_run(self.session.tests[test].load);
+        let is_disturbed = result.cause == Some(Cause::Machine)
+            && result.record.as_ref().is_some_and(|record| record.cause == Some(Cause::Timing));
         self.tests[test].finished_runs += 1;
+        self.tests[test].disturbed_runs += u64::from(is_disturbed);
         self.tests[test].weight += run_weight(result, shares);
     }
 
@@ -190,6 +196,30 @@ impl<'a> Forecast<'a> {
         });
         let tests = unfinished(Priority::Normal).chain(unfinished(Priority::Low));
         tests.chain(exploration_work).collect()
+    }
+
+    /// Removes the real-clock runs that the load left undetermined from `report`, if the report
+    /// goes to a grading platform. With such runs, the platform would get no result at all.
+    pub(crate) fn discard_disturbed_runs(&self, report: &mut Report) {
+        let has_only_disturbed_errors = |test: &TestReport| {
+            let cost = self.tests.iter().find(|cost| cost.id == test.id);
+            test.errors > 0 && cost.is_some_and(|cost| cost.disturbed_runs == test.errors)
+        };
+        let affected = || report.tests().filter(|test| has_only_disturbed_errors(test));
+        let runs: u64 = affected().map(|test| test.errors).sum();
+        if runs == 0 || !self.deadline.is_for_platform() {
+            return;
+        }
+        let consequence = if affected().all(|test| test.runs > 0) {
+            "The tests were judged on their other runs"
+        } else {
+            "A test without other runs gives no points, so the score may be too low. Submit again, \
+             or ask the course staff to grade the submission again"
+        };
+        report.discard_undetermined_runs(has_only_disturbed_errors);
+        let runs = plural(runs, "run");
+        let note = format!("the machine was too busy to judge {runs}. {consequence}");
+        report.add_note(&note, Subject::Deadline);
     }
 
     /// Changes `report` so that the tests that an idle machine would have finished are judged on

@@ -59,6 +59,7 @@ impl<'a> InterimReporter<'a> {
         }
         let mut report = self.build_report(aggregate);
         if let Some(forecast) = forecast {
+            forecast.discard_disturbed_runs(&mut report);
             forecast.excuse_missing_runs(&mut report);
         }
         (self.write_report)(&report);

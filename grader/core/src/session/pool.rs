@@ -11,6 +11,7 @@ use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_and_me
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
+use super::solo_run::SoloRuns;
 
 /// A source of runs for the worker pool.
 pub trait RunSource: Sync {
@@ -82,7 +83,8 @@ pub fn run_all<W: RunSource>(
     on_message: impl FnMut(Message<W::Job>),
 ) {
     let take = || if cancel.is_cancelled() { None } else { work.next_job() };
-    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, cancel, send);
+    let solo_runs = SoloRuns::new(workers);
+    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, &solo_runs, cancel, send);
     parallel::run(workers as usize, MAX_PENDING_MESSAGES, take, run, on_message);
 }
 
@@ -92,6 +94,7 @@ fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
     holder: &Holder<'_>,
+    solo_runs: &SoloRuns,
     cancel: &CancelToken,
     send: &dyn Fn(Message<W::Job>),
 ) {
@@ -110,6 +113,14 @@ fn run_job<W: RunSource>(
     let run = || attempt(&|nonce| work.request(&job, nonce), &work.allowance(&job));
     let result = run_with_retries(work.retries(&job), run, &shares);
     let (result, _shares) = match work.fallback_clock(&job, &result) {
+        None if work.required_shares(&job) < holder.count()
+            && solo_runs.claim(&result, || request(String::new()).test) =>
+        {
+            drop(shares);
+            let shares = holder.take(holder.count());
+            let repeat = || run_with_retries(work.retries(&job), run, &shares);
+            (solo_runs.final_result(result, repeat), shares)
+        }
         None => (result, shares),
         Some(fallback) => {
             drop(shares);

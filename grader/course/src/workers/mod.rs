@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, bounded, select};
 use runner::CancelToken;
-use runner::load_meter::LoadMeter;
 use runner::parallel;
+use runner::session_delay::DelayMeter;
 use runner::shares::{Holder, Shares};
 
 use crate::exit::{Result, SETUP, Stop};
@@ -68,7 +68,7 @@ impl WorkerPool<'_> {
         on_message: impl FnMut(Message<'_, T, R>),
     ) {
         let next = AtomicUsize::new(0);
-        let meter = LoadMeter::start();
+        let meter = DelayMeter::start();
         parallel::run(
             self.max_concurrent.min(items.len()),
             self.max_concurrent,
@@ -92,7 +92,7 @@ impl WorkerPool<'_> {
     /// Runs one task, and cancels it if it exceeds the time limit.
     fn run_with_time_limit<R>(
         &self,
-        meter: &LoadMeter,
+        meter: &DelayMeter,
         work: impl FnOnce(TaskContext<'_>) -> Result<R>,
     ) -> Result<R> {
         let cancel = CancelToken::new().map_err(|error| {
@@ -121,7 +121,7 @@ impl WorkerPool<'_> {
     fn cancel_on_timeout(
         &self,
         task: TaskContext<'_>,
-        meter: &LoadMeter,
+        meter: &DelayMeter,
         done_receiver: &Receiver<()>,
     ) {
         let start = meter.read();

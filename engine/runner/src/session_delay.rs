@@ -27,9 +27,9 @@ const TICK: Duration = Duration::from_millis(10);
 /// Measures the delay for as long as this value or one of its clones exists. The delay is always
 /// zero on a system without Linux's `/proc`.
 #[derive(Clone, Debug)]
-pub struct LoadMeter(Arc<Mutex<Reading>>);
+pub struct DelayMeter(Arc<Mutex<Reading>>);
 
-/// The totals that a [`LoadMeter`] has measured over a period of time.
+/// The totals that a [`DelayMeter`] has measured over a period of time.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Reading {
     /// Wall-clock time.
@@ -44,12 +44,12 @@ pub struct Reading {
     used_cpu: Duration,
 }
 
-impl LoadMeter {
+impl DelayMeter {
     /// Starts measuring. If no thread can be spawned, the readings stay zero.
     pub fn start() -> Self {
         let totals = Arc::default();
         let weak_totals = Arc::downgrade(&totals);
-        let sampler = thread::Builder::new().name("load meter".into());
+        let sampler = thread::Builder::new().name("delay meter".into());
         let _ = sampler.spawn(move || sample_until_dropped(&weak_totals));
         Self(totals)
     }

@@ -1,0 +1,81 @@
+//! Tracks the delays of a run that do not count toward its wall-clock limit.
+
+use std::time::{Duration, Instant};
+
+use crate::load::LoadMeter;
+use crate::stall::{self, MOST_LOST};
+use crate::usage::UsageMeter;
+
+/// The time for which one run was suspended or waited for a CPU.
+pub(crate) struct Delays<'a> {
+    meter: &'a UsageMeter<'a>,
+    pub(crate) load: LoadMeter<'a>,
+    add_lost_time: &'a dyn Fn(Duration),
+    pub(crate) start: Instant,
+    last_measurement: Instant,
+    /// The run's lost time, up to the time that [`stall::elapsed`] has counted for the run.
+    cpu_wait: Duration,
+    /// The time for which a process of the run was suspended by a signal.
+    suspended_time: Duration,
+    /// The time for which this process was stalled while the run was not using a CPU either. A run
+    /// with many spinning threads can stall this process, and that is no suspension.
+    frozen_time: Duration,
+}
+
+impl<'a> Delays<'a> {
+    pub(crate) fn start(meter: &'a UsageMeter<'a>, add_lost_time: &'a dyn Fn(Duration)) -> Self {
+        let (load, start) = (LoadMeter::start(meter), stall::now());
+        let (cpu_wait, suspended_time) = (Duration::ZERO, Duration::ZERO);
+        Self {
+            meter,
+            load,
+            add_lost_time,
+            start,
+            last_measurement: start,
+            cpu_wait,
+            suspended_time,
+            frozen_time: Duration::ZERO,
+        }
+    }
+
+    /// Returns the time until the run exceeds `limit`, or `None` if it has exceeded the limit.
+    pub(crate) fn time_left(&self, limit: Duration) -> Option<Duration> {
+        let extension = (self.cpu_wait + self.suspended_time).min(limit.saturating_mul(MOST_LOST));
+        limit.saturating_add(extension).checked_sub(stall::elapsed(self.start))
+    }
+
+    pub(crate) fn measure_load(&mut self) {
+        let cpu_before = self.load.cpu_time();
+        let lost = self.load.measure();
+        let previous = std::mem::replace(&mut self.last_measurement, stall::now());
+        let interval = stall::elapsed(previous);
+        let stalled_time = previous.elapsed().saturating_sub(interval);
+        // A stall that the run spent computing or waiting for a CPU is explained by load.
+        if self.load.cpu_time().saturating_sub(cpu_before) + lost < stalled_time / 2 {
+            self.frozen_time += stalled_time;
+        }
+        self.cpu_wait = (self.cpu_wait + lost).min(stall::elapsed(self.start));
+        (self.add_lost_time)(lost.min(interval));
+    }
+
+    /// Records the delays in the `interval` since the previous call.
+    pub(crate) fn update(&mut self, interval: Duration) {
+        if self.meter.is_stopped() {
+            self.suspended_time += interval;
+            (self.add_lost_time)(interval);
+        } else if self.load.is_due() {
+            self.measure_load();
+        }
+    }
+
+    /// Returns whether the run or the whole machine was suspended. Call this when the run has
+    /// ended, before its processes are killed.
+    pub(crate) fn was_suspended(&mut self) -> bool {
+        if stall::elapsed(self.last_measurement) + stall::MIN_SUSPENSION
+            < self.last_measurement.elapsed()
+        {
+            self.measure_load();
+        }
+        !self.suspended_time.is_zero() || self.frozen_time > stall::MIN_SUSPENSION
+    }
+}
