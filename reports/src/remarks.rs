@@ -44,7 +44,7 @@ pub enum Subject {
     /// The note is about the suites with these IDs. It is hidden if any of these suites contains
     /// only hidden tests.
     Suites(Vec<String>),
-    /// The note explains how the time limit or a busy machine affected the result. It names no test.
+    /// The note says how the time limit or a busy machine affected the result. It names no test.
     Deadline,
 }
 

@@ -22,7 +22,6 @@ use crate::sandbox::Sandbox;
 use crate::score;
 use crate::table::Table;
 use crate::units::{count, duration, plural};
-use crate::verdict::TestVerdict;
 use text::{Painter, TextStyle, plain, wrap};
 
 /// Layout options for terminal output.

@@ -23,9 +23,14 @@ pub(crate) struct AssignedCore(u32);
 impl AssignedCore {
     /// Assigns the CPU core that has the fewest runs. Returns `None` if the system does not report
     /// the usable cores.
+    ///
+    /// Among equal cores, the calling thread's core is preferred. The kernel has usually placed the
+    /// thread on an idle core, so several graders on one host do not all choose the first core.
     pub(crate) fn least_busy() -> Option<Self> {
         let mut runs = lock_runs_per_core();
-        let core = usable_cores(None).min_by_key(|core| runs.get(core).copied())?;
+        let own_core = current_core();
+        let rank = |core: &u32| (runs.get(core).copied().unwrap_or(0), Some(*core) != own_core);
+        let core = usable_cores(None).min_by_key(rank)?;
         *runs.entry(core).or_default() += 1;
         Some(Self(core))
     }
@@ -40,6 +45,14 @@ impl Drop for AssignedCore {
     fn drop(&mut self) {
         lock_runs_per_core().entry(self.0).and_modify(|runs| *runs -= 1);
     }
+}
+
+/// Returns the number of the core on which the calling thread runs, if the system reports it.
+fn current_core() -> Option<u32> {
+    #[cfg(target_os = "linux")]
+    return u32::try_from(rustix::thread::sched_getcpu()).ok();
+    #[cfg(not(target_os = "linux"))]
+    None
 }
 
 /// Returns the numbers of the CPU cores that `process` may use. `None` means this process.

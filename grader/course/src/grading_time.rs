@@ -31,8 +31,8 @@ const SLOW_PROCESSOR_FACTOR: f64 = 1.75;
 /// The languages of the columns of `REFERENCE_COSTS`, after the column for Rust.
 const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 
-/// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for one
-/// iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
+/// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for
+/// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
 const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
     ("part1", 2, [0.05, 0.2, 0.4, 1.2]),
     ("p2unit", 58, [0.9, 0.0, 0.0, 0.0]),

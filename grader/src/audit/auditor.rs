@@ -26,8 +26,8 @@ use crate::workers::environment::{Environment, GradeOptions};
 
 /// The reason that is reported if the time limit for one audited solution expired before all its
 /// runs had finished.
-const TIMEOUT_REASON: &str = "the tests of this solution did not finish within the audit's time limit. The limit grows with \
-     the higher of `--count` and `--variants-count`";
+const TIMEOUT_REASON: &str = "the tests of this solution did not finish within the audit's time \
+    limit. The limit grows with the higher of `--count` and `--variants-count`";
 
 /// Builds and tests the entries of an audit. An entry is a solution that is known to be faulty or
 /// known to be correct.

@@ -114,7 +114,7 @@ fn run_job<W: RunSource>(
     let result = run_with_retries(work.retries(&job), run, &shares);
     let (result, _shares) = match work.fallback_clock(&job, &result) {
         None if work.required_shares(&job) < holder.count()
-            && solo_runs.claim(&result, || request(String::new()).test) =>
+            && solo_runs.claim(&result, || work.request(&job, String::new()).test) =>
         {
             drop(shares);
             let shares = holder.take(holder.count());
