@@ -22,36 +22,37 @@ use crate::settings::Settings;
 pub(crate) type SuiteTimes = BTreeMap<String, f64>;
 
 /// The time for starting `grader` and building a submission.
-const BUILD_S: f64 = 30.0;
+const BUILD_S: f64 = 20.0;
 
 /// The CPU seconds in `REFERENCE_COSTS` are multiplied by this factor, because a platform's
 /// processor may be slower than the one that they were measured on.
-const SLOW_PROCESSOR_FACTOR: f64 = 1.75;
+const SLOW_PROCESSOR_FACTOR: f64 = 1.7;
 
 /// The languages of the columns of `REFERENCE_COSTS`, after the column for Rust.
 const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 
 /// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for
 /// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
+/// Zero means that the toolkit has no solution in that language.
 const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
-    ("part1", 2, [0.05, 0.2, 0.4, 1.2]),
-    ("p2unit", 58, [0.9, 0.0, 0.0, 0.0]),
-    ("part2", 7, [0.33, 1.6, 2.7, 8.0]),
-    ("part3", 3, [0.51, 2.6, 5.9, 18.0]),
-    ("part4", 2, [0.39, 1.8, 3.2, 11.0]),
-    ("4a", 3, [0.12, 0.5, 0.9, 3.3]),
-    ("4b", 16, [3.3, 16.0, 25.0, 40.0]),
-    ("raft-plus", 34, [3.9, 18.0, 38.0, 60.0]),
-    ("snapshots", 14, [2.1, 6.0, 10.0, 20.0]),
-    ("kv", 18, [4.2, 10.0, 21.0, 30.0]),
+    ("part1", 2, [0.04, 0.11, 0.32, 1.1]),
+    ("p2unit", 58, [0.73, 0.0, 0.0, 0.0]),
+    ("part2", 7, [0.31, 0.93, 1.8, 6.1]),
+    ("part3", 3, [0.5, 1.7, 4.7, 16.8]),
+    ("part4", 2, [0.38, 0.94, 2.4, 9.0]),
+    ("4a", 3, [0.11, 0.32, 0.75, 2.7]),
+    ("4b", 16, [3.2, 13.5, 14.6, 40.9]),
+    ("raft-plus", 34, [3.8, 11.5, 32.0, 118.0]),
+    ("snapshots", 14, [2.0, 2.9, 7.4, 27.4]),
+    ("kv", 18, [4.1, 5.3, 15.3, 54.6]),
     ("weather", 30, [1.8, 0.0, 0.0, 0.0]),
-    ("bank", 16, [0.3, 0.0, 0.0, 0.0]),
-    ("mapreduce", 15, [10.0, 0.0, 0.0, 0.0]),
-    ("mapreduce-plus", 4, [2.0, 0.0, 0.0, 0.0]),
+    ("bank", 16, [0.24, 0.0, 0.0, 0.0]),
+    ("mapreduce", 15, [6.9, 0.0, 0.0, 0.0]),
+    ("mapreduce-plus", 4, [0.52, 0.0, 0.0, 0.0]),
 ];
 
 /// CPU seconds for one random scenario of an exploration, in the same columns.
-const SCENARIO_COST: [f64; 4] = [0.05, 0.2, 0.4, 1.0];
+const SCENARIO_COST: [f64; 4] = [0.07, 0.17, 0.59, 1.9];
 
 /// The time limits of a grading platform.
 #[derive(Clone, Copy, Debug)]
@@ -170,12 +171,12 @@ impl Estimate {
     }
 }
 
-/// Returns the default `count` of an autograder for the suites with the IDs `suites`. This is
-/// `max_count`, or fewer runs if these do not fit Gradescope. `language` is `None` for Rust.
-pub(crate) fn default_count(suites: &[&str], language: Option<&Language>, max_count: u64) -> u64 {
-    let iteration_s = suites.iter().filter_map(|id| reference_time(id, None, language)).sum();
-    let fitting = Platform::GRADESCOPE.max_count(Estimate { fixed_s: BUILD_S, iteration_s });
-    if iteration_s > 0.0 { fitting.clamp(1, max_count) } else { max_count }
+/// Returns the highest `count` with which the suites with the IDs `suites` fit Gradescope's
+/// defaults. The result is 0 if not even one iteration fits. `language` is `None` for Rust.
+pub(crate) fn fitting_count(suites: &[&str], language: Option<&Language>) -> u64 {
+    let times = suites.iter().filter_map(|id| reference_time(id, None, language));
+    let iteration_s = times.fold(0.0, |sum, time| sum + time);
+    Platform::GRADESCOPE.max_count(Estimate { fixed_s: BUILD_S, iteration_s })
 }
 
 /// Returns the time that the toolkit's reference solution needs for one iteration of the suite
@@ -215,22 +216,11 @@ fn run_time(test: &TestReport, load: Load) -> f64 {
 mod tests {
     use super::*;
     use crate::lab::Labs;
-    use crate::language;
 
     #[test]
-    fn the_default_count_of_every_lab_and_language_fits_gradescope() {
-        let languages = language::all().iter().map(Some).chain([None]);
-        for language in languages {
-            for labs in Labs::single_labs() {
-                let suites = labs.with_bases().flat_map(|lab| &lab.starter.suites);
-                let suites: Vec<&str> = suites.map(String::as_str).collect();
-                let time = |id: &&str| reference_time(id, None, language).expect("a known suite");
-                let iteration_s = suites.iter().map(time).sum();
-                let count = default_count(&suites, language, 20);
-                let warning =
-                    Estimate { fixed_s: BUILD_S, iteration_s }.warning(count, Platform::GRADESCOPE);
-                assert_eq!(warning, None, "{} in {language:?}", labs.name());
-            }
+    fn the_cost_of_every_starter_suite_is_known() {
+        for id in Labs::all().iter().flat_map(|lab| &lab.starter.suites) {
+            assert!(reference_time(id, None, None).is_some_and(|time| time > 0.0), "{id}");
         }
     }
 

@@ -9,6 +9,10 @@ from pathlib import Path
 
 # Seconds for this script. Classroom 50 ends the job after 15 minutes, and then has no result.
 TIME = 12 * 60
+TOO_SLOW = (
+    "error: installing the grader took so long that no time is left to run the tests. "
+    "The instructor should use a container image in which the grader is already installed"
+)
 
 start = time.monotonic()
 here = Path(__file__).resolve().parent
@@ -21,7 +25,12 @@ os.chdir(here)
 def install_grader() -> Path:
     """Runs the script beside this one, and returns the path of the grader."""
     toolkit = here / "toolkit"
-    if subprocess.run(["bash", "install.sh", toolkit, submission], check=False).returncode:
+    install = ["bash", "install.sh", str(toolkit), str(submission)]
+    try:
+        exit_code = subprocess.run(install, check=False, timeout=TIME).returncode
+    except subprocess.TimeoutExpired:
+        sys.exit(TOO_SLOW)
+    if exit_code:
         sys.exit("error: the grader could not be installed. See the output above for the reason")
     return toolkit / "target/release/grader"
 
@@ -31,10 +40,7 @@ result.unlink(missing_ok=True)
 grader = shutil.which("grader") or install_grader()
 left = int(TIME - (time.monotonic() - start))
 if left < 1:
-    sys.exit(
-        "error: installing the grader took so long that no time is left to run the tests. "
-        "The instructor should use a container image in which the grader is already installed"
-    )
+    sys.exit(TOO_SLOW)
 command = [grader, "run", "--config", "grader.toml", "--submission", submission]
 command += ["--session-time", str(left), "--classroom50", result]
 environment = dict(os.environ)

@@ -14,7 +14,7 @@ use super::template::render;
 use super::{bundle, course, devcontainer, gradescope, update};
 use crate::cli::CiService;
 use crate::exit::{Result, Stop};
-use crate::grading_time::default_count;
+use crate::grading_time::fitting_count;
 use crate::settings::{FILE_NAME, ProofSettings, Settings};
 
 /// Path of the toolkit archive that the GitHub and GitLab workflows install.
@@ -89,25 +89,35 @@ pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>
 /// Returns the default autograder settings for `project`, as TOML. The course's settings override
 /// them.
 fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
-    let suites = project.suites();
+    let (suites, language) = (default_suites(project), project.language());
     let course_table = course::grading_settings(settings)?.unwrap_or_default();
     let max_count = match () {
         () if !project.is_in_rust() => 3,
         () if suites.contains(&"mapreduce") => 5,
         () => 20,
     };
-    // Keep the count if the course's rule for points depends on it.
-    let is_count_needed = course_table.contains_key("points")
+    let has_rule_with_count = course_table.contains_key("points")
         && matches!(settings.points.flaky, Some(Flaky::AtLeast(_)));
-    let count = if is_count_needed {
+    let count = if has_rule_with_count {
+        // A lower count would change the meaning of the course's rule.
         max_count
     } else if course_table.contains_key("suite") {
-        let graded: Vec<&str> = settings.suite.iter().map(String::as_str).collect();
-        default_count(&graded, project.language(), max_count)
+        fitting_count(&settings.suite.iter().map(String::as_str).collect::<Vec<_>>(), language)
     } else {
-        default_count(&suites, project.language(), max_count)
+        fitting_count(&suites, language)
     };
-    Ok(render(include_str!("../../../templates/ci/grader.toml"), context! { suites, count }))
+    let values = context! { suites, count => count.clamp(1, max_count) };
+    Ok(render(include_str!("../../../templates/ci/grader.toml"), values))
+}
+
+/// Returns the suites that an autograder grades by default. If one run of each of the starter's
+/// tests would take too long, the suites of the lab that the starter builds on are left out.
+fn default_suites(project: &Project) -> Vec<&'static str> {
+    let mut suites = project.suites();
+    if let Some(labs) = project.labs().filter(|_| fitting_count(&suites, project.language()) == 0) {
+        suites.retain(|id| labs.iter().any(|lab| lab.starter.suites.iter().any(|own| own == id)));
+    }
+    suites
 }
 
 /// Returns the settings with which an autograder grades `project`. Returns `None` if the course has
@@ -276,6 +286,25 @@ mod tests {
         installer.archive.set(incompressible_data(MAX_RELEASE_BYTES)).expect("the first");
         for service in CiService::all() {
             service_files(service, &installer, &[]).expect("they fit");
+        }
+    }
+
+    #[test]
+    fn the_default_settings_of_every_lab_and_language_fit_gradescope() {
+        let kinds = Labs::single_labs().chain([Labs::built_in()]).flat_map(|labs| {
+            let languages = crate::language::all().iter();
+            let servers = languages.map(move |language| ProjectKind::Servers(labs, Some(language)));
+            servers.filter(move |_| labs != Labs::built_in()).chain([ProjectKind::Rust(labs)])
+        });
+        for kind in kinds {
+            let project = Project { name: "lab".to_owned(), kind };
+            let text = default_settings(&project, &Settings::default()).expect("no settings file");
+            let table: toml::Table = text.parse().expect("valid TOML");
+            let suites = table["suite"].as_array().expect("a list");
+            let suites: Vec<&str> = suites.iter().filter_map(toml::Value::as_str).collect();
+            let count = table["count"].as_integer().expect("a number").unsigned_abs();
+            let max_count = fitting_count(&suites, project.language());
+            assert!(!suites.is_empty() && (1..=max_count).contains(&count), "{text}");
         }
     }
 
