@@ -254,6 +254,7 @@ mod tests {
     /// it has lost `lost_ms`. A run without a record has timed out.
     fn is_undetermined(record: Option<Record>, lost_ms: u64, has_command: bool) -> bool {
         let finished = ProcessOutput {
+            cpu_time: Duration::ZERO,
             stop_reason: if record.is_some() { StopReason::Exited } else { StopReason::TimedOut },
             status: ExitStatus::from_raw(0),
             output: Vec::new(),

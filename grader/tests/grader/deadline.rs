@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::toolkit::{dir_with_toolkit, grader};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, grader_path, read, read_validated_json};
 
 /// Starts an autograder whose third run never ends, and suspends it during that run.
@@ -63,16 +63,12 @@ fn the_deadline_of_a_platform_stops_the_build_and_a_result_is_written() {
 #[test]
 fn an_exploration_that_is_longer_than_the_time_limit_is_refused() {
     let dir = dir_with_toolkit();
-    fs::create_dir_all(dir.path("class/ann")).expect("a folder");
-    dir.write("class/ann/node.toml", "command = './server'\n");
-    dir.write("course.toml", "explore = '10m'\n");
+    write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
+    dir.write("course.toml", "suite = ['s']\nexplore = '10m'\n");
     for (args, expected) in [
-        (
-            "class class part1 --explore 20s --submission-time 8s",
-            "`submission-time` allows only 8s",
-        ),
+        ("class class s --explore 20s --submission-time 8s", "`submission-time` allows only 8s"),
         ("class class explore --submission-time 8s", "the exploration takes 10s"),
-        ("run --reference part1 --explore 20s --session-time 20", "`session-time` allows only 20s"),
+        ("run -S class/ann s --explore 20s --session-time 20", "`session-time` allows only 20s"),
         ("new raft staff --ci gradescope --config course.toml", "`session-time` allows only 9m"),
     ] {
         let result = grader(&dir, args).assert().code(2);
@@ -84,13 +80,13 @@ fn an_exploration_that_is_longer_than_the_time_limit_is_refused() {
 #[test]
 fn setup_warns_only_about_settings_that_do_not_fit_the_platform() {
     let dir = dir_with_toolkit();
-    grader(&dir, "new kv staff").assert().success();
+    grader(&dir, "new raft staff").assert().success();
     for (settings, expected) in [
-        ("count = 50", Some("Lower `count` to ")),
-        ("count = 50\nsuite = ['part1']", None),
+        ("explore = '6m'", Some("a correct solution may need about 6m 20s on half a CPU")),
+        ("explore = '1m'", None),
         ("session-time = '19m'", Some("Set the assignment's timeout on Gradescope")),
     ] {
-        dir.write("course.toml", settings);
+        dir.write("course.toml", &format!("suite = ['s']\n{settings}"));
         let args = "setup staff --ci gradescope --config course.toml";
         let result = grader(&dir, args).assert().success();
         let stderr = String::from_utf8_lossy(&result.get_output().stderr).replace('\n', " ");

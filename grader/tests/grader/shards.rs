@@ -12,12 +12,13 @@ pub(crate) fn without_times(mut report: Value) -> Value {
     for key in ["started", "logs"] {
         report[key].take();
     }
-    report["totals"]["wall_s"].take();
+    let take_times = |object: &mut Value| drop(["wall_s", "cpu_s"].map(|key| object[key].take()));
+    take_times(&mut report["totals"]);
     let tests = report["suites"].as_array_mut().expect("suites").iter_mut();
     for test in tests.flat_map(|suite| suite["tests"].as_array_mut().expect("tests")) {
-        test["wall_s"].take();
+        take_times(test);
         for run in test["sampled_runs"].as_array_mut().expect("runs") {
-            run["wall_s"].take();
+            take_times(run);
         }
         for failure in test["failures"].as_array_mut().expect("failures") {
             failure["log"].take();

@@ -33,10 +33,10 @@ const GO_BUILD_CACHE: &str = "go/build";
 #[non_exhaustive]
 pub struct Cache {
     /// Cargo's target directory. Only its subfolder `grader` belongs to the cache, unless the
-    /// target directory is inside `user_cache`.
+    /// target directory is inside `user_folder`.
     pub(super) target: PathBuf,
     /// The folder `grader` in `XDG_CACHE_HOME`, if the user has one.
-    user_cache: Option<PathBuf>,
+    user_folder: Option<PathBuf>,
     /// Maximum size in bytes.
     pub limit: u64,
 }
@@ -44,7 +44,7 @@ pub struct Cache {
 impl Cache {
     /// Describes the cache in cargo's directory `target`. `cache_home` is `XDG_CACHE_HOME`.
     pub fn new(target: PathBuf, cache_home: Option<&Path>, limit: u64) -> Self {
-        Self { target, user_cache: cache_home.map(|home| home.join(ROOT_NAME)), limit }
+        Self { target, user_folder: cache_home.map(|home| home.join(ROOT_NAME)), limit }
     }
 
     /// Returns the folder that users know as the cache. They may delete it between commands.
@@ -59,12 +59,12 @@ impl Cache {
     /// Returns the folder with the target directory of each installed toolkit. Returns `None` if
     /// this command builds elsewhere, such as in a clone.
     pub(super) fn toolkits_folder(&self) -> Option<&Path> {
-        self.user_cache.as_deref().filter(|folder| self.target.parent() == Some(folder))
+        self.user_folder.as_deref().filter(|folder| self.target.parent() == Some(folder))
     }
 
     /// Returns the existing folders that contain entries. Symlinks are not followed.
     pub(super) fn entry_folders(&self) -> Vec<PathBuf> {
-        let unpacked = self.user_cache.iter().map(|folder| folder.join(UNPACKED_FOLDER));
+        let unpacked = self.user_folder.iter().map(|folder| folder.join(UNPACKED_FOLDER));
         let folders = ENTRY_FOLDERS.map(|name| self.root().join(name));
         folders.into_iter().chain(unpacked).filter(|folder| is_real_folder(folder)).collect()
     }

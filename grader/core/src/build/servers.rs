@@ -268,7 +268,9 @@ fn build(
         format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
     let cache =
         cache_dir.filter(|_| !sandbox.has_ids()).map(|cache_dir| cache_dir.join(cache_name));
-    cache.iter().for_each(|folder| cache::hold_until_exit(folder));
+    if let Some(folder) = &cache {
+        cache::hold_until_exit(folder);
+    }
     let cache = cache.unwrap_or_else(|| temp.clone());
     // Copy the precompiled Go standard library only into a new cache. A cache that a build has used
     // may contain symlinks that redirect the copy to any location.
