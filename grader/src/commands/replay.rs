@@ -63,11 +63,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     warn_of_missing_protections(&harness, run_environment.clock);
     fix_addresses();
 
-    let mut planned = plan_test(&harness, &args, &run_environment)?;
-    if !source.has_contracts() && planned.clock == Clock::Sim {
-        let real_clock = run_environment.with_clock(Clock::Real);
-        planned.allow_go_attempts(&plan_test(&harness, &args, &real_clock)?);
-    }
+    let mut planned = plan_with_session_limits(&harness, &args, &run_environment, &source)?;
     let mut program = select_program(&harness, &args, &source, &mut planned)?;
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check_debuggable(&planned, &source))?;
@@ -366,6 +362,20 @@ fn find_test<'a>(
             format!("there is no test `{name}`{hint}. Run `grader list` to see all tests"),
         )
     })
+}
+
+/// Plans the test like [`plan_test`], with the resource limits that its runs have in a session.
+fn plan_with_session_limits(
+    harness: &Harness,
+    args: &ReplayArgs,
+    environment: &RunEnvironment,
+    source: &Source,
+) -> Result<PlannedTest> {
+    let mut planned = plan_test(harness, args, environment)?;
+    if !source.has_contracts() && planned.clock == Clock::Sim {
+        planned.allow_go_attempts(&plan_test(harness, args, &environment.with_clock(Clock::Real))?);
+    }
+    Ok(planned)
 }
 
 /// Returns the `PlannedTest` for the scenario or test that `args` specifies, with the limits that
