@@ -12,6 +12,7 @@ use crate::format::Format;
 use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
 use crate::plain_text::{self, sanitize_and_truncate, sanitize_line};
+use crate::remarks::Subject;
 use crate::score::{self, Adjusted, Scheme, Score};
 use crate::second_opinion::dispute_row;
 use crate::terminal::NOTHING_TESTED;
@@ -326,7 +327,8 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     } else {
         totals_lines(report, score)
     };
-    if report.interrupted {
+    let has_explanation = report.subjects.iter().any(|note| note.subject == Subject::Deadline);
+    if report.interrupted && !has_explanation {
         lines.push(
             "The grader was interrupted, so some planned runs were not completed.".to_owned(),
         );

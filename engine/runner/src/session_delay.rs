@@ -13,6 +13,8 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rustix::time::{ClockId, clock_gettime};
+
 use crate::stall;
 
 /// Time between two samples.
@@ -117,9 +119,7 @@ fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
     let mut last_cpu = total_cpu(&process_tree());
     loop {
         thread::sleep(SAMPLE_INTERVAL);
-        let processes = process_tree();
-        let cores = cores_in_demand(&processes, own_thread);
-        let cpu = total_cpu(&processes);
+        let (cores, cpu) = take_sample(own_thread);
         let awake = stall::elapsed(last_time);
         let now = Instant::now();
         let elapsed = now - last_time;
@@ -131,6 +131,26 @@ fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
         // The total CPU time decreases if a process outlives its parent and leaves the tree.
         totals.add(elapsed, awake, cores, cpu.saturating_sub(last_cpu));
         (last_time, last_cpu) = (now, cpu);
+    }
+}
+
+/// Returns the number of cores that the processes want now, and their total CPU time.
+fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
+    const MAX_ATTEMPTS: u32 = 4;
+    let thread_cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime));
+    let mut attempts = 0;
+    loop {
+        let (start, cpu_before) = (Instant::now(), thread_cpu_time().unwrap_or_default());
+        let processes = process_tree();
+        let cores = cores_in_demand(&processes, own_thread);
+        let scan_cpu = thread_cpu_time().unwrap_or_default().saturating_sub(cpu_before);
+        attempts += 1;
+        // Processes that take turns can all appear to sleep if this thread loses its CPU during the
+        // scan. Scan again in that case.
+        let was_interrupted = start.elapsed() > scan_cpu + Duration::from_millis(1);
+        if cores > 0 || !was_interrupted || attempts == MAX_ATTEMPTS {
+            return (cores, total_cpu(&processes));
+        }
     }
 }
 

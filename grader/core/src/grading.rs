@@ -362,7 +362,6 @@ fn try_to_explore(
     let progress = progress::start(search, progress);
     collector.aggregate.plan(exploration::TEST_ID, search.max_runs.unwrap_or(0));
     collector.aggregate.set_exploring(exploration::TEST_ID, true);
-    collector.forecast.iter_mut().for_each(Forecast::start_exploration);
     graded::explore(search, workers, collector, cancel, &progress);
     if cancel.is_cancelled() {
         return false;

@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use protocol::{SuiteInfo, SuiteKind};
+use protocol::{Clock, SuiteInfo, SuiteKind};
 use reports::Report;
 use reports::model::{Spread, TestReport};
+use reports::score::Flaky;
 use reports::units::plural;
 use runner::shares::{Load, PER_CORE};
 
@@ -65,7 +66,7 @@ pub struct Platform {
 }
 
 impl Platform {
-    const GRADESCOPE: Self = Self {
+    pub(crate) const GRADESCOPE: Self = Self {
         name: "Gradescope",
         timeout: Duration::from_mins(10),
         session_time: Duration::from_mins(9),
@@ -128,12 +129,14 @@ impl Estimate {
     /// `language` is `None` for Rust.
     pub(crate) fn new(
         suites: &[SuiteInfo],
+        clock: Clock,
         exploration: Option<ExploreLimit>,
         language: Option<&Language>,
         measured: &SuiteTimes,
     ) -> Self {
         let suite_s = |suite: &SuiteInfo| {
             let reference_s = || reference_time(&suite.id, Some(suite.tests.len()), language);
+            let reference_s = || Some(reference_s()?.max(waiting_time(suite, clock)));
             measured.get(&suite.id).copied().or_else(reference_s).unwrap_or(0.0)
         };
         let exploration_s = match exploration {
@@ -146,7 +149,7 @@ impl Estimate {
     }
 
     /// Returns a warning if `count` iterations need more than half the time of `platform`.
-    pub(crate) fn warning(self, count: u64, platform: Platform) -> Option<String> {
+    pub(crate) fn warning(self, count: u64, flaky: Flaky, platform: Platform) -> Option<String> {
         let total_s = self.fixed_s + self.iteration_s * count as f64;
         if total_s <= platform.timeout.as_secs_f64() / 2.0 {
             return None;
@@ -156,13 +159,18 @@ impl Estimate {
         } else {
             "A solution that is correct but slower may not finish all its runs"
         };
-        let change = match platform.max_count(self) {
-            0 => "Grade fewer suites or shorten the exploration".to_owned(),
-            max_count => format!("Lower `count` to {max_count}, or grade fewer suites"),
+        let change = match (platform.max_count(self), flaky) {
+            (0, _) if self.fixed_s > BUILD_S => "Lower `explore`, grade fewer suites".to_owned(),
+            (0, _) => "Grade fewer suites".to_owned(),
+            (max_count, Flaky::AtLeast(passes)) if passes > max_count => format!(
+                "Lower `count` to {max_count} and the number in `flaky` too, grade fewer suites"
+            ),
+            (max_count, _) => format!("Lower `count` to {max_count}, grade fewer suites"),
         };
         Some(format!(
             "with {} of each test, a correct solution may need about {} on half a CPU, and the \
-             autograder for {} stops after {}. {consequence}. {change}",
+             autograder for {} stops after {}. {consequence}. {change}, or get more time \
+             from the platform",
             plural(count, "run"),
             humantime::format_duration(Duration::from_secs(total_s as u64)),
             platform.name,
@@ -171,12 +179,16 @@ impl Estimate {
     }
 }
 
-/// Returns the highest `count` with which the suites with the IDs `suites` fit Gradescope's
-/// defaults. The result is 0 if not even one iteration fits. `language` is `None` for Rust.
-pub(crate) fn fitting_count(suites: &[&str], language: Option<&Language>) -> u64 {
+/// Returns the highest `count` with which the suites with the IDs `suites` fit `platform`.
+/// The result is 0 if not even one iteration fits. `language` is `None` for Rust.
+pub(crate) fn fitting_count(
+    suites: &[&str],
+    language: Option<&Language>,
+    platform: Platform,
+) -> u64 {
     let times = suites.iter().filter_map(|id| reference_time(id, None, language));
     let iteration_s = times.fold(0.0, |sum, time| sum + time);
-    Platform::GRADESCOPE.max_count(Estimate { fixed_s: BUILD_S, iteration_s })
+    platform.max_count(Estimate { fixed_s: BUILD_S, iteration_s })
 }
 
 /// Returns the time that the toolkit's reference solution needs for one iteration of the suite
@@ -185,6 +197,20 @@ fn reference_time(id: &str, tests: Option<usize>, language: Option<&Language>) -
     let (_, all_tests, costs) = REFERENCE_COSTS.iter().find(|(suite, ..)| *suite == id)?;
     let fraction = tests.map_or(1.0, |tests| tests as f64 / f64::from(*all_tests));
     Some(scaled(*costs, language) * fraction)
+}
+
+/// Estimates how long one iteration of a simulated `suite` waits if the course runs it on `clock`.
+fn waiting_time(suite: &SuiteInfo, clock: Clock) -> f64 {
+    if clock == Clock::Sim || suite.clock.is_some() {
+        return 0.0;
+    }
+    // A correct solution needs about two thirds of the suite's budget.
+    suite.budget_s * 2.0 / 3.0 * core_fraction(Load::of(clock, suite.effort))
+}
+
+/// Returns the part of a core that a run with `load` reserves.
+fn core_fraction(load: Load) -> f64 {
+    load.share(PER_CORE) as f64 / PER_CORE as f64
 }
 
 /// Selects the CPU time for `language` from `costs`, and converts it to time on half a slow CPU.
@@ -209,7 +235,7 @@ fn run_time(test: &TestReport, load: Load) -> f64 {
         return cpu_time_s;
     }
     // A run on the real clock mostly sleeps, and shares its core with other such runs.
-    cpu_time_s.max(median(test.wall_s) * load.share(PER_CORE) as f64 / PER_CORE as f64)
+    cpu_time_s.max(median(test.wall_s) * core_fraction(load))
 }
 
 #[cfg(test)]
@@ -227,12 +253,13 @@ mod tests {
     #[test]
     fn the_warning_names_the_highest_count_that_fits() {
         let estimate = Estimate { fixed_s: 30.0, iteration_s: 20.0 };
-        assert_eq!(estimate.warning(13, Platform::GRADESCOPE), None);
+        assert_eq!(estimate.warning(13, Flaky::default(), Platform::GRADESCOPE), None);
         assert_eq!(
-            estimate.warning(50, Platform::GRADESCOPE).expect("a warning"),
+            estimate.warning(50, Flaky::default(), Platform::GRADESCOPE).expect("a warning"),
             "with 50 runs of each test, a correct solution may need about 17m 10s on half a \
              CPU, and the autograder for Gradescope stops after 9m. A correct solution may not \
-             finish all its runs. Lower `count` to 13, or grade fewer suites"
+             finish all its runs. Lower `count` to 13, grade fewer suites, or get more time from \
+             the platform"
         );
     }
 }

@@ -1,5 +1,7 @@
 //! Implements `grader run`, which builds one submission, runs its tests and reports the results.
 
+mod time_limit;
+
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -11,11 +13,10 @@ use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard, TestVerdict, Writer};
 use runner::fork_server::ForkServers;
-use runner::session_delay::DelayMeter;
 use runner::shares::Shares;
 
+use self::time_limit::Timing;
 use super::next_step;
-use crate::build::backends::BuildContext;
 use crate::build::{self, Harness, Needs};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
@@ -102,14 +103,6 @@ struct RunCommand<'a> {
     outputs: &'a Outputs,
 }
 
-/// The start time of a session, and the meter for the load on the machine.
-#[derive(Clone, Copy)]
-struct Timing<'a> {
-    start: Instant,
-    /// `None` unless the session has a time limit and awards points.
-    meter: Option<&'a DelayMeter>,
-}
-
 impl RunCommand<'_> {
     /// Builds and grades the submission, and returns the exit code. `start` is the start time of
     /// the session.
@@ -117,57 +110,11 @@ impl RunCommand<'_> {
     /// Returns an error if, for example, no test could be run, the machine turns out to be faulty,
     /// or a report could not be written.
     fn grade(&self, start: Instant) -> Result<u8> {
-        let Self { plan, base, outputs } = *self;
+        let Self { plan, base, .. } = *self;
         base.hint_at_course();
         base.warn_about_unused_settings(&plan.source);
         self.check_before_build()?;
-        let interrupt = Interrupt::listen()?;
-        let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
-        let needs_meter = plan.session_time.is_some() && awards_points && plan.part_file.is_none();
-        let meter = needs_meter.then(DelayMeter::start);
-        let timing = Timing { start, meter: meter.as_ref() };
-        let Some(deadline) = self.platform_deadline(start) else {
-            return self.build_and_run(timing, &interrupt);
-        };
-        deadline.enforce_on_process(&interrupt, || {
-            self.build_and_run(timing, &interrupt).or_else(|stop| {
-                let is_unfinished_build = interrupt.has_timed_out()
-                    && !outputs.has_final_report()
-                    && stop.defect().is_none();
-                if is_unfinished_build {
-                    self.report_unfinished_build(deadline, timing)
-                } else {
-                    Err(stop)
-                }
-            })
-        })
-    }
-
-    /// Returns the deadline of the grading platform, or `None` if the result does not go to a
-    /// platform or the session has no time limit.
-    fn platform_deadline(&self, start: Instant) -> Option<Deadline> {
-        let time = self.plan.session_time.filter(|_| self.outputs.gives_points())?;
-        Some(Deadline::for_platform(time, start))
-    }
-
-    /// Writes the result for a submission whose build had not finished at the platform's
-    /// `deadline`, and returns the exit code.
-    fn report_unfinished_build(&self, deadline: Deadline, timing: Timing<'_>) -> Result<u8> {
-        let was_busy = timing.meter.is_some_and(|meter| !meter.read().delay().is_zero());
-        let cause = if was_busy {
-            "The machine was busy, so this result may not be the submission's fault. Submit again, \
-             or ask the course staff to grade the submission again. "
-        } else {
-            ""
-        };
-        let message = format!(
-            "the build did not finish within the time limit of {}. {cause}{}",
-            deadline.format_limit(),
-            deadline.advice()
-        );
-        self.outputs.write_without_tests(&message)?;
-        terminal::warn(&message);
-        Ok(exit::UNDETERMINED)
+        self.run_within_deadline(start, &Interrupt::listen()?)
     }
 
     /// Builds the submission, runs its tests, publishes the report, and returns the exit code.
@@ -227,35 +174,6 @@ impl RunCommand<'_> {
         let report = self.run_session(grading, session_info, logs, interrupt)?;
         self.publish_report(&report, part, &harness, interrupt)?;
         Ok(interrupt.external_signal().map_or_else(|| self.exit_code(&report), exit::interrupted))
-    }
-
-    /// Checks the machine with a known-good submission, if `report` is used for a grade and the
-    /// machine could have caused its result. If no time is left for the check, adds a note instead.
-    fn check_machine(&self, report: &mut Report, interrupt: &Interrupt) -> Result<()> {
-        let is_graded = self.outputs.gives_points() || self.plan.part_file.is_some();
-        let has_passed_run = report.totals.runs > report.totals.failed_runs;
-        let may_be_machine_fault =
-            (report.interrupted && !has_passed_run) || build::trial::has_crash_or_exit(report);
-        if !is_graded || !may_be_machine_fault || interrupt.external_signal().is_some() {
-            return Ok(());
-        }
-        let trial =
-            |interrupt| BuildContext::new(self.base, interrupt).trial(&self.plan.source, "");
-        if !self.outputs.gives_points() {
-            // A shard's deadline may have cancelled the token of `interrupt`.
-            return trial(&Interrupt::listen()?);
-        }
-        let result = (!interrupt.cancel().is_cancelled()).then(|| trial(interrupt));
-        if let Some(result) = result.filter(|_| !interrupt.has_timed_out()) {
-            return result;
-        }
-        report.add_note(
-            "no time was left to check with a known-good solution whether the machine works. If \
-             the tests pass on your own machine, ask the course staff to grade the submission \
-             again",
-            Subject::Deadline,
-        );
-        Ok(())
     }
 
     /// Returns whether test names must be left out of the terminal output. This is the case if the

@@ -28,8 +28,8 @@ fn start_and_suspend(dir: &TestDir, count: u32) -> Child {
 #[ignore = "slow"]
 fn a_delay_excuses_only_the_runs_that_an_idle_machine_would_have_finished() {
     let cases = [
-        (3, 1.0, "The grader therefore judged 1 test on the runs that finished"),
-        (1000, 0.0, "Even on an idle machine, the submission would have been too slow"),
+        (3, 1.0, "Missing runs therefore cost no points in 1 test"),
+        (1_000_000, 0.0, "Even an idle machine would probably not have finished 1 test"),
     ];
     let dirs = cases.map(|_| TestDir::new());
     let graders = [0, 1].map(|case| start_and_suspend(&dirs[case], cases[case].0));

@@ -87,7 +87,7 @@ fn a_quick_run_is_no_grade_and_has_its_points_all_the_same() {
     assert!(stdout.contains("\n2 of 2 points\n") && stdout.contains(why), "{stdout}");
     assert_eq!(read_json(&dir.path("out.json"))["score"]["points"], 2.0);
     let never = "`flaky = \"at-least 5\"` requires 5 passing runs, but each test gets only 1 run. \
-                 Raise `--count` to at least 5";
+                 Raise `count` to at least 5";
     assert_no_result(&dir, "--suite steady --count 1", 2, never);
 }
 

@@ -87,7 +87,7 @@ impl ScoringRules {
         match self.scheme.flaky {
             Flaky::AtLeast(min_passes) if min_passes > count => Err(Stop::usage(format!(
                 "the setting `flaky = \"at-least {min_passes}\"` requires {min_passes} passing \
-                 runs, but each test gets only {}. Raise `--count` to at least {min_passes}",
+                 runs, but each test gets only {}. Raise `count` to at least {min_passes}",
                 plural(count, "run")
             ))),
             _ => Ok(()),

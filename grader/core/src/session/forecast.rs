@@ -20,12 +20,13 @@ use super::queue::{Priority, RunOrder};
 use crate::build::exploration::TEST_ID as EXPLORATION_ID;
 use crate::explore::plan::SearchConfig;
 
-/// The runs are spread over all tests only if their estimated time, multiplied by this factor,
-/// still fits an idle machine. The factor allows for errors in the estimate.
-const SAFETY_FACTOR: f64 = 1.1;
+/// On a busy machine, the same work needs more CPU time, because the programs evict each other from
+/// the processor's caches. To allow for that, the delay is multiplied by this factor when deciding
+/// whether an idle machine would have finished all runs.
+const DELAY_TOLERANCE: f64 = 1.4;
 
 /// On a busy machine, at most this fraction of the time limit is reserved for the exploration.
-const MAX_EXPLORATION_RESERVE: f64 = 0.1;
+const MAX_EXPLORATION_RESERVE: f64 = 0.25;
 
 /// The runs of one test, and their cost.
 #[derive(Clone, Debug, Default)]
@@ -39,13 +40,20 @@ struct TestCost {
     weight: f64,
 }
 
-/// The time that a test still needs on an idle machine.
+/// The time that all planned runs of a test need on an idle machine.
 #[derive(Clone, Debug, PartialEq)]
-struct MissingWork {
+struct Work {
     id: String,
     seconds: f64,
-    /// Whether any run of the test has finished. If not, the test cannot be judged.
-    has_runs: bool,
+    progress: Progress,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Progress {
+    /// No run has finished, so the test cannot be judged and its time is only a guess.
+    NotRun,
+    Partial,
+    Finished,
 }
 
 /// Tracks the cost of a session's runs and the load on the machine.
@@ -56,6 +64,9 @@ pub(crate) struct Forecast<'a> {
     meter: &'a DelayMeter,
     /// The meter's reading before the first run.
     start: Reading,
+    /// The time that an idle machine would have needed for the runs that have finished. It includes
+    /// retries and the grader's own work.
+    finished_time: Duration,
     /// The costs of the tests, by their index in the session.
     tests: Vec<TestCost>,
     /// The exploration that follows the tests, if there is one.
@@ -69,8 +80,6 @@ pub(crate) struct Forecast<'a> {
 struct Exploration {
     cost: TestCost,
     max_time: Option<Duration>,
-    /// The time that was left until the deadline when the exploration started.
-    time_at_start: Option<Duration>,
     is_finished: bool,
 }
 
@@ -92,12 +101,12 @@ impl<'a> Forecast<'a> {
         let exploration = search.map(|search| Exploration {
             cost: cost(EXPLORATION_ID, search.max_runs.unwrap_or(0)),
             max_time: search.max_time,
-            time_at_start: None,
             is_finished: false,
         });
         let start = meter.read();
         let tests = tests.collect();
-        Self { session, deadline, meter, start, tests, exploration, has_yielded: false }
+        let (finished_time, has_yielded) = (Duration::ZERO, false);
+        Self { session, deadline, meter, start, finished_time, tests, exploration, has_yielded }
     }
 
     /// Records a finished run of the test with index `test`.
@@ -108,6 +117,7 @@ impl<'a> Forecast<'a> {
         self.tests[test].finished_runs += 1;
         self.tests[test].disturbed_runs += u64::from(is_disturbed);
         self.tests[test].weight += run_weight(result, shares);
+        self.finished_time = self.used_time();
     }
 
     /// Records a finished run of the exploration.
@@ -117,13 +127,12 @@ impl<'a> Forecast<'a> {
             cost.finished_runs += 1;
             cost.weight += run_weight(result, shares);
         }
+        self.finished_time = self.used_time();
     }
 
-    /// Records that the exploration starts now.
-    pub(crate) fn start_exploration(&mut self) {
-        if let Some(exploration) = &mut self.exploration {
-            exploration.time_at_start = Some(self.deadline.remaining());
-        }
+    /// Returns the time that an idle machine would have needed for all work since the first run.
+    fn used_time(&self) -> Duration {
+        self.meter.read().since(self.start).undelayed_time()
     }
 
     /// Records that the exploration has ended without being cancelled.
@@ -142,60 +151,67 @@ impl<'a> Forecast<'a> {
     /// Returns the best order for the remaining runs, or `None` if no further run of a test should
     /// start.
     ///
-    /// If only the machine's load endangers the deadline, every test will be judged on the runs
-    /// that it had. The runs are then spread evenly over the tests, and the exploration gets some
-    /// of the time.
+    /// An idle machine finishes one test after another. A busy machine first gives each test one
+    /// run, so that every test can be judged. If only the load endangers the deadline, the other
+    /// runs are spread evenly over the tests, and the exploration gets some of the time.
     pub(crate) fn choose_order(&mut self) -> Option<RunOrder> {
+        if self.has_yielded {
+            return None;
+        }
         let (delay, remaining) = (self.meter.read().delay(), self.deadline.remaining());
-        let fits_idle_machine = || {
-            let needed_s: f64 = self.missing_work().iter().map(|work| work.seconds).sum();
-            needed_s * SAFETY_FACTOR <= (delay + remaining).as_secs_f64()
-        };
-        if delay.is_zero() || !fits_idle_machine() {
-            return (!self.has_yielded).then_some(self.session.order);
+        if delay.is_zero() {
+            let is_for_platform = self.deadline.is_for_platform();
+            return Some(if is_for_platform { RunOrder::Sequential } else { self.session.order });
+        }
+        let needed_s: f64 = self.planned_work().iter().map(|work| work.seconds).sum();
+        let available = self.used_time() + remaining + delay.mul_f64(DELAY_TOLERANCE);
+        if needed_s > available.as_secs_f64() {
+            return Some(RunOrder::TestByTest);
         }
         let max_reserve = self.deadline.time_limit().mul_f64(MAX_EXPLORATION_RESERVE);
-        self.has_yielded |= self.exploration.as_ref().is_some_and(|exploration| {
-            remaining <= exploration.max_time.map_or(max_reserve, |time| time.min(max_reserve))
+        let reserve = self.exploration.as_ref().map(|exploration| {
+            exploration.max_time.map_or(max_reserve, |time| time.min(max_reserve))
         });
+        self.has_yielded = reserve.is_some_and(|reserve| remaining <= reserve)
+            && self.tests.iter().all(|cost| cost.finished_runs > 0);
         (!self.has_yielded).then_some(RunOrder::RoundRobin)
     }
 
-    /// Returns the missing work, in the order in which an idle machine would have done it.
-    fn missing_work(&self) -> Vec<MissingWork> {
+    /// Returns the work of each test, in the order in which an idle machine would have done it.
+    fn planned_work(&self) -> Vec<Work> {
         let exploration = self.exploration.as_ref();
         let costs = || self.tests.iter().chain(exploration.map(|exploration| &exploration.cost));
         let total_weight: f64 = costs().map(|cost| cost.weight).sum();
         let total_runs: u64 = costs().map(|cost| cost.finished_runs).sum();
-        // Spread all the time so far over the finished runs. That time includes retries, cancelled
-        // runs and the grader's own work.
-        let total_s = self.meter.read().since(self.start).undelayed_time().as_secs_f64();
-        let work = |cost: &TestCost| {
-            let missing_runs = cost.planned_runs.saturating_sub(cost.finished_runs) as f64;
-            let seconds = match cost.finished_runs {
-                // The cost of this test is unknown, so assume that one average run is missing.
+        let total_s = self.finished_time.as_secs_f64();
+        let work = |cost: &TestCost, planned_runs: u64| {
+            let run_s = match cost.finished_runs {
                 0 => total_s / total_runs.max(1) as f64,
-                runs => missing_runs * total_s * (cost.weight / total_weight) / runs as f64,
+                runs => total_s * (cost.weight / total_weight) / runs as f64,
             };
-            MissingWork { id: cost.id.clone(), seconds, has_runs: cost.finished_runs > 0 }
+            let progress = match cost.finished_runs {
+                runs if runs >= planned_runs => Progress::Finished,
+                0 => Progress::NotRun,
+                _ => Progress::Partial,
+            };
+            Work { id: cost.id.clone(), seconds: run_s * planned_runs as f64, progress }
         };
-        let unfinished = |priority| {
-            let tests = self.tests.iter().enumerate().filter(move |(index, cost)| {
-                cost.finished_runs < cost.planned_runs
-                    && self.session.hang_tracker.priority(*index) == priority
-            });
-            tests.map(|(_, cost)| work(cost))
+        let tests = |priority| {
+            let tests = self.tests.iter().enumerate();
+            tests.filter(move |(index, _)| self.session.hang_tracker.priority(*index) == priority)
         };
-        let unfinished_exploration = exploration.filter(|exploration| !exploration.is_finished);
-        let exploration_work = unfinished_exploration.map(|exploration| {
-            let by_runs = work(&exploration.cost);
-            let Some(max_time) = exploration.max_time else { return by_runs };
-            let spent = exploration.time_at_start.unwrap_or_default();
-            let spent = spent.saturating_sub(self.deadline.remaining());
-            MissingWork { seconds: max_time.saturating_sub(spent).as_secs_f64(), ..by_runs }
+        // A test that hangs has used its time early, although its remaining runs come last.
+        let hung = tests(Priority::Skip).chain(tests(Priority::Low));
+        let hung = hung.map(|(_, cost)| work(cost, cost.finished_runs));
+        let normal = tests(Priority::Normal).map(|(_, cost)| work(cost, cost.planned_runs));
+        let exploration_work = exploration.map(|Exploration { cost, max_time, is_finished }| {
+            let planned_runs = if *is_finished { cost.finished_runs } else { cost.planned_runs };
+            match max_time.filter(|_| !is_finished) {
+                Some(time) => Work { seconds: time.as_secs_f64(), ..work(cost, u64::MAX) },
+                None => work(cost, planned_runs),
+            }
         });
-        let tests = unfinished(Priority::Normal).chain(unfinished(Priority::Low));
-        tests.chain(exploration_work).collect()
+        hung.chain(normal).chain(exploration_work).collect()
     }
 
     /// Removes the real-clock runs that the load left undetermined from `report`, if the report
@@ -227,19 +243,22 @@ impl<'a> Forecast<'a> {
     /// busy.
     pub(crate) fn excuse_missing_runs(&self, report: &mut Report) {
         let delay = self.meter.read().delay();
-        let missing_work = self.missing_work();
-        if delay.is_zero() || missing_work.is_empty() {
+        let work = self.planned_work();
+        let count = |progress| work.iter().filter(|work| work.progress == progress).count();
+        if delay.is_zero() || count(Progress::Finished) == work.len() {
             return;
         }
         let unused_time = if self.has_yielded { self.deadline.remaining() } else { Duration::ZERO };
-        let excused = excused_tests(&missing_work, (delay + unused_time).as_secs_f64());
+        let available = self.used_time() + delay + unused_time;
+        let tolerance = delay.mul_f64(DELAY_TOLERANCE - 1.0);
+        let excused = excused_tests(&work, available.as_secs_f64(), tolerance.as_secs_f64());
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             if excused.contains(&test.id.as_str()) {
                 test.planned = test.runs + test.errors;
             }
         }
-        let not_run = missing_work.iter().filter(|work| !work.has_runs).count();
-        let too_slow = missing_work.len() - not_run - excused.len();
+        let (too_slow, not_run) =
+            (count(Progress::Partial) - excused.len(), count(Progress::NotRun));
         // In an interim report, the other tests may still finish.
         let [too_slow, not_run] = if self.is_out_of_time() { [too_slow, not_run] } else { [0, 0] };
         report.add_note(&busy_note(delay, excused.len(), too_slow, not_run), Subject::Deadline);
@@ -256,16 +275,17 @@ fn run_weight(result: &RunResult, shares: usize) -> f64 {
     record.map_or(result.wall_s, |record| record.cpu_s).max(MIN_SECONDS) * shares as f64
 }
 
-/// Returns the IDs of the tests whose missing runs would have fitted into `available_s` more
-/// seconds. As in the queue, every test gets its first run before any test gets the rest.
-fn excused_tests(missing_work: &[MissingWork], available_s: f64) -> Vec<&str> {
-    let (started, not_run): (Vec<_>, Vec<_>) = missing_work.iter().partition(|work| work.has_runs);
-    let mut needed_s: f64 = not_run.iter().map(|work| work.seconds).sum();
-    let fitting = started.into_iter().take_while(|work| {
-        needed_s += work.seconds;
-        needed_s <= available_s
+/// Returns the IDs of the partly finished tests that an idle machine would have finished within
+/// `available_s` seconds. If all the `work` exceeds that time by at most `tolerance_s`, the
+/// submission gets the benefit of the doubt.
+fn excused_tests(work: &[Work], available_s: f64, tolerance_s: f64) -> Vec<&str> {
+    let total_s: f64 = work.iter().map(|work| work.seconds).sum();
+    let mut left_s = if total_s <= available_s + tolerance_s { f64::INFINITY } else { available_s };
+    let fitting = work.iter().take_while(|work| {
+        left_s -= work.seconds;
+        left_s >= 0.0
     });
-    fitting.map(|work| work.id.as_str()).collect()
+    fitting.filter(|work| work.progress == Progress::Partial).map(|work| work.id.as_str()).collect()
 }
 
 /// Explains how a busy machine affected the result. The counts are numbers of unfinished tests.
@@ -276,11 +296,11 @@ fn busy_note(delay: Duration, excused: usize, too_slow: usize, not_run: usize) -
         vec![format!("the machine was busy, which delayed the grader by about {delay}")];
     if excused > 0 {
         let tests = tests(excused);
-        sentences.push(format!("The grader therefore judged {tests} on the runs that finished"));
+        sentences.push(format!("Missing runs therefore cost no points in {tests}"));
     }
     if too_slow > 0 {
         sentences.push(format!(
-            "Even on an idle machine, the submission would have been too slow to finish {}",
+            "Even an idle machine would probably not have finished {} in time",
             tests(too_slow)
         ));
     }
@@ -330,16 +350,15 @@ mod tests {
         ) {
             let fits = costs.iter().sum::<f64>() * count as f64 <= limit_s;
             let order = if fits { RunOrder::RoundRobin } else { RunOrder::TestByTest };
-            let idle = finished_runs(&costs, count, RunOrder::TestByTest, limit_s);
+            let idle = finished_runs(&costs, count, RunOrder::Sequential, limit_s);
             let busy = finished_runs(&costs, count, order, limit_s * speed);
-            let used_s: f64 = costs.iter().zip(&busy).map(|(cost, runs)| cost * *runs as f64).sum();
-            let work = |test: usize| MissingWork {
+            let work = |test: usize| Work {
                 id: test.to_string(),
-                seconds: (count - busy[test]) as f64 * costs[test],
-                has_runs: true,
+                seconds: count as f64 * costs[test],
+                progress: if busy[test] < count { Progress::Partial } else { Progress::Finished },
             };
-            let missing: Vec<_> = (0..8).filter(|test| busy[*test] < count).map(work).collect();
-            let excused = excused_tests(&missing, limit_s - used_s);
+            let work: Vec<_> = (0..8).map(work).collect();
+            let excused = excused_tests(&work, limit_s, 0.0);
             for test in 0..8 {
                 let is_credited = busy[test] == count || excused.contains(&&*test.to_string());
                 prop_assert_eq!(is_credited, idle[test] == count);
@@ -348,22 +367,25 @@ mod tests {
     }
 
     #[test]
-    fn a_test_without_runs_is_never_excused() {
-        let work = |id: &str, has_runs| MissingWork { id: id.to_owned(), seconds: 1.0, has_runs };
-        let missing = [work("a", true), work("b", true), work("c", false)];
-        assert_eq!(excused_tests(&missing, 100.0), ["a", "b"]);
-        assert_eq!(excused_tests(&missing, 2.5), ["a"]);
+    fn the_tolerance_applies_only_if_it_covers_all_tests() {
+        let work = |id: &str, progress| Work { id: id.to_owned(), seconds: 1.0, progress };
+        let work = [
+            work("a", Progress::Partial),
+            work("b", Progress::Partial),
+            work("c", Progress::NotRun),
+        ];
+        assert_eq!(excused_tests(&work, 1.5, 1.0), ["a"]);
+        assert_eq!(excused_tests(&work, 1.5, 1.6), ["a", "b"]);
     }
 
     #[test]
     fn the_note_explains_each_kind_of_unfinished_test() {
         assert_eq!(
             busy_note(Duration::from_secs(200), 5, 2, 1),
-            "the machine was busy, which delayed the grader by about 3m 20s. The grader \
-             therefore judged 5 tests on the runs that finished. Even on an idle machine, the \
-             submission would have been too slow to finish 2 tests. No time was left to run 1 \
-             test, so the score may be too low. Submit again, or ask the course staff to grade \
-             the submission again"
+            "the machine was busy, which delayed the grader by about 3m 20s. Missing runs \
+             therefore cost no points in 5 tests. Even an idle machine would probably not have \
+             finished 2 tests in time. No time was left to run 1 test, so the score may be too \
+             low. Submit again, or ask the course staff to grade the submission again"
         );
     }
 }

@@ -37,6 +37,9 @@ pub enum RunOrder {
     /// Finishes all runs of one test before the next test. If time runs out, most tests then have
     /// all their runs, and so can earn their points.
     TestByTest,
+    /// Like `TestByTest`, but the tests do not get their first runs in advance. A slow test then
+    /// cannot take time from the tests before it.
+    Sequential,
 }
 
 /// The queue of a session's runs. It normally starts with one run of every test, so that each test
@@ -78,6 +81,7 @@ impl Queue {
         let has_hung_test = (0..next.len()).any(|test| priority(test) != Priority::Normal);
         let round = |test: usize| match order {
             RunOrder::RoundRobin => next[test],
+            RunOrder::Sequential => self.start,
             RunOrder::TestByTest if has_hung_test && priority(test) == Priority::Normal => {
                 self.start
             }

@@ -55,8 +55,10 @@ pub fn check_settings(
             suites.retain(|suite| measured.contains_key(&suite.id));
         }
         let exploration = tests.exploration_limit(catalogue);
-        let estimate = Estimate::new(&suites, exploration, language, &measured);
-        let warnings = [estimate.warning(tests.count, platform), platform.timeout_warning()];
+        let estimate =
+            Estimate::new(&suites, tests.environment.clock, exploration, language, &measured);
+        let time_warning = estimate.warning(tests.count, scoring.scheme.flaky, platform);
+        let warnings = [time_warning, platform.timeout_warning()];
         warnings.iter().flatten().for_each(|warning| terminal::warn(warning));
     }
     Ok(tests)

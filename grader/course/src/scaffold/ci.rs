@@ -14,7 +14,7 @@ use super::template::render;
 use super::{bundle, course, devcontainer, gradescope, update};
 use crate::cli::CiService;
 use crate::exit::{Result, Stop};
-use crate::grading_time::fitting_count;
+use crate::grading_time::{Platform, fitting_count};
 use crate::settings::{FILE_NAME, ProofSettings, Settings};
 
 /// Path of the toolkit archive that the GitHub and GitLab workflows install.
@@ -98,13 +98,20 @@ fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
     };
     let has_rule_with_count = course_table.contains_key("points")
         && matches!(settings.points.flaky, Some(Flaky::AtLeast(_)));
+    let platform = Platform::strictest(&[CiService::Gradescope], settings)
+        .filter(|_| course_table.contains_key("session-time"))
+        .unwrap_or(Platform::GRADESCOPE);
     let count = if has_rule_with_count {
         // A lower count would change the meaning of the course's rule.
         max_count
     } else if course_table.contains_key("suite") {
-        fitting_count(&settings.suite.iter().map(String::as_str).collect::<Vec<_>>(), language)
+        fitting_count(
+            &settings.suite.iter().map(String::as_str).collect::<Vec<_>>(),
+            language,
+            platform,
+        )
     } else {
-        fitting_count(&suites, language)
+        fitting_count(&suites, language, platform)
     };
     let values = context! { suites, count => count.clamp(1, max_count) };
     Ok(render(include_str!("../../../templates/ci/grader.toml"), values))
@@ -114,7 +121,8 @@ fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
 /// tests would take too long, the suites of the lab that the starter builds on are left out.
 fn default_suites(project: &Project) -> Vec<&'static str> {
     let mut suites = project.suites();
-    if let Some(labs) = project.labs().filter(|_| fitting_count(&suites, project.language()) == 0) {
+    let is_too_long = fitting_count(&suites, project.language(), Platform::GRADESCOPE) == 0;
+    if let Some(labs) = project.labs().filter(|_| is_too_long) {
         suites.retain(|id| labs.iter().any(|lab| lab.starter.suites.iter().any(|own| own == id)));
     }
     suites
@@ -303,7 +311,7 @@ mod tests {
             let suites = table["suite"].as_array().expect("a list");
             let suites: Vec<&str> = suites.iter().filter_map(toml::Value::as_str).collect();
             let count = table["count"].as_integer().expect("a number").unsigned_abs();
-            let max_count = fitting_count(&suites, project.language());
+            let max_count = fitting_count(&suites, project.language(), Platform::GRADESCOPE);
             assert!(!suites.is_empty() && (1..=max_count).contains(&count), "{text}");
         }
     }

@@ -1,0 +1,106 @@
+//! Keeps `grader run` within the time limit of a grading platform, including its builds.
+
+use std::time::Instant;
+
+use reports::Report;
+use reports::remarks::Subject;
+use runner::session_delay::DelayMeter;
+
+use super::RunCommand;
+use crate::build;
+use crate::build::backends::BuildContext;
+use crate::exit::{self, Result};
+use crate::session::deadline::Deadline;
+use crate::signals::Interrupt;
+use crate::terminal;
+
+/// The start time of a session, and the meter for the load on the machine.
+#[derive(Clone, Copy)]
+pub(super) struct Timing<'a> {
+    pub(super) start: Instant,
+    /// `None` unless the session has a time limit and awards points.
+    pub(super) meter: Option<&'a DelayMeter>,
+}
+
+impl RunCommand<'_> {
+    /// Builds and tests the submission, and returns the exit code. For a grading platform, a result
+    /// is written before the time limit that began at `start` is over.
+    pub(super) fn run_within_deadline(&self, start: Instant, interrupt: &Interrupt) -> Result<u8> {
+        let Self { plan, outputs, .. } = *self;
+        let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
+        let needs_meter = plan.session_time.is_some() && awards_points && plan.part_file.is_none();
+        let meter = needs_meter.then(DelayMeter::start);
+        let timing = Timing { start, meter: meter.as_ref() };
+        let Some(deadline) = self.platform_deadline(start) else {
+            return self.build_and_run(timing, interrupt);
+        };
+        deadline.enforce_on_process(interrupt, || {
+            self.build_and_run(timing, interrupt).or_else(|stop| {
+                let is_unfinished_build = interrupt.has_timed_out()
+                    && !outputs.has_final_report()
+                    && stop.defect().is_none();
+                if is_unfinished_build {
+                    self.report_unfinished_build(deadline, timing)
+                } else {
+                    Err(stop)
+                }
+            })
+        })
+    }
+
+    /// Returns the deadline of the grading platform, or `None` if the result does not go to a
+    /// platform or the session has no time limit.
+    pub(super) fn platform_deadline(&self, start: Instant) -> Option<Deadline> {
+        let time = self.plan.session_time.filter(|_| self.outputs.gives_points())?;
+        Some(Deadline::for_platform(time, start))
+    }
+
+    /// Writes the result for a submission whose build had not finished at the platform's
+    /// `deadline`, and returns the exit code.
+    fn report_unfinished_build(&self, deadline: Deadline, timing: Timing<'_>) -> Result<u8> {
+        let was_busy = timing.meter.is_some_and(|meter| !meter.read().delay().is_zero());
+        let cause = if was_busy {
+            "The machine was busy, so this result may not be the submission's fault. Submit again, \
+             or ask the course staff to grade the submission again. "
+        } else {
+            ""
+        };
+        let message = format!(
+            "the build did not finish within the time limit of {}. {cause}{}",
+            deadline.format_limit(),
+            deadline.advice()
+        );
+        self.outputs.write_without_tests(&message)?;
+        terminal::warn(&message);
+        Ok(exit::UNDETERMINED)
+    }
+
+    /// Checks the machine with a known-good submission, if `report` is used for a grade and the
+    /// machine could have caused its result. If no time is left for the check, adds a note instead.
+    pub(super) fn check_machine(&self, report: &mut Report, interrupt: &Interrupt) -> Result<()> {
+        let is_graded = self.outputs.gives_points() || self.plan.part_file.is_some();
+        let has_passed_run = report.totals.runs > report.totals.failed_runs;
+        let may_be_machine_fault =
+            (report.interrupted && !has_passed_run) || build::trial::has_crash_or_exit(report);
+        if !is_graded || !may_be_machine_fault || interrupt.external_signal().is_some() {
+            return Ok(());
+        }
+        let trial =
+            |interrupt| BuildContext::new(self.base, interrupt).trial(&self.plan.source, "");
+        if !self.outputs.gives_points() {
+            // A shard's deadline may have cancelled the token of `interrupt`.
+            return trial(&Interrupt::listen()?);
+        }
+        let result = (!interrupt.cancel().is_cancelled()).then(|| trial(interrupt));
+        if let Some(result) = result.filter(|_| !interrupt.has_timed_out()) {
+            return result;
+        }
+        report.add_note(
+            "no time was left to check with a known-good solution whether the machine works. If \
+             the tests pass on your own machine, ask the course staff to grade the submission \
+             again",
+            Subject::Deadline,
+        );
+        Ok(())
+    }
+}
