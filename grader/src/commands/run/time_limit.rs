@@ -60,13 +60,13 @@ impl RunCommand<'_> {
     fn report_unfinished_build(&self, deadline: Deadline, timing: Timing<'_>) -> Result<u8> {
         let was_busy = timing.meter.is_some_and(|meter| !meter.read().delay().is_zero());
         let cause = if was_busy {
-            "The machine was busy, so this result may not be the submission's fault. Submit again, \
-             or ask the course staff to grade the submission again. "
+            "The machine was busy, so the submission may not be at fault"
         } else {
-            ""
+            "If the submission builds quickly on your own machine, it is not at fault"
         };
         let message = format!(
-            "the build did not finish within the time limit of {}. {cause}{}",
+            "the build did not finish within the time limit of {}. {cause}. Submit again, or ask \
+             the course staff to grade the submission again. {}",
             deadline.format_limit(),
             deadline.advice()
         );
