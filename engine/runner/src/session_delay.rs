@@ -80,9 +80,10 @@ impl Reading {
         self.suspended + self.cpu_delay()
     }
 
-    /// Returns how long the same work would have taken on an idle machine.
+    /// Returns how long the same work would have taken on an idle machine. The result is at least
+    /// the time between two samples, so that work that ends before the next sample is not free.
     pub fn undelayed_time(self) -> Duration {
-        self.elapsed.saturating_sub(self.delay())
+        self.elapsed.saturating_sub(self.delay()).max(SAMPLE_INTERVAL)
     }
 
     /// Returns the fraction of the time that was lost in waiting for a CPU, from 0 to 1. Time in

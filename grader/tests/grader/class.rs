@@ -792,7 +792,7 @@ fn what_cannot_be_graded_is_one_line() {
     dir.write("grader.toml", "[points]\nflaky = 'at-least 5'\n");
     assert!(
         refused("class class", 2)
-            .contains("requires 5 passing runs, but each test gets only 1 run. Raise `--count`")
+            .contains("requires 5 passing runs, but each test gets only 1 run. Raise `count`")
     );
     dir.write("grader.toml", "[points]\nflaky = 'half'\n");
     assert!(refused("class class", 2).contains("grader.toml:2: expected `all-or-nothing`"));
