@@ -69,7 +69,8 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     install_logger(request.vlevel);
     node::prints::listen(request.trace.is_some(), Box::new(node::prints::write));
     labrpc::describe::set_logged(request.trace.is_some());
-    let (adapt, has_command) = (context_adapter(request, nodes.clone()), request.command.is_some());
+    let adapt = context_adapter(request, nodes.clone());
+    let has_command = request.command.is_some();
     let harness = if work.spawns_processes() { harness.without_submission() } else { harness };
     let submission = submission_factory(harness, nodes.clone());
     #[cfg(feature = "json-lines")]

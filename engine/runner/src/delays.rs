@@ -24,8 +24,10 @@ pub(crate) struct Delays<'a> {
 
 impl<'a> Delays<'a> {
     pub(crate) fn start(meter: &'a UsageMeter<'a>, add_lost_time: &'a dyn Fn(Duration)) -> Self {
-        let (load, start) = (LoadMeter::start(meter), stall::now());
-        let (cpu_wait, suspended_time) = (Duration::ZERO, Duration::ZERO);
+        let load = LoadMeter::start(meter);
+        let start = stall::now();
+        let cpu_wait = Duration::ZERO;
+        let suspended_time = Duration::ZERO;
         Self {
             meter,
             load,

@@ -145,7 +145,8 @@ impl<'a> LoadMeter<'a> {
 
     /// Starts a new interval, and returns the time that the run lost in the previous interval.
     fn end_interval(&mut self, thread_times: HashMap<u32, (u64, u64)>) -> Duration {
-        let (mut worked, mut waited) = (Duration::ZERO, Duration::ZERO);
+        let mut worked = Duration::ZERO;
+        let mut waited = Duration::ZERO;
         for (id, (worked_ns, waited_ns)) in &thread_times {
             let before = self.thread_times.get(id).copied().unwrap_or_default();
             worked += Duration::from_nanos(worked_ns.saturating_sub(before.0));
@@ -153,7 +154,8 @@ impl<'a> LoadMeter<'a> {
         }
         let cpu_time = self.meter.cpu_time();
         let worked = worked.max(cpu_time.saturating_sub(self.cpu_time)).as_secs_f64();
-        let (machine, now) = (MachineCounters::read(self.meter), Instant::now());
+        let machine = MachineCounters::read(self.meter);
+        let now = Instant::now();
         let length = (now - self.interval_start).as_secs_f64();
         let busy_time =
             self.machine.as_ref().and_then(|before| machine.busy_time_since(before, length));
@@ -178,7 +180,8 @@ pub(crate) fn adjust_for_load(
     allowance: &Allowance,
     has_command: bool,
 ) {
-    let (lost, wall) = (finished.lost_time, Duration::from_secs_f64(result.wall_s));
+    let lost = finished.lost_time;
+    let wall = Duration::from_secs_f64(result.wall_s);
     let is_disturbed = match result.record.as_ref().map(|record| record.cause) {
         Some(Some(Cause::Timing)) => lost >= MIN_DISTURBANCE,
         // The judge waits a fixed wall-clock time for each response of such a server.

@@ -141,7 +141,8 @@ fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
     let thread_cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime));
     let mut attempts = 0;
     loop {
-        let (start, cpu_before) = (Instant::now(), thread_cpu_time().unwrap_or_default());
+        let start = Instant::now();
+        let cpu_before = thread_cpu_time().unwrap_or_default();
         let processes = process_tree();
         let cores = cores_in_demand(&processes, own_thread);
         let scan_cpu = thread_cpu_time().unwrap_or_default().saturating_sub(cpu_before);

@@ -104,7 +104,8 @@ pub(crate) fn watch(
     let mut stdout = OutputPipe::new(child.stdout.take());
     let mut stderr = OutputPipe::new(child.stderr.take());
     let mut delays = Delays::start(meter, add_lost_time);
-    let (start, mut last_check) = (delays.start, delays.start);
+    let start = delays.start;
+    let mut last_check = delays.start;
     // Keep the maximum, because the time of a process is lost if its parent does not wait for it.
     let mut cpu_time = Duration::ZERO;
     let mut keep_output = |chunk: &[u8]| {

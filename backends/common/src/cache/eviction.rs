@@ -74,7 +74,8 @@ struct DiskUsage {
 
 impl DiskUsage {
     fn add_file(&mut self, metadata: &Metadata) -> FileId {
-        let (id, size) = ((metadata.dev(), metadata.ino()), metadata.blocks() * 512);
+        let id = (metadata.dev(), metadata.ino());
+        let size = metadata.blocks() * 512;
         // A file system that compresses or delays writes reports too few blocks.
         let size = size.max(metadata.len());
         let (_, links) = self.files.entry(id).or_insert((size, 0));
@@ -95,7 +96,8 @@ impl DiskUsage {
     /// Counts the file or folder at `path`. Returns `None` if it no longer exists.
     fn measure(&mut self, path: PathBuf, kind: Kind) -> Option<Candidate> {
         let metadata = path.symlink_metadata().ok()?;
-        let (mut last_used, mut files) = (metadata.modified().ok()?, Vec::new());
+        let mut last_used = metadata.modified().ok()?;
+        let mut files = Vec::new();
         files.push(self.add_file(&metadata));
         if metadata.is_dir() {
             let entries = Walk::new(&path, Links::Refused).flatten();

@@ -88,7 +88,8 @@ fn a_running_go_command_keeps_the_files_of_the_latest_builds() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 0);
     let folder = cache.root().join("go/build");
-    let (old, recent) = (add_file(folder.join("aa/a-d"), 90), add_file(folder.join("bb/b-d"), 50));
+    let old = add_file(folder.join("aa/a-d"), 90);
+    let recent = add_file(folder.join("bb/b-d"), 50);
     let go_hold = hold(&folder);
     assert!(!cache.evict());
     assert!(!old.exists() && recent.exists());

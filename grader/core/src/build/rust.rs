@@ -246,7 +246,8 @@ impl RustBuilder<'_> {
             parts.name,
             self.cache_key(parts, host).map_err(failed)?
         ));
-        let (program, hold) = (folder.join(PROGRAM), cache::hold(&folder));
+        let program = folder.join(PROGRAM);
+        let hold = cache::hold(&folder);
         if program.is_file() {
             return Ok((program, hold));
         }

@@ -339,7 +339,8 @@ impl BuildCommand<'_> {
         let mut program = job.command(&self.command.program, &self.rules());
         let mut lines = Vec::new();
         let program = program.args(&self.command.arguments);
-        let (mut bytes, mut omitted_lines) = (0, 0_u64);
+        let mut bytes = 0;
+        let mut omitted_lines = 0_u64;
         let budget = Some(Budget::for_submission(BUILD_TIMEOUT, self.temp.parent()));
         let end = process::run_within(program, Stdio::null(), interrupt, budget, |line| {
             let (Line::Out(line) | Line::Err(line)) = line;

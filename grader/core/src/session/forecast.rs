@@ -105,7 +105,8 @@ impl<'a> Forecast<'a> {
         });
         let start = meter.read();
         let tests = tests.collect();
-        let (finished_time, has_yielded) = (Duration::ZERO, false);
+        let finished_time = Duration::ZERO;
+        let has_yielded = false;
         Self { session, deadline, meter, start, finished_time, tests, exploration, has_yielded }
     }
 
@@ -158,7 +159,8 @@ impl<'a> Forecast<'a> {
         if self.has_yielded {
             return None;
         }
-        let (delay, remaining) = (self.meter.read().delay(), self.deadline.remaining());
+        let delay = self.meter.read().delay();
+        let remaining = self.deadline.remaining();
         if delay.is_zero() {
             let is_for_platform = self.deadline.is_for_platform();
             return Some(if is_for_platform { RunOrder::Sequential } else { self.session.order });

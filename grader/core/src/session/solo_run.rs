@@ -66,7 +66,9 @@ mod tests {
     use super::*;
 
     fn run_result(ending: Ending, cause: Option<Cause>) -> RunResult {
-        let (clock, exit, log) = (Clock::Real, String::new(), Log::default());
+        let clock = Clock::Real;
+        let exit = String::new();
+        let log = Log::default();
         RunResult { clock, ending, cause, record: None, exit, wall_s: 0.0, log, pages: Vec::new() }
     }
 

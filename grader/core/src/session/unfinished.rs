@@ -55,7 +55,8 @@ impl MissingRuns<'_> {
             } else {
                 format!("after {finished} of {}", plural(planned, "run"))
             };
-            let (time, advice) = (deadline.format_limit(), deadline.advice());
+            let time = deadline.format_limit();
+            let advice = deadline.advice();
             let text = format!("the session reached its time limit of {time} {progress}. {advice}");
             Note::new(&text, Subject::Deadline)
         });

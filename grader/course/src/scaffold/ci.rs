@@ -89,7 +89,8 @@ pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>
 /// Returns the default autograder settings for `project`, as TOML. The course's settings override
 /// them.
 fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
-    let (suites, language) = (default_suites(project), project.language());
+    let suites = default_suites(project);
+    let language = project.language();
     let course_table = course::grading_settings(settings)?.unwrap_or_default();
     let max_count = match () {
         () if !project.is_in_rust() => 3,

@@ -76,7 +76,8 @@ fn run_crash_test(
 
     ctx.step(2);
     let mut last_worker_start = Instant::now();
-    let (mut event_count, mut last_event_time) = (0, Stopwatch::start());
+    let mut event_count = 0;
+    let mut last_event_time = Stopwatch::start();
     let timeout = reissue_after + max_stall + SHORT_TIMEOUT.time();
     job.wait_for("expected the job to finish", time_limit, |job| {
         if last_worker_start.elapsed() > MIN_RESTART_INTERVAL && job.replace_worker(&app)? {

@@ -222,7 +222,8 @@ impl Extraction {
     /// Returns the number of bytes in `archive` that are never unpacked for a student. Returns
     /// `None` if the archive exceeds a limit or cannot be listed.
     pub(crate) fn unused_bytes(archive: &Path) -> Option<u64> {
-        let (mut trial, mut bytes) = (Self::default(), 0_u64);
+        let mut trial = Self::default();
+        let mut bytes = 0_u64;
         let listing = archive::read(archive, &mut |entry, _| {
             if Self::is_unused(&entry.path) || is_toolkit_archive(&entry.path) {
                 bytes = bytes.saturating_add(entry.size);

@@ -128,7 +128,8 @@ fn copy_tar_gz(from: &Path, to: &File, store: &SharedFiles) -> io::Result<()> {
     let mut copy = tar::Builder::new(GzEncoder::new(to, Compression::fast()));
     for entry in tar::Archive::new(stream).entries()? {
         let entry = entry?;
-        let (path, mut header) = (entry.path()?.into_owned(), entry.header().clone());
+        let path = entry.path()?.into_owned();
+        let mut header = entry.header().clone();
         if Extraction::is_unused(&path) {
             continue;
         }
@@ -194,7 +195,8 @@ mod tests {
                 workspace.part(name).fill(stamp, fill).expect("unpacked").0
             };
             write_upload(&file).expect("written");
-            let (upload_hash, files_hash) = (content::hash(&file), content::hash(&unpack("full")));
+            let upload_hash = content::hash(&file);
+            let files_hash = content::hash(&unpack("full"));
 
             assert_eq!(slim_item(&file, store), Some(upload_hash));
             assert!(file.metadata().expect("a file").len() < 4096, "{name}");

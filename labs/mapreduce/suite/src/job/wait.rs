@@ -126,7 +126,8 @@ impl TestJob<'_> {
     /// within `SHORT_TIMEOUT`.
     pub(crate) fn wait_for_job(&mut self, app: &App) -> Result<(), Failure> {
         let expected = self.expected_output(app)?;
-        let (mut last_check, mut complete_since) = (Stopwatch::start(), None);
+        let mut last_check = Stopwatch::start();
+        let mut complete_since = None;
         self.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             if last_check.has_exceeded(OUTPUT_POLL_INTERVAL) {
                 last_check = Stopwatch::start();
