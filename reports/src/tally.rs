@@ -261,12 +261,15 @@ impl Aggregate {
 }
 
 impl Report {
-    /// Adds to the total CPU time. Use this for runs that the report does not list, such as the
-    /// runs for a second opinion.
+    /// Adds to the total wall time and CPU time. Use this for runs that the report does not list,
+    /// such as the runs for a second opinion.
     #[doc(hidden)]
-    pub fn add_cpu_time(&mut self, time: Duration) {
-        let total_s = self.totals.cpu_s + time.as_secs_f64();
-        self.totals.cpu_s = micros_to_seconds(seconds_to_micros(total_s));
+    pub fn add_time(&mut self, wall: Duration, cpu: Duration) {
+        let add = |total_s: f64, time: Duration| {
+            micros_to_seconds(seconds_to_micros(total_s + time.as_secs_f64()))
+        };
+        self.totals.wall_s = add(self.totals.wall_s, wall);
+        self.totals.cpu_s = add(self.totals.cpu_s, cpu);
     }
 }
 

@@ -331,6 +331,10 @@ pub(crate) fn run_statistics(report: &Report) -> String {
     if unbuilt > 0 && totals.runs + totals.errors == 0 {
         return "no tests were run, because no lab of the submission builds".to_owned();
     }
+    let times = format!("in {} wall, {} CPU", duration(totals.wall_s), duration(totals.cpu_s));
+    if totals.runs + totals.errors == 0 && report.interrupted {
+        return format!("no run finished {times}");
+    }
     if totals.runs + totals.errors == 0 {
         return "no tests were run. To test every lab that the submission implements, run `grader \
                 run` without suite or test names"
@@ -348,7 +352,6 @@ pub(crate) fn run_statistics(report: &Report) -> String {
         totals.errors,
         format!(" and {}", describe_uncounted_runs(totals.errors, report.tests())),
     );
-    let times = format!("in {} wall, {} CPU", duration(totals.wall_s), duration(totals.cpu_s));
     // Omit a negligible simulated time, because a session on the simulated clock may contain only
     // tests that need the real clock.
     let shows_simulated_time = report.clock == Clock::Sim && totals.virtual_s >= 0.5;

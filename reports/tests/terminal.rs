@@ -153,6 +153,23 @@ fn interrupted_before_every_test_ran() {
 }
 
 #[test]
+fn a_session_that_is_stopped_in_its_first_run_shows_its_times() {
+    let text = render_plain(&build_report(vec![part2_suite(1)], 50, [], true), 80);
+    assert!(text.contains("\nno run finished in ") && text.contains(" CPU\n"), "{text}");
+}
+
+#[test]
+fn a_test_that_fails_only_in_its_second_opinion_shows_that_failure() {
+    let mut report = build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false);
+    let test = &mut report.suites[0].tests[0];
+    test.replaced_runs = 1;
+    test.second_opinion.get_or_insert_default().failure = Some("no reply".to_owned());
+    report.fail_replaced_runs(|_| true);
+    let text = render_plain(&report, 80);
+    assert!(text.contains("The test also failed on the real clock: no reply"), "{text}");
+}
+
+#[test]
 fn not_implemented_suite() {
     let mut left_out = part2_suite(3);
     left_out.implemented = false;

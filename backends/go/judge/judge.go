@@ -179,8 +179,12 @@ func (o order) carryOutWithin(at site, shown io.Writer, maxCPU time.Duration) re
 	left.printed.end()
 	if len(left.printed.crash) > 0 {
 		// Reports quote only what follows this heading.
-		last := strings.Join(left.printed.last, "\n")
-		fmt.Fprintf(shown, "\nbefore the list of goroutines, it printed:\n%s\n", last)
+		const heading = "before the list of goroutines, the test printed"
+		if last := strings.Join(left.printed.last, "\n"); strings.TrimSpace(last) == "" {
+			fmt.Fprintf(shown, "\n%s nothing\n", heading)
+		} else {
+			fmt.Fprintf(shown, "\n%s:\n%s\n", heading, last)
+		}
 	}
 	if o.Seeded {
 		o.recording.end(notes)

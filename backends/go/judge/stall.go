@@ -25,6 +25,8 @@ const (
 	// can cost much more in simulation, but only before that timer is due.
 	cpuMargin  = 5
 	timeMargin = 2
+	// Simulation never makes the same work this many times more expensive than the real clock does.
+	simulationCPUMargin = 50
 )
 
 // stallFailure returns the failure of a run that the simulation could not finish, if control runs
@@ -55,7 +57,7 @@ func (asked *request) stallFailure(run remains, about string) *failure {
 // findCheapPass looks for a control run that passes with far less time and CPU time than run has
 // used. If there is such a control run, it returns a sentence that compares the two runs.
 func (asked *request) findCheapPass(run remains, about string) (evidence string, found bool) {
-	maxCPU, maxTime := run.cpuTime()/cpuMargin, run.trace.unpaused()/timeMargin
+	maxCPU, maxTime := run.cpuTime()/cpuMargin, run.trace.elapsed()/timeMargin
 	compare := func(where string, control remains) string {
 		return fmt.Sprintf("this run was stopped after %.2f s of simulated time and %.1f s of "+
 			"CPU time. %s, the whole test takes %.2f s and %.1f s of CPU time",
@@ -64,7 +66,7 @@ func (asked *request) findCheapPass(run remains, about string) (evidence string,
 	}
 	for number := range controlSeeds {
 		control, passed := asked.runControl(run.order.withOtherSeed(number), about, maxCPU)
-		if passed && control.trace.unpaused() <= maxTime {
+		if passed && control.trace.elapsed() <= maxTime {
 			return compare("With another seed", control), true
 		}
 	}
@@ -73,6 +75,12 @@ func (asked *request) findCheapPass(run remains, about string) (evidence string,
 	onRealClock := run.order
 	onRealClock.Clock, onRealClock.Seeded, onRealClock.Seconds = "real", false, maxTime.Seconds()
 	control, passed := asked.runControl(onRealClock, about, maxCPU)
+	// The real clock has no pacing. A test that needs much work may be quick there and still use up
+	// its CPU time in simulation, so the pauses count only if the control run did almost no work.
+	isFaster := control.seconds() <= (run.trace.unpaused() / timeMargin).Seconds()
+	if !isFaster {
+		maxCPU = run.cpuTime() / simulationCPUMargin
+	}
 	return compare("On the real clock", control), passed && control.cpuTime() <= maxCPU
 }
 

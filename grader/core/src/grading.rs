@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
@@ -338,7 +338,7 @@ impl<'a> Grading<'a> {
         unfinished.mark_given_up(&mut report);
         // The holder has also counted the runs that the report omits, such as cancelled runs.
         report.totals.cpu_s = 0.0;
-        report.add_cpu_time(holder.cpu_time().saturating_sub(earlier_cpu_time));
+        report.add_time(Duration::ZERO, holder.cpu_time().saturating_sub(earlier_cpu_time));
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             let mut tests_with_repeats = session.tests.iter().zip(&session.retries);
             let entry = tests_with_repeats.find(|(planned, _)| planned.id == test.id);

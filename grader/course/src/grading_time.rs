@@ -36,16 +36,16 @@ const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 /// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
 /// Zero means that the toolkit has no solution in that language.
 const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
-    ("part1", 2, [0.04, 0.11, 0.32, 1.1]),
-    ("p2unit", 58, [0.73, 0.0, 0.0, 0.0]),
-    ("part2", 7, [0.31, 0.93, 1.8, 6.1]),
-    ("part3", 3, [0.5, 1.7, 4.7, 16.8]),
-    ("part4", 2, [0.38, 0.94, 2.4, 9.0]),
-    ("4a", 3, [0.11, 0.32, 0.75, 2.7]),
-    ("4b", 16, [3.2, 13.5, 14.6, 40.9]),
-    ("raft-plus", 34, [3.8, 11.5, 32.0, 118.0]),
-    ("snapshots", 14, [2.0, 2.9, 7.4, 27.4]),
-    ("kv", 18, [4.1, 5.3, 15.3, 54.6]),
+    ("part1", 2, [0.07, 0.11, 0.32, 1.1]),
+    ("p2unit", 58, [0.4, 0.0, 0.0, 0.0]),
+    ("part2", 7, [0.56, 0.93, 1.8, 6.1]),
+    ("part3", 3, [0.69, 1.7, 4.7, 16.8]),
+    ("part4", 2, [0.5, 0.94, 2.4, 9.0]),
+    ("4a", 3, [0.19, 0.32, 0.75, 2.7]),
+    ("4b", 16, [5.9, 13.5, 14.6, 40.9]),
+    ("raft-plus", 34, [6.7, 11.5, 32.0, 118.0]),
+    ("snapshots", 14, [2.6, 2.9, 7.4, 27.4]),
+    ("kv", 18, [3.6, 5.3, 15.3, 54.6]),
     ("weather", 30, [1.8, 0.0, 0.0, 0.0]),
     ("bank", 16, [0.24, 0.0, 0.0, 0.0]),
     ("mapreduce", 15, [6.9, 0.0, 0.0, 0.0]),
@@ -168,9 +168,9 @@ impl Estimate {
             (max_count, _) => format!("Lower `count` to {max_count}, grade fewer suites"),
         };
         Some(format!(
-            "with {} of each test, a correct solution may need about {} on half a CPU, and the \
-             autograder for {} stops after {}. {consequence}. {change}, or get more time \
-             from the platform",
+            "with {} of each test, a correct solution may need about {} on half a CPU, including \
+             {BUILD_S}s for the build. The autograder for {} stops after {}. {consequence}. \
+             {change}, or get more time from the platform",
             plural(count, "run"),
             humantime::format_duration(Duration::from_secs(total_s as u64)),
             platform.name,
@@ -257,9 +257,9 @@ mod tests {
         assert_eq!(
             estimate.warning(50, Flaky::default(), Platform::GRADESCOPE).expect("a warning"),
             "with 50 runs of each test, a correct solution may need about 17m 10s on half a \
-             CPU, and the autograder for Gradescope stops after 9m. A correct solution may not \
-             finish all its runs. Lower `count` to 13, grade fewer suites, or get more time from \
-             the platform"
+             CPU, including 20s for the build. The autograder for Gradescope stops after 9m. A \
+             correct solution may not finish all its runs. Lower `count` to 13, grade fewer \
+             suites, or get more time from the platform"
         );
     }
 }

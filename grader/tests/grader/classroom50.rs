@@ -72,7 +72,7 @@ fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
 #[ignore = "slow"]
 fn slow_labs_get_fewer_runs() {
     let dir = TestDir::new();
-    for (lab, count) in [("raft a", 15), ("all b", 4), ("raft --language python c", 3)] {
+    for (lab, count) in [("raft a", 9), ("all b", 3), ("raft --language python c", 3)] {
         dir.plain_grader(&format!("new {lab} --ci classroom50")).assert().success();
         let folder = dir.path(lab.rsplit(' ').next().expect("a folder"));
         let settings = read(&folder.join("classroom50/grader.toml"));

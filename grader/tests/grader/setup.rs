@@ -130,7 +130,7 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     let settings = || read(&dir.path("lab/classroom50/grader.toml"));
     dir.write("lab/grader.toml", "count = 7");
     setup("setup --ci classroom50").current_dir(dir.path("lab")).assert().success();
-    assert!(settings().contains("\ncount = 15\n"), "{}", settings());
+    assert!(settings().contains("\ncount = 9\n"), "{}", settings());
 
     dir.write("course.toml", "suite = ['s']\nhidden = ['^s/']\n[points.suites]\ns = 40");
     setup("setup lab --config course.toml").assert().success();

@@ -35,7 +35,9 @@ pub(super) const LABEL_WIDTH: usize = 8;
 pub(super) fn print_failures(page: &mut Page, report: &Report) {
     print_unbuilt_labs(page, report, Brevity::unlimited(0));
     let has_failures = |test: &&TestReport| {
-        (!test.failures.is_empty() || test.is_disputed())
+        // A test can fail without a recorded failure, if only its second opinion has failed.
+        let failed_second_opinion = test.failed > 0 && test.second_opinion.is_some();
+        (!test.failures.is_empty() || test.is_disputed() || failed_second_opinion)
             && !hit_unimplemented_code(test)
             && !test.is_unbuilt()
     };

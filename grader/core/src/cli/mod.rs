@@ -33,7 +33,6 @@ mod usage_errors;
 pub mod values;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -61,7 +60,6 @@ pub use shell::{CompletionsArgs, ManArgs};
 pub use toolkit::ToolkitCommand;
 pub use typed::CommandLineParts;
 pub use usage_errors::report_parse_error;
-use values::{Count, ExploreLimit, Seconds};
 
 /// Returns the git commit that this executable was built from, if it was known at build time.
 pub fn commit() -> Option<&'static str> {

@@ -231,7 +231,7 @@ fn warning_as_failure(result: &RunResult) -> Option<Failure> {
 
 /// After a crash in a Go lab, the judge prints this heading and then repeats the test's last
 /// output. The heading is a marker in the log, and must equal the one in `judge.go`.
-const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, it printed:";
+const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, the test printed";
 
 /// Prefixes of the first line of a traceback in Python, Java and Go. They are used to omit the
 /// traceback from the output if the failure already gives the source location of the crash.
@@ -261,7 +261,7 @@ fn last_output_lines(result: &RunResult) -> Vec<String> {
         lines.truncate(lines.iter().rposition(is_heading).unwrap_or(lines.len()));
     }
     lines.drain(..lines.len().saturating_sub(OUTPUT_LINES + details.len()));
-    if let Some(heading) = lines.iter().rposition(|line| line == GO_LAST_OUTPUT_HEADING) {
+    if let Some(heading) = lines.iter().rposition(|line| line.starts_with(GO_LAST_OUTPUT_HEADING)) {
         lines.drain(..=heading);
     }
     lines.retain(|line| !is_reported(line));

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use go_labs::settings::Disputes;
 use protocol::{Clock, FailureKind, Request};
@@ -90,9 +90,10 @@ impl RealClockRunner<'_> {
             return report.fail_replaced_runs(|_| true);
         }
         let Some(budget) = self.budget else { return };
+        let start = Instant::now();
         let earlier_cpu_time = self.holder.cpu_time();
         let mut opinions = self.collect_opinions(report, budget, reporter);
-        report.add_cpu_time(self.holder.cpu_time().saturating_sub(earlier_cpu_time));
+        report.add_time(start.elapsed(), self.holder.cpu_time().saturating_sub(earlier_cpu_time));
         let is_excused = |test: &&TestReport| {
             let opinion = self.test_index(test).and_then(|index| opinions.get(&index));
             fails_rarely(test) && opinion.is_some_and(SecondOpinion::passes)

@@ -9,7 +9,7 @@
 use std::cell::Cell;
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result, ensure};
 use protocol::{Clock, FailureKind, Request};
@@ -35,6 +35,7 @@ const MAX_TIMELINES_PER_SESSION: usize = 12;
 /// one of a second run with the test's most frequent failure. Runs that hang get no timeline. An
 /// error becomes a note in the report. `cancel` stops the work early.
 pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
+    let start = Instant::now();
     let mut remaining = MAX_TIMELINES_PER_SESSION;
     let mut errors = Vec::new();
     let cpu_time = &Cell::new(Duration::ZERO);
@@ -83,7 +84,7 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
     if let Some(error) = errors.into_iter().next().filter(|_| !cancel.is_cancelled()) {
         report.add_note(&error, Subject::Runs);
     }
-    report.add_cpu_time(cpu_time.get());
+    report.add_time(start.elapsed(), cpu_time.get());
     if remaining < MAX_TIMELINES_PER_SESSION {
         report.logs.get_or_insert_with(|| folder.to_string_lossy().into_owned());
     }

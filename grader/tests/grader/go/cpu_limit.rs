@@ -5,7 +5,7 @@ use needs::needs;
 use super::{FLAKY, UNDETERMINED, first_failure, grader, run_and_read_report};
 use crate::TestDir;
 
-/// Hashing costs CPU time but no simulated time, so `retry` reaches the CPU limit first.
+/// Hashing costs CPU time but no simulated time, so the loops reach the CPU limit first.
 const TESTS_SOURCE: &str = r#"package stall
 
 import ("crypto/sha256"; "math/rand"; "net"; "os"; "testing"; "time")
@@ -16,8 +16,19 @@ func retry() {
 	}
 }
 
-func TestRetries(t *testing.T) { if rand.Intn(3) == 0 { retry() } }
-func TestWorks(t *testing.T)   { go retry(); time.Sleep(900 * time.Millisecond) }
+// The grader paces this client, so most of the run's simulated time consists of pauses.
+func resend() {
+	requests, replies := make(chan []byte), make(chan bool)
+	go func() { for request := range requests { sha256.Sum256(request); replies <- false } }()
+	for request := make([]byte, 256<<10); ; <-replies { requests <- request }
+}
+
+func TestRetries(t *testing.T) {
+	time.Sleep(100 * time.Millisecond)
+	if rand.Intn(3) == 0 { resend() }
+}
+
+func TestWorks(t *testing.T) { go retry(); time.Sleep(900 * time.Millisecond) }
 
 func TestListens(t *testing.T) {
 	listener, err := net.Listen("unix", os.TempDir()+"/socket")
@@ -49,7 +60,7 @@ fn a_stall_fails_with_its_goroutines_and_its_cpu_time_is_counted() {
     let report = run_and_read_report(&dir, words, FLAKY);
     let failure = first_failure(&report);
     assert_eq!(failure["kind"], "time-limit", "{report:#}");
-    assert!(failure["details"].to_string().contains("stall.retry at stall_test.go:"), "{failure}");
+    assert!(failure["details"].to_string().contains("stall.resend at stall_test.go:"), "{failure}");
     assert!(report["totals"]["cpu_s"].as_f64() >= Some(6.0), "{report:#}");
 }
 
