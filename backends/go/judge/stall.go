@@ -43,7 +43,8 @@ func (asked *request) stallFailure(run remains, about string) *failure {
 				Kind:     "time-limit",
 				Message:  "the test made no progress until the run had used up its CPU time",
 				Location: placeOfTest(all),
-				Details:  append(waits(all), evidence),
+				Details: append(waits(all), evidence,
+					"if this run only needs more CPU time, raise `--time-limit`"),
 			}
 		}
 	case allAsleep:

@@ -332,6 +332,7 @@ impl<'a> Grading<'a> {
         if let Some(forecast) = &collector.forecast {
             forecast.discard_disturbed_runs(&mut report);
             if forecast.is_out_of_time() {
+                forecast.report_suspected_hangs(&mut report);
                 forecast.excuse_missing_runs(&mut report);
             }
         }

@@ -10,11 +10,16 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, grader_path, read, read_validated_json};
 
-/// Starts an autograder whose third run never ends, and suspends it during that run.
-fn start_and_suspend(dir: &TestDir, count: u32) -> Child {
+/// A shell command that uses two seconds of CPU time.
+const SPIN: &str = "(ulimit -t 2; while :; do :; done) || :";
+
+/// Starts an autograder whose third run executes the shell command `work` and then never ends.
+/// Suspends the autograder when `work` is done.
+fn start_and_suspend(dir: &TestDir, count: u32, work: &str) -> Child {
     let variables = read(&dir.path("fake-harness.env"));
     let block = r#"[ "${1:-}" = list ] || [ "$(ls "$FAKE_PIDS" | wc -l)" -lt 2 ] ||
-        { : > "$FAKE_PIDS/$$"; exec sleep 600; }"#;
+        { WORK; : > "$FAKE_PIDS/$$"; exec sleep 600; }"#;
+    let block = block.replace("WORK", work);
     dir.write("fake-harness.env", &format!("{variables}{block}\n"));
     let args = format!("run first -j1 --count {count} --session-time 20s --gradescope out.json");
     let mut command = dir.process_with_harness(grader_path());
@@ -28,16 +33,18 @@ fn start_and_suspend(dir: &TestDir, count: u32) -> Child {
 #[ignore = "slow"]
 fn a_delay_excuses_only_the_runs_that_an_idle_machine_would_have_finished() {
     let cases = [
-        (3, 1.0, "Missing runs therefore cost no points in 1 test"),
-        (1_000_000, 0.0, "Even an idle machine would probably not have finished 1 test"),
+        (3, SPIN, 0.0, "a run of steady/first may hang"),
+        (3, ":", 1.0, "Missing runs therefore cost no points in 1 test"),
+        (1_000_000, ":", 0.0, "Even an idle machine would probably not have finished 1 test"),
     ];
     let dirs = cases.map(|_| TestDir::new());
-    let graders = [0, 1].map(|case| start_and_suspend(&dirs[case], cases[case].0));
+    let graders =
+        [0, 1, 2].map(|case| start_and_suspend(&dirs[case], cases[case].0, cases[case].1));
     std::thread::sleep(Duration::from_secs(10));
     for grader in &graders {
         kill_process(Pid::from_child(grader), Signal::CONT).expect("continued");
     }
-    for ((mut grader, dir), (count, score, note)) in graders.into_iter().zip(dirs).zip(cases) {
+    for ((mut grader, dir), (count, _, score, note)) in graders.into_iter().zip(dirs).zip(cases) {
         assert_eq!(grader.wait().expect("ended").code(), Some(122));
         let results = read_validated_json(&dir.path("out.json"), "gradescope");
         let output = results["output"].as_str().expect("a text");

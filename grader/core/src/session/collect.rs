@@ -91,7 +91,7 @@ impl<'a> Collector<'a> {
     ) -> (RunOutcome, Noted) {
         let result = &run.result;
         self.test_progress[job.test].finished_runs += 1;
-        self.forecast.iter_mut().for_each(|forecast| forecast.record_run(job.test, result));
+        self.forecast.iter_mut().for_each(|forecast| forecast.record_run(job.test, run));
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
         let seed = session.run_seed(job);

@@ -16,7 +16,8 @@ use runner::session_delay::{DelayMeter, Reading};
 
 use super::Session;
 use super::deadline::Deadline;
-use super::queue::{Priority, RunOrder};
+use super::pool::FinishedRun;
+use super::queue::{Job, Priority, RunOrder};
 use crate::build::exploration::TEST_ID as EXPLORATION_ID;
 use crate::explore::plan::SearchConfig;
 
@@ -28,6 +29,11 @@ const DELAY_TOLERANCE: f64 = 1.4;
 /// On a busy machine, at most this fraction of the time limit is reserved for the exploration.
 const MAX_EXPLORATION_RESERVE: f64 = 0.25;
 
+/// A cancelled run may hang if it has taken this many times as long as each finished run of its
+/// test, and at least `MIN_HANG_TIME`.
+const HANG_FACTOR: u32 = 5;
+const MIN_HANG_TIME: Duration = Duration::from_secs(1);
+
 /// The runs of one test, and their cost.
 #[derive(Clone, Debug, Default)]
 struct TestCost {
@@ -36,8 +42,12 @@ struct TestCost {
     finished_runs: u64,
     /// Number of finished runs that are undetermined because the load may have made them fail.
     disturbed_runs: u64,
-    /// Total weight of the finished runs. See `run_weight`.
+    /// Total weight of the finished runs and of the run that may hang. See `run_weight`.
     weight: f64,
+    /// The time of the longest finished run. See `Forecast::run_time`.
+    longest_run: Duration,
+    /// The iteration of a cancelled run that had taken far longer than the finished runs.
+    suspected_hang: Option<u64>,
 }
 
 /// The time that all planned runs of a test need on an idle machine.
@@ -53,6 +63,8 @@ enum Progress {
     /// No run has finished, so the test cannot be judged and its time is only a guess.
     NotRun,
     Partial,
+    /// An unfinished run may hang, so the finished runs are not enough to judge the test.
+    MayHang,
     Finished,
 }
 
@@ -111,14 +123,38 @@ impl<'a> Forecast<'a> {
     }
 
     /// Records a finished run of the test with index `test`.
-    pub(crate) fn record_run(&mut self, test: usize, result: &RunResult) {
+    pub(crate) fn record_run(&mut self, test: usize, run: &FinishedRun) {
+        let result = &run.result;
         let shares = self.session.jobs.shares_per_run(self.session.tests[test].load);
         let is_disturbed = result.cause == Some(Cause::Machine)
             && result.record.as_ref().is_some_and(|record| record.cause == Some(Cause::Timing));
         self.tests[test].finished_runs += 1;
         self.tests[test].disturbed_runs += u64::from(is_disturbed);
         self.tests[test].weight += run_weight(result, shares);
+        self.tests[test].longest_run = self.tests[test].longest_run.max(self.run_time(test, run));
         self.finished_time = self.used_time();
+    }
+
+    /// Records that the run `job` was cancelled. The run is ignored unless it may hang.
+    pub(crate) fn record_cancelled(&mut self, job: Job, run: &FinishedRun) {
+        let time = self.run_time(job.test, run);
+        let shares = self.session.jobs.shares_per_run(self.session.tests[job.test].load);
+        let cost = &mut self.tests[job.test];
+        let is_overlong = time >= MIN_HANG_TIME.max(cost.longest_run * HANG_FACTOR);
+        if is_overlong && cost.finished_runs > 0 && cost.suspected_hang.is_none() {
+            cost.suspected_hang = Some(job.iteration);
+            cost.weight += time.as_secs_f64() * shares as f64;
+            self.finished_time = self.used_time();
+        }
+    }
+
+    /// Returns the CPU time of `run` if its test is simulated, and its wall time otherwise.
+    fn run_time(&self, test: usize, run: &FinishedRun) -> Duration {
+        if self.session.tests[test].clock == Clock::Sim {
+            run.cpu_time
+        } else {
+            Duration::from_secs_f64(run.result.wall_s)
+        }
     }
 
     /// Records a finished run of the exploration.
@@ -187,11 +223,13 @@ impl<'a> Forecast<'a> {
         let total_runs: u64 = costs().map(|cost| cost.finished_runs).sum();
         let total_s = self.finished_time.as_secs_f64();
         let work = |cost: &TestCost, planned_runs: u64| {
-            let run_s = match cost.finished_runs {
+            let may_hang = cost.suspected_hang.is_some();
+            let run_s = match cost.finished_runs + u64::from(may_hang) {
                 0 => total_s / total_runs.max(1) as f64,
                 runs => total_s * (cost.weight / total_weight) / runs as f64,
             };
             let progress = match cost.finished_runs {
+                _ if may_hang => Progress::MayHang,
                 runs if runs >= planned_runs => Progress::Finished,
                 0 => Progress::NotRun,
                 _ => Progress::Partial,
@@ -238,6 +276,21 @@ impl<'a> Forecast<'a> {
         let runs = plural(runs, "run");
         let note = format!("the machine was too busy to judge {runs}. {consequence}");
         report.add_note(&note, Subject::Deadline);
+    }
+
+    /// Adds a note to `report` for each test whose cancelled run may hang.
+    pub(crate) fn report_suspected_hangs(&self, report: &mut Report) {
+        for TestCost { id, suspected_hang, .. } in &self.tests {
+            let Some(iteration) = suspected_hang else { continue };
+            let note = format!(
+                "a run of {id} may hang. When time ran out, it had taken far longer than the \
+                 test's other runs, so the missing runs of this test cost points. To check, run \
+                 `grader run {id} --count {} --seed {}`",
+                iteration + 1,
+                self.session.seed
+            );
+            report.add_note(&note, Subject::Tests(vec![id.clone()]));
+        }
     }
 
     /// Changes `report` so that the tests that an idle machine would have finished are judged on

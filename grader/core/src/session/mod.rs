@@ -263,7 +263,8 @@ impl Session {
         let runs = (self.tests.len() as u64).saturating_mul(count);
         let workers = runs.min(self.worker_count() as u64);
         let queue = Queue::new(self.tests.len(), iterations, self.order);
-        let work = SessionWork { session: self, queue };
+        let (cancelled_sender, cancelled_runs) = crossbeam_channel::unbounded();
+        let work = SessionWork { session: self, queue, cancelled_sender };
         let mut has_stopped = false;
         pool::run_all(&work, workers, holder, cancel, |message| {
             match message {
@@ -288,6 +289,9 @@ impl Session {
             }
             collector.write_interim_if_due();
         });
+        if let Some(forecast) = &mut collector.forecast {
+            cancelled_runs.try_iter().for_each(|(job, run)| forecast.record_cancelled(job, &run));
+        }
     }
 
     /// Records and reports a finished run. Some suites share one time limit for each iteration.
@@ -315,6 +319,8 @@ impl Session {
 struct SessionWork<'a> {
     session: &'a Session,
     queue: Queue,
+    /// Receives the runs that were cancelled after they had started.
+    cancelled_sender: crossbeam_channel::Sender<(Job, FinishedRun)>,
 }
 
 impl pool::RunSource for SessionWork<'_> {
@@ -364,5 +370,9 @@ impl pool::RunSource for SessionWork<'_> {
         if self.session.fail_fast && !result.passed() {
             cancel.cancel();
         }
+    }
+
+    fn on_cancelled(&self, job: Job, run: FinishedRun) {
+        let _ = self.cancelled_sender.send((job, run));
     }
 }

@@ -42,6 +42,8 @@ pub trait RunSource: Sync {
     /// Called when a run has finished. The call happens on the worker's thread, before that worker
     /// takes its next job.
     fn on_finished(&self, job: &Self::Job, result: &RunResult, cancel: &CancelToken);
+    /// Called on the worker's thread when a run was cancelled after it had started.
+    fn on_cancelled(&self, _job: Self::Job, _run: FinishedRun) {}
 }
 
 /// The clock and resources for repeating a run whose first attempt gave no verdict, because the run
@@ -131,11 +133,12 @@ fn run_job<W: RunSource>(
             (add_fallback_warning(rerun, &result), shares)
         }
     };
-    if result.ending == Ending::Cancelled {
-        return;
+    let run = FinishedRun { result, cpu_time: cpu_time.get() };
+    if run.result.ending == Ending::Cancelled {
+        return work.on_cancelled(job, run);
     }
-    work.on_finished(&job, &result, cancel);
-    send(Message::Finished(job, Box::new(FinishedRun { result, cpu_time: cpu_time.get() })));
+    work.on_finished(&job, &run.result, cancel);
+    send(Message::Finished(job, Box::new(run)));
 }
 
 /// Executes a run, and retries it as `retries` requires. The time of each replaced attempt is
