@@ -153,6 +153,7 @@ fn translate_action(action: &Action) -> Option<Value> {
         Action::Cut { from, to } => cut("cut", from, to, false)?,
         Action::CutWithReplies { from, to } => cut("cut", from, to, true)?,
         Action::CutBothWays(first, second) => cut("cut both ways", first, second, false)?,
+        Action::Wait(trigger) => event("wait", selector(trigger.who())),
         Action::Heal => event("heal", Value::Null),
         Action::Hold(Messages { are_replies, ref method, from, to, during }) => json!({
             "verb": "hold",

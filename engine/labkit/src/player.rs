@@ -209,6 +209,10 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 }
                 victim_suffix(*victim, &servers)
             }
+            Action::Wait(trigger) => {
+                let victim = Victim::Next(*trigger);
+                victim_suffix(victim, &self.resolve_running(victim))
+            }
             Action::Heal => {
                 self.cluster.heal_links();
                 self.connect(Back::All);
@@ -433,13 +437,13 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     }
 }
 
-/// Returns whether `action` injects a fault. Returns `false` for client requests and for actions
-/// that end a fault.
+/// Returns whether `action` injects a fault. Returns `false` for client requests, for waits and
+/// for actions that end a fault.
 fn is_fault(action: &Action) -> bool {
-    use Action::{Call, Connect, Discard, Heal, Release, Resume, Start, Submit};
+    use Action::{Call, Connect, Discard, Heal, Release, Resume, Start, Submit, Wait};
     let ends_fault =
         matches!(action, Start(_) | Connect(_) | Heal | Release(_) | Discard(_) | Resume(_));
-    !ends_fault && !matches!(action, Submit { .. } | Call { .. })
+    !ends_fault && !matches!(action, Submit { .. } | Call { .. } | Wait(_))
 }
 
 fn millis(time: Millis) -> Duration {

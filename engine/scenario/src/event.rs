@@ -92,6 +92,9 @@ pub enum Action {
     /// Makes the servers' clocks run fast by the given percentage, or slow if it is negative. The
     /// absolute value is at most [`MAX_DRIFT_PERCENT`].
     Drift(Victim, i32),
+    /// Waits until a server performs the trigger action, and changes nothing. The following events
+    /// then happen at that moment. The wait works in the same way as for [`Victim::Next`].
+    Wait(Trigger),
 }
 
 /// The maximum clock drift in percent that a lab's solution has to tolerate. `labrt` uses the same
@@ -184,12 +187,39 @@ pub enum Trigger {
     Follows,
     /// The server starts to send messages as a leader.
     Wins,
+    /// The server rejects an AppendEntries of its current leader, so its log needs a repair.
+    RefusesEntries,
+    /// The server accepts entries for the first time since it rejected an AppendEntries.
+    AcknowledgesRepair,
+    /// The server answers an InstallSnapshot of its current leader.
+    InstallsSnapshot,
 }
 
 impl Trigger {
-    /// All kinds of triggers.
+    /// The triggers that occur in any run with elections and commands. The list does not include
+    /// the triggers that occur only while a log is repaired.
     pub const ALL: [Self; 5] =
         [Self::Stands, Self::Votes, Self::Refuses, Self::Follows, Self::Wins];
+
+    /// The triggers that occur while a leader repairs a follower's log.
+    const DURING_REPAIR: [Self; 3] =
+        [Self::RefusesEntries, Self::AcknowledgesRepair, Self::InstallsSnapshot];
+
+    /// Returns the trigger that a scenario's text calls `word`.
+    pub(crate) fn from_word(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().chain(Self::DURING_REPAIR).find(|trigger| trigger.who() == word)
+    }
+
+    /// Returns whether a wait for this trigger ends when a server performs `action`. For example,
+    /// a wait for `Refuses` also ends at `RefusesEntries`, which is a special case of `Refuses`.
+    #[doc(hidden)]
+    pub fn is_fired_by(self, action: Self) -> bool {
+        self == action
+            || matches!(
+                (self, action),
+                (Self::Refuses, Self::RefusesEntries) | (Self::Follows, Self::AcknowledgesRepair)
+            )
+    }
 
     /// Returns the word for the triggering server in a scenario's text, such as `voter`.
     pub const fn who(self) -> &'static str {
@@ -199,6 +229,9 @@ impl Trigger {
             Self::Refuses => "refuser",
             Self::Follows => "follower",
             Self::Wins => "winner",
+            Self::RefusesEntries => "entry-refuser",
+            Self::AcknowledgesRepair => "repaired-follower",
+            Self::InstallsSnapshot => "snapshot-installer",
         }
     }
 }
@@ -253,6 +286,7 @@ impl Action {
             | Self::CutWithReplies { from, to }
             | Self::CutBothWays(from, to) => vec![from, to],
             Self::Hold(Messages { from, to, .. }) => from.into_iter().chain(to).collect(),
+            Self::Wait(trigger) => vec![Victim::Next(trigger)],
             Self::Heal | Self::CrashAfterSave { .. } | Self::Release(_) | Self::Discard(_) => {
                 Vec::new()
             }

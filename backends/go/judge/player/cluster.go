@@ -42,6 +42,9 @@ type life struct {
 	applied atomic.Int64
 	// isCandidate tells whether its last request asked for a vote. The cluster's lock guards it.
 	isCandidate bool
+	// needsRepair is true if the server has rejected a leader's request, and has accepted no
+	// entries since then. The cluster's lock guards this field.
+	needsRepair bool
 }
 
 // An end leads from a life to a server.

@@ -35,6 +35,8 @@ func (p *player) carryOut(due event) string {
 		return p.disturbLink(due)
 	case "release", "discard":
 		return fmt.Sprintf(": %d held", p.endHolds(due.Verb, due.Who.Word == "all"))
+	case "wait":
+		return due.Who.named(p.find(due.Who))
 	case "heal":
 		p.mend()
 		p.connect(p.disconnected)

@@ -86,14 +86,31 @@ func (c *cluster) noticeReply(receiver *life, sent request, reply reflect.Value)
 	isList := func(_ string, value reflect.Value) bool {
 		return value.Kind() == reflect.Slice && value.Len() > 0
 	}
+	isSnapshot := hasAny(sent.method, "snap", "install")
 	switch {
 	case hasField(reply, isNo):
 		c.notice(receiver, "refuser")
+		if !sent.asksForVote() && !isSnapshot {
+			c.swapNeedsRepair(receiver, true)
+			c.notice(receiver, "entry-refuser")
+		}
 	case sent.asksForVote():
 		c.notice(receiver, "voter")
 	case hasField(sent.arguments, isList):
 		c.notice(receiver, "follower")
+		if c.swapNeedsRepair(receiver, false) && !isSnapshot {
+			c.notice(receiver, "repaired-follower")
+		}
 	}
+	if isSnapshot {
+		c.notice(receiver, "snapshot-installer")
+	}
+}
+
+// swapNeedsRepair sets the field needsRepair of server, and returns the previous value.
+func (c *cluster) swapNeedsRepair(server *life, needsRepair bool) (previous bool) {
+	c.locked(func() { previous, server.needsRepair = server.needsRepair, needsRepair })
+	return previous
 }
 
 func (sent request) asksForVote() bool {

@@ -104,7 +104,10 @@ fn provoke_trigger(timeline: &mut Timeline, at: u32, repair: u32) -> Victim {
         Trigger::Follows => timeline.schedule(at, submit),
         // Make a server miss a command, so that the other servers refuse its vote requests. If the
         // server also misses an election, it refuses the new leader's entries.
-        Trigger::Refuses => {
+        Trigger::Refuses
+        | Trigger::RefusesEntries
+        | Trigger::AcknowledgesRepair
+        | Trigger::InstallsSnapshot => {
             let server = timeline.random_server();
             let leave_ms = at.saturating_sub(ABSENCE_MS);
             timeline.schedule(leave_ms, Action::Disconnect(Victim::Server(server)));

@@ -17,6 +17,7 @@
 //! | `faults` | the faults that every lab gets, and their repairs |
 //! | `optional` | the faults that a lab must opt in to |
 //! | `absence` | scenarios in which one server falls behind |
+//! | `repair` | scenarios that disturb the repair of a follower's log |
 //! | `storage` | event sequences that test a server's persisted state |
 //! | `targeted` | scenarios that follow up on a sign of a bug |
 //! | `extended` | additional scenarios for a Raft that our suites do not test |
@@ -30,6 +31,7 @@ mod faults;
 mod leader_change;
 mod mix;
 mod optional;
+mod repair;
 mod service;
 mod storage;
 mod tailor;
@@ -117,6 +119,10 @@ const SAFETY_PHASE_RANGE_MS: (u32, u32) = (400, 5_000);
 /// and have few messages, so they take a much smaller share of the total time.
 const ABSENCE_PERCENT: u32 = 60;
 
+/// Percentage of a Raft's scenarios that disturb the repair of a log. `ABSENCE_PERCENT` applies to
+/// the remaining scenarios.
+const REPAIR_PERCENT: u32 = 25;
+
 impl Scenario {
     /// Generates a random scenario from `seed`.
     ///
@@ -135,6 +141,12 @@ impl Scenario {
         // A scenario about a lagging server determines its own length, so it cannot be used with a
         // fixed `until`. It also finds few bugs without optional faults.
         let may_be_absence = servers > 2 && options.until.is_none() && !options.faults.is_empty();
+        if may_be_absence && repair::is_possible(options) {
+            let mut repair_rng = ScenarioRng::new(seed.rotate_left(16));
+            if repair_rng.chance(REPAIR_PERCENT) {
+                return repair::generate(repair_rng, servers, options);
+            }
+        }
         if may_be_absence && rng.chance(ABSENCE_PERCENT) {
             return absence::generate(rng, servers, options);
         }

@@ -87,6 +87,7 @@ impl fmt::Display for Action {
             Self::Pause(victim) => write!(f, "pause {victim}"),
             Self::Resume(back) => write!(f, "resume{back}"),
             Self::Drift(victim, percent) => write!(f, "clock {victim} {percent:+}%"),
+            Self::Wait(trigger) => write!(f, "wait for {}", trigger.who()),
         }
     }
 }

@@ -15,9 +15,12 @@ pub(super) struct PartParser<'a> {
 
 const EXPECTED_ACTION: &str = "one of the actions `submit`, `read`, `write`, `crash`, `restart`, \
     `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, \
-    `pause`, `resume` or `clock`";
+    `pause`, `resume`, `clock` or `wait`";
 pub(super) const EXPECTED_VICTIM: &str = "a server number, or one of the words `leader`, `others`, \
-    `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`";
+    `all`, `candidate`, `voter`, `refuser`, `follower`, `winner`, `entry-refuser`, \
+    `repaired-follower` or `snapshot-installer`";
+const EXPECTED_TRIGGER: &str = "one of the words `candidate`, `voter`, `refuser`, `follower`, \
+    `winner`, `entry-refuser`, `repaired-follower` or `snapshot-installer`";
 pub(super) const SAVER_KEYWORD: &str = "saver";
 const EXPECTED_ENDPOINT: &str = "a server number, `leader`, or a client such as `c0`";
 const EXPECTED_CLIENT: &str = "a client such as `c0`, or the word `clients` for all clients";
@@ -119,6 +122,7 @@ impl<'a> PartParser<'a> {
             "pause" => Action::Pause(self.parse_victim()?),
             "resume" => Action::Resume(self.parse_recovery_target()?),
             "clock" => Action::Drift(self.parse_victim()?, self.parse_drift()?),
+            "wait" => Action::Wait(self.parse_awaited_trigger()?),
             _ => return Err(self.invalid_word(verb, EXPECTED_ACTION)),
         };
         Ok(Event { at, action })
@@ -198,6 +202,13 @@ impl<'a> PartParser<'a> {
         })
     }
 
+    /// Parses the words after `wait`, such as `for voter`.
+    fn parse_awaited_trigger(&mut self) -> Result<Trigger, ParseError> {
+        self.consume_word("for");
+        let word = self.next_word(EXPECTED_TRIGGER)?;
+        Trigger::from_word(word).ok_or_else(|| self.invalid_word(word, EXPECTED_TRIGGER))
+    }
+
     fn parse_victim(&mut self) -> Result<Victim, ParseError> {
         let word = self.next_word(EXPECTED_VICTIM)?;
         victim_from_word(word).ok_or_else(|| self.invalid_word(word, EXPECTED_VICTIM))
@@ -268,7 +279,7 @@ pub fn is_role(word: &str) -> bool {
         character.is_ascii_lowercase() || character.is_ascii_digit() || character == '-'
     };
     let is_taken = ["leader", "others", "all", "clients", SAVER_KEYWORD].contains(&word)
-        || Trigger::ALL.iter().any(|trigger| trigger.who() == word)
+        || Trigger::from_word(word).is_some()
         || word.strip_prefix(['c', 'x']).is_some_and(|rest| rest.parse::<i64>().is_ok());
     word.starts_with(|character: char| character.is_ascii_lowercase())
         && word.chars().all(is_plain)
@@ -284,8 +295,7 @@ fn victim_from_word(word: &str) -> Option<Victim> {
         // parses few scenarios.
         _ if is_role(word) => Some(Victim::Role(word.to_owned().leak())),
         _ => {
-            let trigger =
-                Trigger::ALL.into_iter().find(|trigger| trigger.who() == word).map(Victim::Next);
+            let trigger = Trigger::from_word(word).map(Victim::Next);
             trigger.or_else(|| word.parse().ok().map(Victim::Server))
         }
     }

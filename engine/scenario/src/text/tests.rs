@@ -43,6 +43,13 @@ fn the_words_for_clients_and_optional_faults_are_read_and_written() {
 }
 
 #[test]
+fn the_words_for_repairs_are_read_and_written() {
+    let text = "servers 3; until 8s; 1 crash entry-refuser; 2 wait for repaired-follower; \
+                3 restart snapshot-installer";
+    assert_eq!(text.parse::<Scenario>().unwrap().to_string(), text);
+}
+
+#[test]
 fn order_spaces_and_line_breaks_do_not_matter() {
     let scenario: Scenario = "  2 heal;until 8;\n 1.50   crash 0 ; servers 3 ;".parse().unwrap();
     assert_eq!(scenario.to_string(), "servers 3; until 8s; 1.5 crash 0; 2 heal");
@@ -148,6 +155,7 @@ fn any_action(servers: usize) -> impl Strategy<Value = Action> {
         (any_single_server(servers), any_single_server(servers))
             .prop_map(|(from, to)| Action::Cut { from, to }),
         Just(Action::Heal),
+        select(Trigger::ALL.to_vec()).prop_map(Action::Wait),
     ]
 }
 

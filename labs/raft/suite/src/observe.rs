@@ -48,6 +48,8 @@ pub(super) struct Observers {
     undecoded_senders: Lock<BTreeMap<u32, ServerId>>,
     /// The first `MAX_STORED_SNAPSHOTS` InstallSnapshot requests that the servers have sent.
     pub(super) snapshot_requests: Lock<Vec<Sent>>,
+    /// Number of InstallSnapshot requests that the servers have sent.
+    pub(super) snapshot_request_count: Lock<u64>,
     /// The most recent vote requests of each candidate.
     pub(super) vote_requests: Lock<BTreeMap<ServerId, VoteRequests>>,
 }
@@ -69,6 +71,7 @@ impl Observers {
             situations,
             undecoded_senders: Lock::default(),
             snapshot_requests: Lock::default(),
+            snapshot_request_count: Lock::default(),
             vote_requests: Lock::default(),
         }
     }
@@ -98,9 +101,10 @@ impl Observers {
         Request::read(method, as_encoded(message))
     }
 
-    /// Stores an outgoing InstallSnapshot request, unless `MAX_STORED_SNAPSHOTS` requests are
-    /// already stored.
+    /// Counts an outgoing InstallSnapshot request. Also stores the request, unless
+    /// `MAX_STORED_SNAPSHOTS` requests are already stored.
     pub(super) fn store_snapshot_request(&self, request: Sent) {
+        *self.snapshot_request_count.lock() += 1;
         let mut snapshots = self.snapshot_requests.lock();
         if snapshots.len() < MAX_STORED_SNAPSHOTS {
             snapshots.push(request);

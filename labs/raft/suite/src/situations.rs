@@ -42,7 +42,7 @@ impl SituationTracker {
     ) {
         let Some(trigger) = event(&mut self.coverage.lock()) else { return };
         if let Some((_, slot)) =
-            self.pending_trigger.lock().take_if(|(wanted, _)| *wanted == trigger)
+            self.pending_trigger.lock().take_if(|(wanted, _)| wanted.is_fired_by(trigger))
         {
             slot.set(server);
         }

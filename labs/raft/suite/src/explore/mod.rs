@@ -41,7 +41,7 @@ pub const EXPLORER: Explorer = Explorer {
 /// The test in the `raft-plus` suite that runs randomly generated scenarios.
 pub(crate) const RANDOM_SCENARIOS: Test = Test {
     course_name: "TestDrawnScenariosPlus",
-    run: |ctx| drawn::play(ctx, EXPLORER, scenario_options(), 20),
+    run: |ctx| drawn::play(ctx, EXPLORER, scenario_options(), 24),
     ..drawn::TEST
 };
 

@@ -12,6 +12,7 @@ use raft_api::{INSTALL_SNAPSHOT, ServerId};
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
+use super::lag::SnapshotLag;
 use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, run_rounds, snapshot_setup};
 use crate::agree::random_command;
 use crate::limits::AGREE_TIMEOUT;
@@ -45,8 +46,10 @@ struct PausedTransfer<'a> {
     replies: Hold,
 }
 
+type Disturbance = fn(&PausedTransfer<'_>) -> Result;
+
 fn big_snapshots(cluster: &Cluster) -> Result {
-    let disturbances: [fn(&PausedTransfer<'_>) -> Result; 5] = [
+    let disturbances: [Disturbance; 5] = [
         |transfer| transfer.cluster.restart(transfer.follower),
         |transfer| transfer.take_newer_snapshot(),
         |transfer| transfer.deliver_outdated_chunk(),
@@ -59,28 +62,38 @@ fn big_snapshots(cluster: &Cluster) -> Result {
     // chunk has 64 KiB.
     let bytes = if labrt::rand::rng().random_bool(0.5) { 20_000 } else { 70_000 };
     cluster.agree(Digest::resize(bytes), 3)?;
+    let mut lag = SnapshotLag::new(cluster);
     run_rounds(cluster, disturbances.len() as u32, |round| {
-        cluster.step(1);
-        let leader = cluster.one_leader()?;
-        let follower = cluster.after(leader, 1);
-        cluster.crash(follower);
-        cluster.submit_any(leader, SNAPSHOT_INTERVAL);
-        cluster.agree_on_any(2)?;
-        cluster.take_sent_snapshots();
-        let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
-        cluster.restart(follower)?;
-        let has_begun = replies.wait_for(1, election_time());
+        let disturb = disturbances[round as usize - 1];
+        let has_begun =
+            lag.until_sent(|extra_lag| disturb_transfer(cluster, extra_lag, disturb))?;
         cluster.record_reached("big snapshots arrive whole", has_begun);
-
-        cluster.step(2);
-        let transfer = PausedTransfer { cluster, leader, follower, replies };
-        disturbances[round as usize - 1](&transfer)?;
-
-        cluster.step(3);
-        transfer.replies.release();
-        // Allow extra time, because a Raft may send only one small chunk per heartbeat.
-        cluster.agree_within(random_command(), 3, 5 * AGREE_TIMEOUT.time()).map(drop)
+        Ok(())
     })
+}
+
+/// Lets a follower fall behind, and calls `disturb` while the snapshot's transfer is paused. Returns
+/// whether the transfer had begun by then.
+fn disturb_transfer(cluster: &Cluster, extra_lag: usize, disturb: Disturbance) -> Result<bool> {
+    cluster.step(1);
+    let leader = cluster.one_leader()?;
+    let follower = cluster.after(leader, 1);
+    cluster.crash(follower);
+    cluster.submit_any(leader, SNAPSHOT_INTERVAL + extra_lag);
+    cluster.agree_on_any(2)?;
+    cluster.take_sent_snapshots();
+    let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
+    cluster.restart(follower)?;
+    let has_begun = replies.wait_for(1, election_time());
+
+    cluster.step(2);
+    let transfer = PausedTransfer { cluster, leader, follower, replies };
+    disturb(&transfer)?;
+
+    cluster.step(3);
+    transfer.replies.release();
+    // Allow extra time, because a Raft may send only one small chunk per heartbeat.
+    cluster.agree_within(random_command(), 3, 5 * AGREE_TIMEOUT.time()).map(|_| has_begun)
 }
 
 impl PausedTransfer<'_> {

@@ -14,6 +14,7 @@ use labrt::time::Duration;
 use raft_api::compacting::Compaction;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
+use super::lag::SnapshotLag;
 use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, snapshot_setup};
 use crate::steering::DELIVERY_TIME;
 use crate::{Cluster, election_time, filters, on_cluster};
@@ -45,74 +46,79 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
 };
 
 fn late_snapshots(cluster: &Cluster) -> Result {
+    let mut lag = SnapshotLag::new(cluster);
     cluster.run_until_reached("entries after a late snapshot stay", 3, |round| {
-        cluster.step(1);
-        let leader = cluster.one_leader()?;
-        let follower = cluster.after(leader, 1);
-        cluster.start_without_snapshots(follower)?;
-        cluster.connect(follower);
-        let index = cluster.agree_on_any(3)?;
-        let snapshot_index = next_snapshot_index(index);
-        let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
-        // A leader that does not wait for replies sends a snapshot only after the follower rejects
-        // an AppendEntries. Rounds after the third are extra rounds, which run if the test has not
-        // yet reached its situation. They cause a rejection by holding back the entries instead of
-        // the replies.
-        let delayed_messages =
-            if round > 3 { filters::nonempty_appends().to(follower) } else { replies(follower) };
-        let acknowledgements = cluster.hold(delayed_messages);
-        let third = cluster.third_server(leader, follower);
-        let last_replies = filters::acknowledgements(snapshot_index).from(third);
-        let third_replies =
-            cluster.hold(if cluster.pre_votes() { last_replies } else { replies(third) });
-        let term = cluster.term_of(leader);
-        cluster.submit_any(leader, (snapshot_index - index) as usize);
-        if cluster.pre_votes() {
-            // Prevent the third server from receiving the last entries. If the follower wrongly
-            // drops these entries, it can get a pre-vote only from a server that also lacks them.
-            third_replies.wait_for(1, heartbeat_wait());
-            cluster.cut(leader, third);
-        }
-        cluster.submit_any(leader, EXTRA_ENTRIES as usize);
-        thread::sleep(heartbeat_wait());
-
-        cluster.step(2);
-        let requests = |method| cluster.hold(Messages::requests().to(follower).method(method));
-        let (is_reached, held_appends) = if round == 1 {
-            // In this round, the snapshot arrives before the follower knows that the snapshot's
-            // entries are committed.
-            let held_appends = requests(APPEND_ENTRIES);
-            third_replies.release();
-            let is_installed =
-                cluster.wait_until_applied(follower, snapshot_index, heartbeat_wait());
-            acknowledgements.release();
-            (is_installed, held_appends)
-        } else {
-            let snapshots = requests(INSTALL_SNAPSHOT);
-            third_replies.release();
-            let is_sent = snapshots.wait_for(1, heartbeat_wait());
-            acknowledgements.release();
-            cluster.wait_until_applied(follower, snapshot_index + EXTRA_ENTRIES, heartbeat_wait());
-            if round == 3 {
-                cluster.start_without_snapshots(follower)?;
-            }
-            let held_appends = requests(APPEND_ENTRIES);
-            snapshots.release();
-            thread::sleep(DELIVERY_TIME);
-            cluster.connect(follower);
-            (is_sent, held_appends)
-        };
-
-        cluster.step(3);
-        let is_log_shown = cluster.await_election(follower, term);
-        held_appends.discard();
-        cluster.heal_links();
-
-        cluster.step(4);
-        cluster.agree_on_any(3)?;
-        cluster.restart(follower)?;
-        cluster.agree_on_any(3).map(|_| is_reached && is_log_shown)
+        lag.until_sent(|extra_lag| late_snapshot_round(cluster, round, extra_lag))
     })
+}
+
+/// Plays one round of the test. Returns whether the round reached the situation of the test.
+fn late_snapshot_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
+    cluster.step(1);
+    let leader = cluster.one_leader()?;
+    let follower = cluster.after(leader, 1);
+    cluster.start_without_snapshots(follower)?;
+    cluster.connect(follower);
+    let index = cluster.agree_on_any(3)?;
+    let snapshot_index = next_snapshot_index(index + extra_lag as u64);
+    let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
+    // A leader that does not wait for replies sends a snapshot only after the follower rejects
+    // an AppendEntries. Rounds after the third are extra rounds, which run if the test has not
+    // yet reached its situation. They cause a rejection by holding back the entries instead of
+    // the replies.
+    let delayed_messages =
+        if round > 3 { filters::nonempty_appends().to(follower) } else { replies(follower) };
+    let acknowledgements = cluster.hold(delayed_messages);
+    let third = cluster.third_server(leader, follower);
+    let last_replies = filters::acknowledgements(snapshot_index).from(third);
+    let third_replies =
+        cluster.hold(if cluster.pre_votes() { last_replies } else { replies(third) });
+    let term = cluster.term_of(leader);
+    cluster.submit_any(leader, (snapshot_index - index) as usize);
+    if cluster.pre_votes() {
+        // Prevent the third server from receiving the last entries. If the follower wrongly
+        // drops these entries, it can get a pre-vote only from a server that also lacks them.
+        third_replies.wait_for(1, heartbeat_wait());
+        cluster.cut(leader, third);
+    }
+    cluster.submit_any(leader, EXTRA_ENTRIES as usize);
+    thread::sleep(heartbeat_wait());
+
+    cluster.step(2);
+    let requests = |method| cluster.hold(Messages::requests().to(follower).method(method));
+    let (is_reached, held_appends) = if round == 1 {
+        // In this round, the snapshot arrives before the follower knows that the snapshot's
+        // entries are committed.
+        let held_appends = requests(APPEND_ENTRIES);
+        third_replies.release();
+        let is_installed = cluster.wait_until_applied(follower, snapshot_index, heartbeat_wait());
+        acknowledgements.release();
+        (is_installed, held_appends)
+    } else {
+        let snapshots = requests(INSTALL_SNAPSHOT);
+        third_replies.release();
+        let is_sent = snapshots.wait_for(1, heartbeat_wait());
+        acknowledgements.release();
+        cluster.wait_until_applied(follower, snapshot_index + EXTRA_ENTRIES, heartbeat_wait());
+        if round == 3 {
+            cluster.start_without_snapshots(follower)?;
+        }
+        let held_appends = requests(APPEND_ENTRIES);
+        snapshots.release();
+        thread::sleep(DELIVERY_TIME);
+        cluster.connect(follower);
+        (is_sent, held_appends)
+    };
+
+    cluster.step(3);
+    let is_log_shown = cluster.await_election(follower, term);
+    held_appends.discard();
+    cluster.heal_links();
+
+    cluster.step(4);
+    cluster.agree_on_any(3)?;
+    cluster.restart(follower)?;
+    cluster.agree_on_any(3).map(|_| is_reached && is_log_shown)
 }
 
 pub(super) const CONFLICTING_LOGS: Test = Test {
@@ -134,54 +140,58 @@ pub(super) const CONFLICTING_LOGS: Test = Test {
 };
 
 fn conflicting_logs(cluster: &Cluster) -> Result {
+    let mut lag = SnapshotLag::new(cluster);
     cluster.run_until_reached("a snapshot replaces a log that conflicts", 3, |round| {
-        cluster.step(1);
-        let old_leader = cluster.one_leader()?;
-        let index = cluster.agree_on_any(3)?;
-        // Leave room for a new leader's blank (no-op) entry before the snapshot index.
-        let snapshot_index = next_snapshot_index(index + 2);
-        cluster.disconnect(old_leader);
-        let extra_entries = if round == 2 { 0 } else { EXTRA_ENTRIES };
-        cluster.submit_any(old_leader, (snapshot_index + extra_entries - index) as usize);
-        let agreed_index = cluster.agree_on_any(2)?;
-        // With pre-votes, stop at the snapshot index, because servers that have a later entry would
-        // not give the old leader a pre-vote.
-        let last_index = if cluster.pre_votes() { snapshot_index } else { snapshot_index + 1 };
-        cluster.advance_log(last_index.saturating_sub(agreed_index + 1) as usize)?;
-
-        cluster.step(2);
-        let is_sent = Arc::new(AtomicBool::new(false));
-        let (sends, was_sent) = (Arc::clone(&is_sent), Arc::clone(&is_sent));
-        let to_old_leader = |method| Messages::requests().to(old_leader).method(method);
-        cluster.hold(to_old_leader(INSTALL_SNAPSHOT).matching(move |_, _| {
-            sends.store(true, Ordering::Relaxed);
-            false
-        }));
-        let held_appends = cluster.hold(
-            to_old_leader(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)),
-        );
-        cluster.connect(old_leader);
-        let is_installed =
-            cluster.wait_until_applied(old_leader, snapshot_index, 2 * election_time());
-
-        cluster.step(3);
-        thread::sleep(DELIVERY_TIME);
-        cluster.disconnect(old_leader);
-        if round == 3 {
-            cluster.start(old_leader)?;
-        }
-        if cluster.pre_votes() {
-            cluster.silence_all_but(old_leader);
-            cluster.connect(old_leader);
-        }
-        let is_log_shown = cluster.await_election(old_leader, cluster.latest_term());
-
-        cluster.step(4);
-        held_appends.discard();
-        cluster.heal();
-        cluster.connect(old_leader);
-        cluster.agree_on_any(3).map(|_| is_installed && is_log_shown)
+        lag.until_sent(|extra_lag| conflicting_log_round(cluster, round, extra_lag))
     })
+}
+
+/// Plays one round of the test. Returns whether the round reached the situation of the test.
+fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
+    cluster.step(1);
+    let old_leader = cluster.one_leader()?;
+    let index = cluster.agree_on_any(3)?;
+    // Leave room for a new leader's blank (no-op) entry before the snapshot index.
+    let snapshot_index = next_snapshot_index(index + 2 + extra_lag as u64);
+    cluster.disconnect(old_leader);
+    let extra_entries = if round == 2 { 0 } else { EXTRA_ENTRIES };
+    cluster.submit_any(old_leader, (snapshot_index + extra_entries - index) as usize);
+    let agreed_index = cluster.agree_on_any(2)?;
+    // With pre-votes, stop at the snapshot index, because servers that have a later entry would
+    // not give the old leader a pre-vote.
+    let last_index = if cluster.pre_votes() { snapshot_index } else { snapshot_index + 1 };
+    cluster.advance_log(last_index.saturating_sub(agreed_index + 1) as usize)?;
+
+    cluster.step(2);
+    let is_sent = Arc::new(AtomicBool::new(false));
+    let (sends, was_sent) = (Arc::clone(&is_sent), Arc::clone(&is_sent));
+    let to_old_leader = |method| Messages::requests().to(old_leader).method(method);
+    cluster.hold(to_old_leader(INSTALL_SNAPSHOT).matching(move |_, _| {
+        sends.store(true, Ordering::Relaxed);
+        false
+    }));
+    let held_appends = cluster
+        .hold(to_old_leader(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)));
+    cluster.connect(old_leader);
+    let is_installed = cluster.wait_until_applied(old_leader, snapshot_index, 2 * election_time());
+
+    cluster.step(3);
+    thread::sleep(DELIVERY_TIME);
+    cluster.disconnect(old_leader);
+    if round == 3 {
+        cluster.start(old_leader)?;
+    }
+    if cluster.pre_votes() {
+        cluster.silence_all_but(old_leader);
+        cluster.connect(old_leader);
+    }
+    let is_log_shown = cluster.await_election(old_leader, cluster.latest_term());
+
+    cluster.step(4);
+    held_appends.discard();
+    cluster.heal();
+    cluster.connect(old_leader);
+    cluster.agree_on_any(3).map(|_| is_installed && is_log_shown)
 }
 
 pub(super) const OLD_TERMS: Test = Test {
@@ -203,11 +213,8 @@ pub(super) const OLD_TERMS: Test = Test {
 fn old_terms(cluster: &Cluster) -> Result {
     const PROPERTY: &str = "snapshots of earlier terms are refused";
     cluster.step(1);
-    let server = cluster.after(cluster.one_leader()?, 1);
-    cluster.crash(server);
-    cluster.advance_log(2 * SNAPSHOT_INTERVAL)?;
-    cluster.restart(server)?;
-    cluster.agree_on_any(3)?;
+    let server = SnapshotLag::new(cluster)
+        .until_sent(|extra_lag| cluster.let_follower_catch_up(extra_lag))?;
     let mut requests = cluster.take_sent_snapshots();
     requests.retain(|request| request.to == server);
     let deliver = || requests.iter().for_each(|request| cluster.repeat(Sent::clone(request)));
@@ -276,32 +283,38 @@ pub(super) const LATE_REPLIES: Test = Test {
 };
 
 fn late_replies(cluster: &Cluster) -> Result {
+    let mut lag = SnapshotLag::new(cluster);
     cluster.run_until_reached("late replies to snapshots do no harm", 2, |round| {
-        cluster.step(1);
-        let leader = cluster.one_leader()?;
-        let follower = cluster.after(leader, 1);
-        cluster.crash(follower);
-        cluster.advance_log(SNAPSHOT_INTERVAL)?;
-        let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
-        cluster.restart(follower)?;
-        let mut is_reached = replies.wait_for(1, election_time());
-        cluster.crash(follower);
-
-        cluster.step(2);
-        cluster.advance_log(SNAPSHOT_INTERVAL + 2)?;
-        if round == 2 {
-            for server in [cluster.third_server(leader, follower), leader] {
-                is_reached &= cluster.try_elect(server);
-                cluster.agree_on_any(2)?;
-            }
-        }
-
-        cluster.step(3);
-        replies.release();
-        cluster.agree_on_any(2)?;
-        cluster.restart(follower)?;
-        cluster.agree_on_any(3).map(|_| is_reached)
+        lag.until_sent(|extra_lag| late_reply_round(cluster, round, extra_lag))
     })
+}
+
+/// Plays one round of the test. Returns whether the round reached the situation of the test.
+fn late_reply_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
+    cluster.step(1);
+    let leader = cluster.one_leader()?;
+    let follower = cluster.after(leader, 1);
+    cluster.crash(follower);
+    cluster.advance_log(SNAPSHOT_INTERVAL + extra_lag)?;
+    let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
+    cluster.restart(follower)?;
+    let mut is_reached = replies.wait_for(1, election_time());
+    cluster.crash(follower);
+
+    cluster.step(2);
+    cluster.advance_log(SNAPSHOT_INTERVAL + 2)?;
+    if round == 2 {
+        for server in [cluster.third_server(leader, follower), leader] {
+            is_reached &= cluster.try_elect(server);
+            cluster.agree_on_any(2)?;
+        }
+    }
+
+    cluster.step(3);
+    replies.release();
+    cluster.agree_on_any(2)?;
+    cluster.restart(follower)?;
+    cluster.agree_on_any(3).map(|_| is_reached)
 }
 
 impl Cluster {

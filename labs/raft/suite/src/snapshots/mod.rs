@@ -5,8 +5,10 @@
 //! | --- | --- |
 //! | `late` | snapshots and their replies arrive late, or a snapshot conflicts with the log |
 //! | `big` | the transfer of a snapshot of tens of kilobytes is interrupted |
+//! | `lag` | no test; lets a follower fall behind until it really gets a snapshot |
 
 mod big;
+mod lag;
 mod late;
 
 use labapi::Contract;
@@ -20,6 +22,7 @@ use raft_api::{Command, LogIndex, ServerId};
 use rand::RngExt;
 use rand::seq::SliceRandom;
 
+use self::lag::SnapshotLag;
 use crate::agree::random_command;
 use crate::limits::STORED_BYTES;
 use crate::steering::wait_until;
@@ -34,6 +37,7 @@ pub const SUITE: Suite = Suite {
     title: "Log compaction and InstallSnapshot",
     course: "the toolkit",
     budget_s: 900.0,
+    deducts_for_violations: true,
     needs: Some(Compacting::KIND),
     knobs: Knobs { latency: Duration::from_millis(2), ..Knobs::comp385() },
     tests: &[
@@ -172,6 +176,16 @@ impl Cluster {
         self.agree_on_any(self.connected().len()).map(drop)
     }
 
+    /// Crashes a follower, commits enough commands for two snapshots and `extra_lag` more, and lets
+    /// the follower catch up. Returns the ID of the follower.
+    fn let_follower_catch_up(&self, extra_lag: usize) -> Result<ServerId> {
+        let follower = self.after(self.one_leader()?, 1);
+        self.crash(follower);
+        self.advance_log(2 * SNAPSHOT_INTERVAL + extra_lag)?;
+        self.restart(follower)?;
+        self.agree_on_any(3).map(|_| follower)
+    }
+
     /// Waits until the state machine of `server` has reached `index`. Returns `false` if `timeout`
     /// expires first.
     fn wait_until_applied(&self, server: ServerId, index: LogIndex, timeout: Duration) -> bool {
@@ -232,36 +246,39 @@ const ABSENCE_STEPS: &[&str] = &[
 ];
 
 fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
+    let mut lag = SnapshotLag::new(cluster);
     run_rounds(cluster, 4, |round| {
-        cluster.step(1);
-        cluster.advance_log(SNAPSHOT_INTERVAL)?;
-        let absent_server = cluster.after(cluster.one_leader()?, round as usize % 2);
-        cluster.disconnect(absent_server);
-        // If the absent server was the leader, it accepts these commands. Its log then extends past
-        // the snapshot that it receives later.
-        cluster.submit_any(absent_server, 4 * SNAPSHOT_INTERVAL);
-        if absence == Absence::Crashed {
-            cluster.crash(absent_server);
-        }
+        lag.until_sent(|extra_lag| {
+            cluster.step(1);
+            cluster.advance_log(SNAPSHOT_INTERVAL)?;
+            let absent_server = cluster.after(cluster.one_leader()?, round as usize % 2);
+            cluster.disconnect(absent_server);
+            // If the absent server was the leader, it accepts these commands. Its log then extends
+            // past the snapshot that it receives later.
+            cluster.submit_any(absent_server, 4 * SNAPSHOT_INTERVAL + extra_lag);
+            if absence == Absence::Crashed {
+                cluster.crash(absent_server);
+            }
 
-        cluster.step(2);
-        cluster.advance_log(
-            labrt::rand::rng().random_range(2 * SNAPSHOT_INTERVAL..3 * SNAPSHOT_INTERVAL),
-        )?;
+            cluster.step(2);
+            let missed_count =
+                labrt::rand::rng().random_range(2 * SNAPSHOT_INTERVAL..3 * SNAPSHOT_INTERVAL);
+            cluster.advance_log(missed_count + extra_lag)?;
 
-        cluster.step(3);
-        if absence == Absence::Crashed {
-            cluster.start(absent_server)?;
-        }
-        cluster.connect(absent_server);
-        cluster.agree_on_any(3)?;
+            cluster.step(3);
+            if absence == Absence::Crashed {
+                cluster.start(absent_server)?;
+            }
+            cluster.connect(absent_server);
+            cluster.agree_on_any(3)?;
 
-        cluster.step(4);
-        let other = cluster.after(absent_server, labrt::rand::rng().random_range(1..3));
-        cluster.disconnect(other);
-        cluster.agree_on_any(2)?;
-        cluster.connect(other);
-        Ok(())
+            cluster.step(4);
+            let other = cluster.after(absent_server, labrt::rand::rng().random_range(1..3));
+            cluster.disconnect(other);
+            cluster.agree_on_any(2)?;
+            cluster.connect(other);
+            Ok(())
+        })
     })
 }
 
@@ -305,38 +322,38 @@ fn partition_repeatedly(cluster: &Cluster, fault: impl Fn(u32) -> Result) -> Res
 }
 
 fn crash_between_saves(cluster: &Cluster) -> Result {
+    let mut lag = SnapshotLag::new(cluster);
     run_rounds(cluster, 8, |round| {
-        let (is_install, nth) = (round % 2 == 0, round.div_ceil(2));
-        cluster.step(1);
-        let lagging = cluster.after(cluster.one_leader()?, 1);
-        cluster.crash(lagging);
-        cluster.advance_log(3)?;
+        lag.until_sent(|extra_lag| {
+            let (is_install, nth) = (round % 2 == 0, round.div_ceil(2));
+            cluster.step(1);
+            let lagging = cluster.after(cluster.one_leader()?, 1);
+            cluster.crash(lagging);
+            cluster.advance_log(3 + extra_lag)?;
 
-        cluster.step(2);
-        let leader = cluster.one_leader()?;
-        let victim = if is_install { lagging } else { cluster.third_server(leader, lagging) };
-        cluster.start(lagging)?;
-        cluster.crash_after_save(&[victim], nth, election_time(), || {
-            if is_install { cluster.connect(lagging) } else { cluster.submit_any(leader, 2) }
-        });
+            cluster.step(2);
+            let leader = cluster.one_leader()?;
+            let victim = if is_install { lagging } else { cluster.third_server(leader, lagging) };
+            cluster.start(lagging)?;
+            cluster.crash_after_save(&[victim], nth, election_time(), || {
+                if is_install { cluster.connect(lagging) } else { cluster.submit_any(leader, 2) }
+            });
 
-        cluster.step(3);
-        cluster.restart_and_check_term(victim)?;
-        cluster.connect(lagging);
-        cluster.agree_on_any(3).map(drop)
+            cluster.step(3);
+            cluster.restart_and_check_term(victim)?;
+            cluster.connect(lagging);
+            cluster.agree_on_any(3).map(drop)
+        })
     })
 }
 
 fn old_and_repeated_snapshots(ctx: &Context) -> Result {
     let compaction = Some(Compaction { every: SNAPSHOT_INTERVAL as u64, repeats: true });
     on_cluster(ctx, Setup { compaction, ..snapshot_setup(3, SNAPSHOT_INTERVAL) }, |cluster| {
+        let mut lag = SnapshotLag::new(cluster);
         run_rounds(cluster, 2, |_| {
             cluster.step(1);
-            let lagging = cluster.after(cluster.one_leader()?, 1);
-            cluster.crash(lagging);
-            cluster.advance_log(2 * SNAPSHOT_INTERVAL)?;
-            cluster.restart(lagging)?;
-            cluster.agree_on_any(3)?;
+            let lagging = lag.until_sent(|extra_lag| cluster.let_follower_catch_up(extra_lag))?;
 
             cluster.step(2);
             let snapshots = cluster.take_sent_snapshots();

@@ -1,0 +1,252 @@
+//! Generates scenarios that disturb a Raft while a leader repairs a follower's log.
+//!
+//! A repair takes only a few messages, so a fault at a random time almost never hits it. These
+//! scenarios wait for a step of the repair, and inject the fault at that moment.
+//!
+//! One server is the *laggard*. It is the first leader, and then it is cut off, usually with
+//! entries that no other server has. The other servers commit commands without the laggard. When
+//! the laggard returns, its repair is disturbed. The scenario's [`Ending`] then reveals any damage.
+
+use super::absence::ELECTION_TIME_MS;
+use super::{OptionalFault, Options, ScenarioRng, Timeline, mix};
+use crate::event::{Action, Back, Holds, Messages, Millis, Trigger, Victim};
+use crate::{MAX_UNTIL, Scenario};
+
+/// Time in milliseconds within which a leader sends a heartbeat and receives the replies.
+const HEARTBEAT_ROUND_MS: u32 = 150;
+
+/// The events that follow the disturbance of the repair.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    /// The leader is replaced before it has finished the repair. Its delayed messages arrive during
+    /// the next election.
+    LeaderReplaced,
+    /// The laggard restarts after the repair, and receives the delayed messages right afterwards.
+    LaggardRestarts,
+    /// The laggard becomes the leader after the repair. In a cluster of at least five servers, it
+    /// must then repair the log of a second laggard.
+    LaggardLeads,
+}
+
+/// Returns whether a lab with these `options` is a Raft that can play these scenarios.
+pub(super) fn is_possible(options: &Options) -> bool {
+    let is_raft = options.contract.as_deref().is_none_or(|contract| contract == "raft");
+    is_raft && options.faults.contains(&OptionalFault::Hold)
+}
+
+/// Generates a scenario for a cluster of at least three `servers`.
+pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) -> Scenario {
+    let mut network = mix::mostly_reliable_network(&mut rng, 90);
+    // Without latency, a whole repair could finish before the scenario reacts to its first step.
+    network.latency_ms = network.latency_ms.clamp(1, 25);
+    let snapshots = if options.snapshots && rng.chance(85) { rng.log_uniform(1, 8) } else { 0 };
+    let laggard = rng.in_range(0..servers);
+    let second_laggard = (servers >= 5).then(|| (laggard + rng.in_range(1..servers)) % servers);
+    let ending = if rng.chance(if second_laggard.is_some() { 70 } else { 20 }) {
+        Ending::LaggardLeads
+    } else {
+        rng.choose(&[Ending::LeaderReplaced, Ending::LaggardRestarts])
+    };
+    let timeline = Timeline { rng, servers, clients: 0, until: MAX_UNTIL, events: Vec::new() };
+    let mut builder =
+        RepairBuilder { timeline, now_ms: 0, snapshots, laggard, second_laggard, ending };
+    builder.add_events();
+    Scenario {
+        contract: options.contract.clone(),
+        servers,
+        clients: 0,
+        value_bytes: 0,
+        network,
+        apply_ms: 0,
+        snapshots,
+        until: Millis(builder.now_ms),
+        events: builder.timeline.into_events(),
+    }
+}
+
+/// Adds the events of one scenario in the order of their times.
+struct RepairBuilder {
+    timeline: Timeline,
+    /// The time of the next event, in milliseconds.
+    now_ms: u32,
+    /// See [`Scenario::snapshots`].
+    snapshots: u32,
+    laggard: usize,
+    /// A server that crashes when the laggard is cut off, and that stays down during the repair.
+    second_laggard: Option<usize>,
+    ending: Ending,
+}
+
+impl RepairBuilder {
+    fn add(&mut self, action: Action) {
+        self.timeline.schedule(self.now_ms, action);
+    }
+
+    fn submit(&mut self, to: Victim, count: u32) {
+        if count > 0 {
+            self.add(Action::Submit { to, count });
+        }
+    }
+
+    fn add_events(&mut self) {
+        self.elect_laggard();
+        let agreed_count = self.timeline.rng.log_uniform(1, 4);
+        self.submit(Victim::Leader, agreed_count);
+        self.now_ms += HEARTBEAT_ROUND_MS;
+        let repair_steps = self.add_absence();
+        let repair_step = self.timeline.rng.choose(&repair_steps);
+        self.add(Action::Wait(repair_step));
+        let has_hold = self.add_disturbance();
+        let release = has_hold.then_some(Action::Release(Holds::Oldest));
+        match self.ending {
+            Ending::LeaderReplaced => self.replace_leader(release),
+            Ending::LaggardRestarts => self.restart_laggard(release),
+            Ending::LaggardLeads => self.let_laggard_lead(release),
+        }
+    }
+
+    /// Blocks the requests of all other servers until the laggard wins an election.
+    fn elect_laggard(&mut self) {
+        let laggard = self.laggard;
+        for server in (0..self.timeline.servers).filter(|server| *server != laggard) {
+            let from = Some(Victim::Server(server));
+            self.add(Action::Hold(Messages { from, ..Messages::default() }));
+        }
+        // A wait is limited, so start it only when an election timer may first expire.
+        self.now_ms += HEARTBEAT_ROUND_MS;
+        self.add(Action::Wait(Trigger::Wins));
+        self.add(Action::Discard(Holds::All));
+    }
+
+    /// Cuts the laggard off, commits commands without it, and reconnects it. Returns the steps that
+    /// the repair of its log will probably have.
+    fn add_absence(&mut self) -> Vec<Trigger> {
+        let laggard = Victim::Server(self.laggard);
+        let will_lead = self.ending == Ending::LaggardLeads;
+        let rng = &mut self.timeline.rng;
+        let needs_snapshot = self.snapshots > 0 && rng.chance(if will_lead { 90 } else { 50 });
+        // Some leaders keep the entries that their latest snapshot covers. So miss two snapshots.
+        let max_interval = self.snapshots + self.timeline.servers as u32;
+        let missed_count = if needs_snapshot {
+            rng.in_range(2 * max_interval..3 * max_interval)
+        } else {
+            rng.log_uniform(1, 4)
+        };
+        let lost_count = if rng.chance(if will_lead { 90 } else { 40 }) {
+            missed_count + rng.in_range(0..4)
+        } else {
+            rng.in_range(0..=missed_count)
+        };
+        // A new leader assumes that the laggard has its whole log, so its first request is refused.
+        let has_third_leader = !needs_snapshot || rng.chance(25);
+
+        if let Some(server) = self.second_laggard {
+            self.add(Action::Crash(Victim::Server(server)));
+        }
+        self.add(Action::Disconnect(laggard));
+        self.submit(laggard, lost_count);
+        self.add(Action::Wait(Trigger::Wins));
+        self.submit(Victim::Leader, missed_count);
+        self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        if has_third_leader {
+            self.add(Action::Restart(Victim::Leader));
+            self.add(Action::Wait(Trigger::Wins));
+        }
+        self.add(Action::Connect(Back::Server(self.laggard)));
+
+        let last_step =
+            if needs_snapshot { Trigger::InstallsSnapshot } else { Trigger::AcknowledgesRepair };
+        let first_step = has_third_leader.then_some(Trigger::RefusesEntries);
+        first_step.into_iter().chain([last_step]).collect()
+    }
+
+    /// Injects a fault into the repair. Returns whether the fault holds messages back.
+    fn add_disturbance(&mut self) -> bool {
+        let laggard = Victim::Server(self.laggard);
+        let hold_percent = if self.ending == Ending::LaggardLeads { 50 } else { 85 };
+        if !self.timeline.rng.chance(hold_percent) {
+            let victims = [Some(laggard), Some(Victim::Leader), None];
+            if let Some(victim) = self.timeline.rng.choose(&victims) {
+                self.add(Action::Restart(victim));
+            }
+            return false;
+        }
+        let during = Some(Millis(HEARTBEAT_ROUND_MS));
+        let messages = if self.timeline.rng.chance(80) {
+            Messages { to: Some(laggard), during, ..Messages::default() }
+        } else {
+            Messages { are_replies: true, from: Some(laggard), during, ..Messages::default() }
+        };
+        self.add(Action::Hold(messages));
+        if self.ending != Ending::LaggardLeads && self.timeline.rng.chance(50) {
+            self.submit(Victim::Leader, 1);
+        }
+        true
+    }
+
+    fn replace_leader(&mut self, release: Option<Action>) {
+        self.now_ms += HEARTBEAT_ROUND_MS;
+        self.add(Action::Disconnect(Victim::Leader));
+        self.add(Action::Start(Back::All));
+        let election_step =
+            self.timeline.rng.choose(&[Trigger::Votes, Trigger::Votes, Trigger::Wins]);
+        self.add(Action::Wait(election_step));
+        release.into_iter().for_each(|release| self.add(release));
+        self.now_ms += HEARTBEAT_ROUND_MS;
+    }
+
+    fn restart_laggard(&mut self, release: Option<Action>) {
+        let laggard = Victim::Server(self.laggard);
+        self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        // Usually let the laggard take a snapshot of its own, which the delayed messages predate.
+        let count = self.timeline.rng.in_range(1..=2 * (self.snapshots + self.laggard as u32) + 1);
+        self.submit(Victim::Leader, count);
+        self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        self.add(Action::Restart(laggard));
+        // Prevent the leader from restoring any entries that the laggard loses.
+        let absent_server = self.timeline.rng.choose(&[laggard, Victim::Leader]);
+        self.add(Action::Disconnect(absent_server));
+        release.into_iter().for_each(|release| self.add(release));
+        self.now_ms += ELECTION_TIME_MS;
+    }
+
+    fn let_laggard_lead(&mut self, release: Option<Action>) {
+        self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        release.into_iter().for_each(|release| self.add(release));
+        self.elect_laggard();
+        self.add(Action::Start(Back::All));
+        self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        self.submit(Victim::Leader, 1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn generated_text(options: &Options) -> String {
+        (0..200).map(|seed| Scenario::draw(seed, options).to_string()).collect()
+    }
+
+    #[test]
+    fn a_raft_is_disturbed_at_each_step_of_a_repair() {
+        let text = generated_text(&Options::test_variant(1));
+        for step in ["entry-refuser", "repaired-follower", "snapshot-installer"] {
+            for fault in ["hold requests to", "hold replies from", "restart"] {
+                let wait = format!("wait for {step}; ");
+                let after_waits = text.split(&wait).skip(1);
+                let mut next_actions = after_waits.filter_map(|rest| rest.split_once(' '));
+                assert!(
+                    next_actions.any(|(_, action)| action.starts_with(fault)),
+                    "{step} {fault}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn other_labs_get_no_repair_scenarios() {
+        let options = Options { contract: Some("chain".into()), ..Options::test_variant(1) };
+        assert!(!generated_text(&options).contains("wait"));
+    }
+}
