@@ -32,6 +32,7 @@ use crate::groups::RaftInstance;
 use crate::method_names::MethodNames;
 use crate::played::Played;
 use crate::record::{Hook, Record, RecordKind};
+use crate::reply_hints::first_missing_index;
 use crate::senders::Senders;
 use crate::stalls::FinalGroupState;
 use crate::values::{Command, parse_json, request_hash, strip_service};
@@ -617,6 +618,14 @@ impl Group {
         // install the snapshot after the handler has replied.
         if matches!(*request, Request::Install(_)) {
             reply = Reply::Other;
+        }
+        if let (Request::Append(append), Reply::Append(reply)) = (&*request, &mut reply)
+            && reply.success
+            && reply.next_index == 0
+            && unread != Unread::Nothing
+        {
+            let offset = self.dialect.index_offset;
+            reply.next_index = first_missing_index(append, record.field(0), offset).unwrap_or(0);
         }
         if let Some(situations) = &mut self.situations {
             situations.handled(receiver.server, &request, &reply);

@@ -1,42 +1,62 @@
 //! Infers which method of a submission's Raft is `Start`. Also infers which return value of `Start`
 //! and of `GetState` is the term.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use crate::dialect::StartSignature;
 use crate::field_choice::Evidence;
 use crate::sample::{MethodResult, Observations};
 
 /// Infers the name of the Raft's `Start` method, and the order of its return values. `Start` is
-/// recognized by its effect: its argument is later applied at the index that it returned.
+/// recognized by its effect: its argument is later applied at the index that it returned, and
+/// each call returns a higher index than the call before.
 pub(crate) fn infer_start_signature(facts: &Observations<'_>) -> StartSignature {
     let candidates = || {
         facts.method_results.iter().filter(|answer| {
             answer.command.is_some() && matches!(answer.numbers[..], [Some(_), Some(_), None])
         })
     };
-    let mut match_counts = BTreeMap::<StartSignature, usize>::new();
-    // Skip calls that returned two equal numbers, because they do not show which number is the
-    // index.
-    for answer in
-        candidates().filter(|answer| answer.is_leader && answer.numbers[0] != answer.numbers[1])
-    {
+    let mut support = BTreeMap::<StartSignature, usize>::new();
+    let mut add_support = |answer: &MethodResult<'_>, is_term_first| {
+        let start = StartSignature { method: answer.method.to_owned(), is_term_first };
+        *support.entry(start).or_default() += 1;
+    };
+    // Count each applied entry only once. A test may submit the same command many times, and the
+    // term of all those calls may equal the index at which one of them was applied.
+    let mut matched_entries = HashSet::new();
+    let mut previous_calls = HashMap::new();
+    for answer in candidates().filter(|answer| answer.is_leader) {
+        let previous = previous_calls.insert((answer.raft, answer.method), answer);
         for is_term_first in [false, true] {
-            let entry = answer.numbers[usize::from(is_term_first)].zip(answer.command);
-            if entry.is_some_and(|entry| facts.applied.contains(&entry)) {
-                let start = StartSignature { method: answer.method.to_owned(), is_term_first };
-                *match_counts.entry(start).or_default() += 1;
+            let [index, term] = index_and_term(answer, is_term_first);
+            // Two equal numbers do not show which number is the index.
+            let entry = index.zip(answer.command).filter(|_| index != term);
+            if entry.is_some_and(|entry| {
+                facts.applied.contains(&entry)
+                    && matched_entries.insert((answer.method, is_term_first, entry))
+            }) {
+                add_support(answer, is_term_first);
+            }
+            // Between two calls on one leader, the index grows and the term usually stays the same.
+            let earlier = previous.map(|previous| index_and_term(previous, is_term_first));
+            if earlier.is_some_and(|[old_index, old_term]| old_index < index && old_term == term) {
+                add_support(answer, is_term_first);
             }
         }
     }
-    let best = match_counts.into_iter().rev().max_by_key(|(_, count)| *count);
-    // If no call matched an applied entry, fall back to a method with the right signature, and
+    let best = support.into_iter().rev().max_by_key(|(_, count)| *count);
+    // If no call gave any evidence, fall back to a method with the right signature, and
     // prefer the name `Start`.
     let by_signature = || {
         let answer = candidates().min_by_key(|answer| answer.method != "Start")?;
         Some(StartSignature { method: answer.method.to_owned(), ..StartSignature::default() })
     };
     best.map(|(start, _)| start).or_else(by_signature).unwrap_or_default()
+}
+
+/// Returns the first two results of `answer` in the order index, term.
+fn index_and_term(answer: &MethodResult<'_>, is_term_first: bool) -> [Option<i128>; 2] {
+    [answer.numbers[usize::from(is_term_first)], answer.numbers[usize::from(!is_term_first)]]
 }
 
 /// Infers the position of the term among the return values of `GetState`. A leader must return a

@@ -10,6 +10,9 @@ use super::{CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, UNSEE
 use crate::record::Record;
 use crate::values::{ApplyMessage, parse_json};
 
+const UNSEEN_SKIPPED_ENTRIES: &str = "a server skipped log entries that the checkers could not \
+    read, so it is unknown whether these entries were no-ops";
+
 /// Whether a server may skip log entries when it applies its next entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum SkipPermission {
@@ -52,7 +55,14 @@ impl Group {
         // acceptable.
         let skips_only_no_ops =
             index > next && (next..index).all(|skipped| self.checkers.is_blank_at(skipped));
-        if skips_only_no_ops {
+        // If the checkers cannot see the entries, any entry that no server applies may be a no-op.
+        let may_skip_no_ops = index > next
+            && self.checkers.stopped_checks()[1]
+            && (next..index).all(|skipped| self.applied.at(skipped).is_none());
+        if may_skip_no_ops && !skips_only_no_ops {
+            self.unchecked_skip_reason = Some(UNSEEN_SKIPPED_ENTRIES);
+        }
+        if skips_only_no_ops || may_skip_no_ops {
             self.applied.skip_to(incarnation.server, index.saturating_sub(1));
         } else if index != next && server.skip != SkipPermission::Forbidden {
             if std::mem::take(&mut server.skip) == SkipPermission::Unverified {

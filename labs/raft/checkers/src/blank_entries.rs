@@ -80,8 +80,10 @@ impl Checkers {
         })?;
         for (position, command) in new_entries {
             self.blanks.has_blank_entry |= self.is_blank(command);
+            self.command_counts.record_entry(command);
             if let Err(violation) = check_promise(&self.promises, position, command)
                 && self.client_indices_match(position)
+                && !self.misreading_explains_index()
             {
                 return Err(violation);
             }
@@ -110,8 +112,12 @@ impl Checkers {
         }
         // No entry has the same hash, but the implementation may wrap commands in a custom type.
         let entry_command = commits.command_at(index)?;
-        let is_wrapped = !self.blanks.has_plain_commands
-            && (self.is_blank(entry_command) || !self.sees_submissions);
-        is_wrapped.then_some(index)
+        self.may_wrap(entry_command).then_some(index)
+    }
+
+    /// Returns whether the entry with the hash `entry_command` may be a client's command that the
+    /// implementation has wrapped in a custom type.
+    pub(crate) fn may_wrap(&self, entry_command: u64) -> bool {
+        !self.blanks.has_plain_commands && self.may_be_blank(entry_command)
     }
 }

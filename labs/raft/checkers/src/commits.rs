@@ -18,7 +18,7 @@ use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::Checkers;
 use super::history::{Event, EventKind};
-use super::server::{Leader, ObservedLog};
+use super::server::{Leader, ObservedLog, StorageProof};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, EntrySeen, Position};
 use protocol::cluster::name_servers;
@@ -168,9 +168,12 @@ impl Leader {
     /// Returns one event for each server that has this leader's log up to `index`. The event
     /// records when that log was acknowledged or observed. `term` is the leader's term.
     fn holder_events(&self, term: Term, index: LogIndex) -> Vec<Event> {
-        let to_event = |(server, ObservedLog { end: last, observed_at: at })| {
+        let to_event = |(server, ObservedLog { end: last, observed_at: at, proof })| {
             let kind = match self.server {
                 leader if leader == server => EventKind::LeaderHasEntry { term, last },
+                leader if proof == StorageProof::Received => {
+                    EventKind::ReceivesEntries { term, leader, last }
+                }
                 leader => EventKind::Acknowledges { term, leader, last },
             };
             Event { time: at, server, kind }
@@ -201,12 +204,18 @@ impl Checkers {
         index <= self.commits.commit_terms.len() as LogIndex
     }
 
-    /// Records that `follower` has acknowledged the log up to `last` to the leader of `term`, and
-    /// updates the committable entries.
-    pub(crate) fn record_ack(&mut self, follower: ServerId, term: Term, last: Position) {
+    /// Records that `follower` has the log of the leader of `term` up to `last`, and updates the
+    /// committable entries.
+    pub(crate) fn record_ack(
+        &mut self,
+        follower: ServerId,
+        term: Term,
+        last: Position,
+        proof: StorageProof,
+    ) {
         let majority = self.majority();
         let Some(leader) = self.leaders.get_mut(&term) else { return };
-        leader.acked_logs[follower].extend_to(last, self.history.now);
+        leader.acked_logs[follower].extend_to(last, self.history.now, proof);
         if !self.commits.is_new_commit(Position { index: last.index, term }) {
             return;
         }
@@ -318,7 +327,6 @@ impl Checkers {
         if !self.sees_entries() {
             return Ok(());
         }
-        self.allow_early_commit(server, index);
         let mut log_index = self.find_applied_entry(index, command.hash);
         if log_index.is_none() && self.try_early_commit(server, index, command.hash) {
             log_index = self.find_applied_entry(index, command.hash);
@@ -397,6 +405,13 @@ impl Checkers {
             );
         }
         let others: Vec<ServerId> = holders.into_iter().filter(|other| *other != server).collect();
+        if others.iter().any(|other| leader.acked_logs[*other].proof == StorageProof::Received) {
+            return format!(
+                "A commit requires a majority, but only {} may have stored index {index} for \
+                 server {server}, the leader of term {term}",
+                name_servers(&others)
+            );
+        }
         let followers = match others.as_slice() {
             [] => "no follower".to_owned(),
             others => format!("only {}", name_servers(others)),

@@ -94,6 +94,17 @@ impl Coverage {
         });
     }
 
+    /// Disables the checks of entries, because the checkers have misread a custom request.
+    pub(crate) fn record_misread_entries(&mut self) {
+        self.hidden_entries_reason.get_or_insert_with(|| {
+            format!(
+                "the entries in {APPEND_ENTRIES} requests do not match the indices that the leader \
+                 returned for their commands. The checkers expect the entries of a request to be \
+                 in order, and to start directly after the previous log index"
+            )
+        });
+    }
+
     pub(crate) fn disable_vote_checks(&mut self) {
         let reason = self.format_opaque_reason("votes", REQUEST_VOTE);
         self.hidden_votes_reason.get_or_insert(reason);

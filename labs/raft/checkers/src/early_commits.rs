@@ -6,6 +6,7 @@
 
 use raft_trace::Property::CommitRule;
 
+use crate::server::StorageProof;
 use crate::traffic::Position;
 use crate::{Checkers, LogIndex, ServerId, Violation};
 
@@ -35,8 +36,11 @@ impl Checkers {
         let log =
             std::iter::successors(Some(end), |position| self.entry_tree.predecessor(*position));
         let mut log_suffix = log.take_while(|position| position.index >= index);
-        let has_command =
-            log_suffix.any(|position| self.entry_tree.command_at(position) == Some(command));
+        let has_command = log_suffix.any(|position| {
+            self.entry_tree.command_at(position).is_some_and(|entry_command| {
+                entry_command == command || position.index == index && self.may_wrap(entry_command)
+            })
+        });
         if has_command {
             self.record_early_commit(server, index, end, true);
         }
@@ -56,8 +60,8 @@ impl Checkers {
     }
 
     /// Records that `server` has concluded by itself that the log up to `end` is committed, and
-    /// issues a warning. If `is_new_ack` is true, also records that `server` has acknowledged the
-    /// log up to `end`.
+    /// issues a warning. If `is_new_ack` is true, also records that `server` has the log up to
+    /// `end`.
     fn record_early_commit(
         &mut self,
         server: ServerId,
@@ -66,7 +70,7 @@ impl Checkers {
         is_new_ack: bool,
     ) {
         if is_new_ack {
-            self.record_ack(server, end.term, end);
+            self.record_ack(server, end.term, end, StorageProof::Received);
         }
         let known_commit = &mut self.servers[server].known_commit;
         *known_commit = end.index.max(*known_commit);

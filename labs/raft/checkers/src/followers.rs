@@ -13,7 +13,7 @@ use super::Checkers;
 use super::entry_tree::EntryTree;
 use super::held_log::HeldLog;
 use super::history::EventKind;
-use super::server::{ActiveAppend, SentToFollower, TimerRestart};
+use super::server::{ActiveAppend, SentToFollower, StorageProof, TimerRestart};
 use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
@@ -35,6 +35,7 @@ impl Checkers {
         state.known_commit = state.known_commit.max(append.commit);
         let last = append.last();
         if last.term == append.term
+            && append.term >= state.terms.binding
             && (last.term, last.index)
                 > (state.newest_from_leader.term, state.newest_from_leader.index)
         {
@@ -137,11 +138,13 @@ impl Checkers {
             return self.fail_or_warn(violation, !append.entries.is_empty());
         }
         let claimed_end = self.claimed_end_beyond_request(server, append, reply);
-        self.record_ack(server, term, claimed_end.unwrap_or(append.last()));
+        let last = last_stored_entry(append, reply);
+        let is_complete = !is_refusal && last == append.last();
+        let proof = if is_complete { StorageProof::Acknowledged } else { StorageProof::Received };
+        self.record_ack(server, term, claimed_end.unwrap_or(append.last()), proof);
         if is_refusal {
             return Ok(());
         }
-        let last = last_stored_entry(append, reply);
         let mut is_claimed = !append.entries.is_empty();
         if let Some(SentToFollower { stored_index, .. }) =
             self.leaders.get_mut(&term).map(|leader| &mut leader.sent_to[server])

@@ -12,6 +12,9 @@ impl Checkers {
     /// Checks a request that `server` sent after it had crashed. The request shows the log that the
     /// server had as leader, and says nothing about its next incarnation.
     pub fn sent_after_crash(&mut self, server: ServerId, request: &Request<'_>) -> SafetyResult {
+        if let Request::Append(append) = request {
+            self.check_reading(server, append);
+        }
         match request {
             Request::Append(append) if self.sees_entries() => {
                 self.record_entries(server, append.prev, &append.entries)?;

@@ -43,6 +43,13 @@ pub(crate) enum EventKind {
         leader: ServerId,
         last: Position,
     },
+    /// The server may have stored the entries up to `last`, because a request with these entries has
+    /// arrived. The server has not acknowledged them.
+    ReceivesEntries {
+        term: Term,
+        leader: ServerId,
+        last: Position,
+    },
     /// The leader of `term` has the entry `last` in its own log, and so counts towards the
     /// majority.
     LeaderHasEntry {
@@ -156,7 +163,7 @@ impl Event {
             EventKind::Acknowledges { last, .. } => {
                 matches_server && violation.index == Some(last.index)
             }
-            EventKind::LeaderHasEntry { .. } => false,
+            EventKind::LeaderHasEntry { .. } | EventKind::ReceivesEntries { .. } => false,
             EventKind::ReceivesSnapshot { .. } => matches_server && violation.index.is_some(),
             EventKind::RefusesAppend { term, .. } => {
                 matches_server && violation.terms.contains(&term)
@@ -175,6 +182,7 @@ impl EventKind {
             self,
             Self::AcceptsCommand { .. }
                 | Self::Acknowledges { .. }
+                | Self::ReceivesEntries { .. }
                 | Self::LeaderHasEntry { .. }
                 | Self::RefusesAppend { .. }
                 | Self::ReceivesSnapshot { .. }
@@ -210,6 +218,13 @@ impl fmt::Display for Event {
                     f,
                     "acknowledges the entries up to {last} to server {leader}, the leader of term \
                      {term}"
+                )
+            }
+            EventKind::ReceivesEntries { term, leader, last } => {
+                write!(
+                    f,
+                    "has received the entries up to {last} from server {leader}, the leader of \
+                     term {term}"
                 )
             }
             EventKind::LeaderHasEntry { term, last } => {

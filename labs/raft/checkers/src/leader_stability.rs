@@ -20,6 +20,8 @@ const MIN_OCCURRENCES: usize = 3;
 
 const LOOK_AT_HEARTBEATS: &str =
     ". Look at the loop that sends heartbeats, and whether anything blocks that loop";
+const LOOK_AT_ELECTION_TIMER: &str = ". Look at the election timer: each AppendEntries must \
+    restart the timer, and the timeout must last several heartbeat intervals";
 
 /// The election that deposed a leader.
 struct Challenge<'a> {
@@ -134,8 +136,7 @@ impl Checkers {
         } else if is_most(waits.len()) {
             format!(
                 "In {} cases, a follower started an election within {} ms after replying to the \
-                 leader. Look at the election timer: each AppendEntries must restart the timer, \
-                 and the timeout must last several heartbeat intervals",
+                 leader{LOOK_AT_ELECTION_TIMER}",
                 waits.len(),
                 waits.iter().max()?.as_millis() + 1
             )
@@ -179,6 +180,15 @@ impl Checkers {
             return Some(describe_early_candidacy(server, waited));
         }
         let (leader, silence) = candidacy.leader_silence?;
+        if let Some((TimerRestart::Append, waited)) = candidacy.timer_wait
+            && waited <= MAX_HEARTBEAT_GAP
+        {
+            return Some(format!(
+                "server {server} started an election only {} ms after it answered an AppendEntries \
+                 from the previous leader, server {leader}{LOOK_AT_ELECTION_TIMER}",
+                waited.as_millis()
+            ));
+        }
         let hint = if candidacy.was_neglected { LOOK_AT_HEARTBEATS } else { "" };
         Some(format!(
             "server {server} started an election after the previous leader, server {leader}, had \

@@ -9,7 +9,7 @@ use raft_trace::Property::{
 
 use super::Checkers;
 use super::history::EventKind;
-use super::server::Leader;
+use super::server::{Leader, StorageProof};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 use protocol::cluster::name_servers;
@@ -140,12 +140,16 @@ impl Checkers {
             None => violation,
         })?;
         self.has_seen_appends = true;
+        self.check_reading(server, append);
         // Skip the log checks if some entries cannot be observed. The indices in the messages may
         // then differ from the log indices that the lab's API defines.
         if !self.coverage.sees_entries() {
             return Ok(());
         }
         self.record_entries(server, append.prev, &append.entries)?;
+        if !self.coverage.sees_entries() {
+            return Ok(());
+        }
         if !append.entries.is_empty() {
             self.coverage.count_check(LogMatching);
         }
@@ -176,7 +180,7 @@ impl Checkers {
                 .terms([term])
                 .index(last.index.min(log.index)));
         }
-        leader.log.extend_to(last, self.history.now);
+        leader.log.extend_to(last, self.history.now, StorageProof::default());
         Ok(())
     }
 
@@ -263,19 +267,21 @@ impl Checkers {
             && index <= log.index
             && !self.opaque_explains_indices()
             && self.client_indices_match(log)
+            && !self.misreading_explains_index()
         {
             return overwrite_error(format!(
                 "put a new command at index {index}, although its log already ended with {log} \
                  when it was elected"
             ));
         }
+        let earlier_promise = self.promises.insert((index, term), (server, command));
+        let has_promised_other = earlier_promise.is_some_and(|(_, promised)| promised != command);
         let has_sent_other = self
             .entry_tree
             .command_at(position)
             .is_some_and(|sent_command| sent_command != command)
             && self.client_indices_match(position);
-        let earlier_promise = self.promises.insert((index, term), (server, command));
-        if has_sent_other || earlier_promise.is_some_and(|(_, promised)| promised != command) {
+        if has_promised_other || has_sent_other && !self.misreading_explains_index() {
             return overwrite_error(format!("assigned index {index} to two different commands"));
         }
         Ok(())

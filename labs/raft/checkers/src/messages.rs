@@ -22,7 +22,8 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::fields::{Field, Fields, List, Part, Value, normalize_name};
 use crate::traffic::{
     APPEND_ENTRIES, Append, AppendEntriesReply, EntrySeen, INSTALL_SNAPSHOT, Install, PRE_VOTE,
-    PendingRequest, Position, REQUEST_VOTE, Reply, Request, RequestVoteArgs, RequestVoteReply,
+    PendingRequest, Placement, Position, REQUEST_VOTE, Reply, Request, RequestVoteArgs,
+    RequestVoteReply,
 };
 use crate::{LogIndex, ServerId, Term, hashes};
 
@@ -108,9 +109,16 @@ impl<'a> Request<'a> {
             REQUEST_VOTE => source.read(FieldReader::vote_request).map(|(args, extras)| {
                 (if extras.is_pre_vote { Self::PreVote } else { Self::Vote(args) }, extras)
             }),
-            APPEND_ENTRIES => source
-                .read(FieldReader::append_request)
-                .map(|(append, extras)| (Self::Append(append.into()), extras)),
+            APPEND_ENTRIES => source.read(FieldReader::append_request).map(|(args, extras)| {
+                let is_custom =
+                    source.reading.is_some() || extras.has_any || extras.has_entry_fields;
+                let placement = match (is_custom, args.has_misnumbered_entry) {
+                    (false, _) => Placement::Defined,
+                    (true, false) => Placement::Inferred,
+                    (true, true) => Placement::Doubtful,
+                };
+                (Self::Append(Append { placement, ..args.into() }), extras)
+            }),
             INSTALL_SNAPSHOT => source.read(FieldReader::snapshot_request).map(|(args, extras)| {
                 let InstallSnapshotArgs { term, leader_id: leader, chunk, .. } = args;
                 let is_whole = chunk.is_none() && !extras.has_any;
@@ -218,6 +226,9 @@ impl<'a> MessageSource<'a> {
     }
 }
 
+/// Number of fields in a standard log entry, which are the term and the command.
+const ENTRY_FIELD_COUNT: usize = 2;
+
 /// A summary of the extra fields of a message, which have no role in Raft.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
@@ -225,6 +236,8 @@ struct ExtraFields {
     has_any: bool,
     has_list: bool,
     has_false: bool,
+    /// Whether the log entries have other fields than the term and the command.
+    has_entry_fields: bool,
     /// Whether an extra field may turn the request into another kind of request, such as a
     /// pre-vote. Any extra flag that is `true` counts, such as `pre_vote: true`. A name such as
     /// `kind: "PreVote"` also counts.
@@ -258,7 +271,10 @@ struct FieldReader<'a> {
 
 impl<'a> FieldReader<'a> {
     fn extras(&self) -> ExtraFields {
-        let mut extras = ExtraFields::default();
+        let has_entry_fields = self.fields.0.iter().any(
+            |field| matches!(&field.value, Value::List(list) if list.columns.len() > ENTRY_FIELD_COUNT),
+        );
+        let mut extras = ExtraFields { has_entry_fields, ..ExtraFields::default() };
         let real_vote = self.source.reading.and_then(|reading| reading.real_vote.as_ref());
         let unused_fields =
             self.fields.0.iter().zip(&self.is_used).filter(|(_, is_used)| !**is_used);
@@ -358,7 +374,18 @@ impl<'a> FieldReader<'a> {
             prev_log_term: self.number(Part::PrevTerm)?,
             entries: self.entries()?,
             leader_commit: self.number(Part::Commit)?,
+            has_misnumbered_entry: self.has_misnumbered_entry().unwrap_or(false),
         })
+    }
+
+    /// Returns whether the `index` fields of the entries fail to count up from the previous index.
+    /// Returns `None` if the entries have no such field.
+    fn has_misnumbered_entry(&mut self) -> Option<bool> {
+        let prev_index = self.value(Part::PrevIndex).ok()?.number()?;
+        let Value::List(list) = self.value(Part::Entries).ok()? else { return None };
+        let column = list.columns.iter().find(|column| column.name.ends_with("index"))?;
+        let mut indices = column.values.iter().zip(prev_index.checked_add(1)?..i128::MAX);
+        Some(indices.any(|(value, expected)| value.number() != Some(expected)))
     }
 
     fn entries(&mut self) -> Result<Vec<EntrySeen>, String> {
@@ -451,6 +478,9 @@ struct AppendArgs {
     prev_log_term: Term,
     entries: Vec<EntrySeen>,
     leader_commit: LogIndex,
+    /// Deserialization skips this field, because the lab's standard entries have no index field.
+    #[serde(skip)]
+    has_misnumbered_entry: bool,
 }
 
 /// The arguments of InstallSnapshot. The snapshot data is borrowed from the message, not copied.
@@ -480,6 +510,7 @@ impl From<AppendArgs> for Append {
             prev: Position { index: args.prev_log_index, term: args.prev_log_term },
             entries: args.entries,
             commit: args.leader_commit,
+            placement: Placement::Defined,
         }
     }
 }
@@ -500,103 +531,4 @@ pub(crate) fn deserialize_command_hash<'de, D: Deserializer<'de>>(
 }
 
 #[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    const APPEND: &PendingRequest = &PendingRequest::Append(3, Position { index: 0, term: 0 });
-
-    fn json_message(value: Value) -> Encoded<'static> {
-        let bytes = value.to_string().leak().as_bytes();
-        Encoded { bytes, json: Some(bytes) }
-    }
-
-    fn postcard_message(value: impl serde::Serialize) -> Encoded<'static> {
-        Encoded { bytes: postcard::to_stdvec(&value).unwrap().leak(), json: None }
-    }
-
-    fn with_field(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {
-        value[name] = extra;
-        json_message(value)
-    }
-
-    #[test]
-    fn known_fields_of_a_reply_are_found_by_name() {
-        let refusal = Reply::Append(AppendEntriesReply { term: 3, success: false, next_index: 0 });
-        for (value, unread) in [
-            (json!({"term": 3, "success": false}), Unread::Nothing),
-            (json!({"Success": false, "Term": 3, "XTerm": null, "XLen": 4}), Unread::Fields),
-            (json!({"term": 3, "ok": false, "conflict": {"term": 1, "index": 2}}), Unread::Fields),
-            (json!({"a": {"term": 1}, "base": {"term": 3, "success": false}}), Unread::Fields),
-            (json!([{"term": 3, "success": false}, 9]), Unread::Fields),
-        ] {
-            let read = Reply::read(APPEND, Some(json_message(value.clone())));
-            assert_eq!(read, (refusal.clone(), unread), "{value}");
-        }
-        let with_list = json_message(json!({"term": 3, "success": false, "log": [1]}));
-        assert_eq!(Reply::read(APPEND, Some(with_list)), (refusal, opaque(with_list)));
-    }
-
-    #[test]
-    fn a_missing_field_is_named_and_never_guessed() {
-        let unreadable_reason = |value| match Reply::read(APPEND, Some(json_message(value))) {
-            (Reply::Other, Unread::Unreadable(reason)) => reason,
-            other => panic!("{other:?}"),
-        };
-        assert_eq!(
-            unreadable_reason(json!({"term": 3, "failed": false})),
-            "has no field `success`"
-        );
-        assert_eq!(unreadable_reason(json!([3, true, 0])), "has no field `term`");
-        assert!(
-            unreadable_reason(json!({"term": -1, "success": true})).starts_with("has a `term`")
-        );
-    }
-
-    #[test]
-    fn a_described_request_reads_like_the_contracts_own() {
-        // In the postcard format, each command starts with the index of its enum variant.
-        let encoded = postcard_message((
-            2_u64,
-            1_u64,
-            3_u64,
-            1_u64,
-            2_u8,
-            (1_u64, 0_u8, 7_i64),
-            (2_u64, 1_u8, "x"),
-            3_u64,
-        ));
-        let (expected, _) = Request::read(APPEND_ENTRIES, encoded);
-        assert!(matches!(&expected, Request::Append(append) if append.entries.len() == 2));
-        let args = json!({"term": 2, "leader": 1, "prev_index": 3, "prev_term": 1, "commit": 3});
-        let tagged =
-            json!([{"term": 1, "command": {"Int": 7}}, {"term": 2, "command": {"Text": "x"}}]);
-        let bare = json!([{"term": 1, "command": 7, "index": 4}, {"term": 2, "command": "x"}]);
-        for entries in [tagged, bare] {
-            let read = Request::read(APPEND_ENTRIES, with_field(args.clone(), "entries", entries));
-            assert_eq!(read, (expected.clone(), Unread::Nothing));
-        }
-    }
-
-    #[test]
-    fn a_flag_makes_a_ballot_another_kind_of_message() {
-        let args =
-            RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
-        let fields = json!({"term": 3, "candidate_id": 1, "last_log_index": 4, "last_log_term": 2});
-        let read = |extra| Request::read(REQUEST_VOTE, with_field(fields.clone(), "extra", extra));
-        for extra in [json!(false), json!(7), json!("Vote")] {
-            assert_eq!(read(extra), (Request::Vote(args.clone()), Unread::Fields));
-        }
-        for extra in [json!(true), json!("PreVote")] {
-            assert!(matches!(read(extra), (Request::Other(REQUEST_VOTE), Unread::Opaque(_))));
-        }
-    }
-
-    #[test]
-    fn a_pre_vote_of_another_shape_is_opaque() {
-        let encoded = postcard_message([3_u64, 1, 4, 2]);
-        assert_eq!(Request::read(PRE_VOTE, encoded), (Request::PreVote, Unread::Nothing));
-        assert!(matches!(Request::read(PRE_VOTE, json_message(json!(3))).1, Unread::Opaque(_)));
-    }
-}
+mod tests;

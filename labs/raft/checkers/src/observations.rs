@@ -297,6 +297,8 @@ impl Checkers {
         position: Position,
         command: u64,
     ) -> SafetyResult {
+        // Count the command even after a crash, because the server may have persisted the entry.
+        self.command_counts.record_acceptance(command);
         if !self.lives(incarnation) {
             return Ok(());
         }

@@ -10,7 +10,7 @@ use crate::{LogIndex, ServerId, Term};
 use protocol::cluster::Incarnation;
 
 use super::Checkers;
-use super::server::{Leader, ObservedLog};
+use super::server::{Leader, ObservedLog, StorageProof};
 use crate::traffic::Position;
 
 /// The term and index of an entry. These tuples are ordered in the same way as voters compare logs
@@ -46,7 +46,7 @@ impl Checkers {
         let current_requests = open_requests
             .filter(|request| request.leader_term == term && request.terms.binding <= term);
         if let Some(last) = current_requests.map(|request| request.last).max() {
-            self.record_ack(from, term, last);
+            self.record_ack(from, term, last, StorageProof::Received);
         }
     }
 

@@ -93,6 +93,31 @@ struct ServerState {
     /// The last two distinct events at the server. Each value is the event's code plus 1, and 0
     /// means no event.
     last_events: [u32; 2],
+    /// Whether the server has rejected an AppendEntries of its leader, and has accepted no entries
+    /// since then.
+    needs_repair: bool,
+}
+
+impl ServerState {
+    /// Returns the step of a log repair that this server performs with its `reply` to `request`, if
+    /// any.
+    fn record_repair_step(&mut self, request: &Request<'_>, reply: &Reply) -> Option<Trigger> {
+        let Reply::Append(reply) = reply else { return None };
+        match request {
+            Request::Install(install) if reply.term <= install.term => {
+                self.needs_repair = false;
+                Some(Trigger::InstallsSnapshot)
+            }
+            Request::Append(append) if !reply.success && reply.term <= append.term => {
+                self.needs_repair = true;
+                Some(Trigger::RefusesEntries)
+            }
+            Request::Append(append) if reply.success && !append.entries.is_empty() => {
+                std::mem::take(&mut self.needs_repair).then_some(Trigger::AcknowledgesRepair)
+            }
+            _ => None,
+        }
+    }
 }
 
 /// The situations that have occurred in one cluster. A situation is a sequence of three consecutive
@@ -196,6 +221,7 @@ impl Situations {
         reply: &Reply,
     ) -> Option<Trigger> {
         let state = &mut self.servers[server];
+        let repair_step = state.record_repair_step(request, reply);
         let event = match (request, reply) {
             (Request::Vote(args), Reply::Vote(reply)) => {
                 let log = (args.last_log_term, args.last_log_index);
@@ -220,9 +246,10 @@ impl Situations {
                 }
                 event
             }
-            _ => return None,
+            _ => return repair_step,
         };
-        self.record_event(server, event)
+        let trigger = self.record_event(server, event);
+        repair_step.or(trigger)
     }
 
     fn record_event(&mut self, server: ServerId, event: EventKind) -> Option<Trigger> {

@@ -14,8 +14,9 @@ use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
 use super::history::EventKind;
+use super::server::StorageProof;
 use super::violation::{SafetyResult, Violation};
-use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Position};
+use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Placement, Position};
 
 impl Checkers {
     /// Converts an InstallSnapshot request to the equivalent AppendEntries request. The result
@@ -30,7 +31,7 @@ impl Checkers {
             prev = previous;
         }
         entries.reverse();
-        Append { term, leader, prev, entries, commit: last.index }
+        Append { term, leader, prev, entries, commit: last.index, placement: Placement::Defined }
     }
 
     /// Checks a snapshot that the leader `server` sends to `to`.
@@ -72,10 +73,17 @@ impl Checkers {
         if let Some(leader) = self.leaders.get_mut(&install.term).filter(|_| install.is_whole) {
             let (prev, entries) = (install.last, Vec::new());
             let Install { term, leader: sender, .. } = install;
-            let append = Append { term, leader: sender, prev, entries, commit: 0 };
+            let append = Append {
+                term,
+                leader: sender,
+                prev,
+                entries,
+                commit: 0,
+                placement: Placement::Defined,
+            };
             leader.sent_to[server].record_reply(&append, reply.success, LogIndex::MAX);
             if reply.success {
-                self.record_ack(server, install.term, install.last);
+                self.record_ack(server, install.term, install.last, StorageProof::Acknowledged);
             }
         }
         self.check_reply_term(server, call.terms.highest, reply.term)

@@ -66,6 +66,21 @@ pub struct Append {
     pub entries: Vec<EntrySeen>,
     /// The leader's commit index.
     pub commit: LogIndex,
+    /// How certain the checkers are that the entries belong directly after `prev`.
+    pub placement: Placement,
+}
+
+/// How certain the checkers are about the log indices of the entries in an AppendEntries request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Placement {
+    /// The request has the lab's standard type, which defines the indices.
+    Defined,
+    /// The request has a custom type. The checkers assume that the entries follow each other,
+    /// starting after the previous index.
+    Inferred,
+    /// Like `Inferred`, but an entry has an index field that contains a different index.
+    Doubtful,
 }
 
 impl Append {

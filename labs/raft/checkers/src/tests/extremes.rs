@@ -18,8 +18,22 @@ fn build_request(
     match kind {
         0 => Request::Vote(vote_request(from, term, last)),
         1 => Request::Vote(vote_request(leader, term, last)),
-        2 => Request::Append(Append { term, leader, prev: last, entries, commit: 0 }),
-        3 => Request::Append(Append { term, leader, prev: last, entries: vec![], commit: other }),
+        2 => Request::Append(Append {
+            term,
+            leader,
+            prev: last,
+            entries,
+            commit: 0,
+            placement: Placement::Defined,
+        }),
+        3 => Request::Append(Append {
+            term,
+            leader,
+            prev: last,
+            entries: vec![],
+            commit: other,
+            placement: Placement::Defined,
+        }),
         _ => Request::Install(Install { term, leader, last, chunk: None, is_whole: true }),
     }
 }

@@ -8,6 +8,7 @@ mod explanations;
 mod extremes;
 mod liberties;
 mod logs;
+mod misreadings;
 mod opaque;
 mod snapshots;
 
@@ -17,10 +18,10 @@ use raft_trace::Property::{self, *};
 use std::time::Duration;
 
 use super::held_log::HeldLog;
-use super::server::{Leader, ObservedLog};
+use super::server::{Leader, ObservedLog, StorageProof};
 use super::violation::SafetyResult;
 use crate::hashes::{int_hash, text_hash};
-use crate::traffic::{Append, EntrySeen, Position, Request};
+use crate::traffic::{Append, EntrySeen, Placement, Position, Request};
 use crate::{
     AppendEntriesReply, Checkers, Command, Inner, LogIndex, RequestVoteArgs, RequestVoteReply,
     ServerId, Term,
@@ -52,7 +53,7 @@ fn append_request(
 ) -> Append {
     let commands = (prev.index + 1..).map(|index| int_hash(index.cast_signed()));
     let entries = terms.iter().zip(commands).map(|(&term, command)| EntrySeen { term, command });
-    Append { term, leader, prev, entries: entries.collect(), commit }
+    Append { term, leader, prev, entries: entries.collect(), commit, placement: Placement::Defined }
 }
 
 impl Cluster {

@@ -241,7 +241,14 @@ mod tests {
         now: Duration,
     ) -> Option<String> {
         let prev = Position::default();
-        let append = Append { term: 2, leader: from, prev, entries: Vec::new(), commit: 0 };
+        let append = Append {
+            term: 2,
+            leader: from,
+            prev,
+            entries: Vec::new(),
+            commit: 0,
+            placement: raft_checkers::Placement::Defined,
+        };
         heartbeats
             .on_request_sent(from, to, &Request::Append(append), now)
             .map(|finding| finding.message)
@@ -307,7 +314,14 @@ mod tests {
 
     fn append(prev: LogIndex) -> Append {
         let prev = Position { index: prev, term: 1 };
-        Append { term: 2, leader: 1, prev, entries: Vec::new(), commit: 0 }
+        Append {
+            term: 2,
+            leader: 1,
+            prev,
+            entries: Vec::new(),
+            commit: 0,
+            placement: raft_checkers::Placement::Defined,
+        }
     }
 
     #[test]

@@ -500,6 +500,7 @@ mod tests {
         fn send_heartbeat(&mut self, ms: u32) -> Result<(), Finding> {
             self.now += MS * ms;
             let append = Append {
+                placement: raft_checkers::Placement::Defined,
                 term: 1,
                 leader: 0,
                 prev: Position::default(),

@@ -212,7 +212,14 @@ mod tests {
 
         fn append(&mut self, leader: ServerId, receiver: ServerId, term: Term, reply_term: Term) {
             let prev = Position::default();
-            let append = Append { term, leader, prev, entries: Vec::new(), commit: 0 };
+            let append = Append {
+                term,
+                leader,
+                prev,
+                entries: Vec::new(),
+                commit: 0,
+                placement: raft_checkers::Placement::Defined,
+            };
             let reply = AppendEntriesReply { term: reply_term, success: true, next_index: 1 };
             let (request, reply) = (Request::Append(append), Reply::Append(reply));
             self.timer.on_handler_end(receiver, &request, &reply, &self.connectivity, self.now);

@@ -119,6 +119,7 @@ mod tests {
     /// server 0, the leader of term 2.
     fn append(prev: LogIndex, count: usize) -> Append {
         Append {
+            placement: raft_checkers::Placement::Defined,
             term: 2,
             leader: 0,
             prev: Position { index: prev, term: 2 },
