@@ -133,20 +133,20 @@ pub fn render_failure(reason: &str, details: &str, about: &About, now: Timestamp
 ///
 /// If any test has fractional points, an extra row contains the points of the whole suite, and the
 /// test rows have no points. Rounding each test separately could double the suite's points or
-/// reduce them to zero.
+/// reduce them to zero. The same applies if a test has negative points, which Classroom 50 rejects.
 fn suite_rows(suite: &SuiteReport, scheme: &Scheme) -> Vec<TestRow> {
     let score = |test: &TestReport| scheme.test(&suite.into(), &test.into());
-    let all_integers = suite.tests.iter().map(score).all(|score| {
+    let has_plain_points = suite.tests.iter().map(score).all(|score| {
         let Score { points, of: max_points } = score;
-        points.fract() == 0.0 && max_points.fract() == 0.0
+        points >= 0.0 && points.fract() == 0.0 && max_points.fract() == 0.0
     });
     let row = |test| {
-        let score = if all_integers { score(test) } else { Score::default() };
+        let score = if has_plain_points { score(test) } else { Score::default() };
         let output = plain_text::describe_test(suite, test, MAX_TEXT_CHARS);
         TestRow::new(sanitize_line(&test.id), test.is_passed(), score, output)
     };
     let mut rows: Vec<TestRow> = suite.tests.iter().map(row).collect();
-    if !all_integers {
+    if !has_plain_points {
         let all_passed = suite.tests.iter().all(TestReport::is_passed);
         let output = "This row shows the total points for all tests of this suite.".to_owned();
         let score = scheme.suite(&suite.into());

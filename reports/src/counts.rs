@@ -18,6 +18,7 @@ pub struct SuiteCounts {
 
 /// The run counts and the verdict of one test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct TestCounts {
     /// Full ID of the test.
     pub test: String,
@@ -45,6 +46,13 @@ pub struct TestCounts {
     /// first, simulated attempt did not.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub replaced: u64,
+    /// Whether a run had a safety violation that must cost points. See
+    /// [`TestReport::deducts_for_violations`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_costly_violation: bool,
+    /// See [`TestReport::has_unchecked_raft`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unchecked_raft: bool,
 }
 
 impl TestCounts {
@@ -90,6 +98,8 @@ impl From<&TestReport> for TestCounts {
             unobserved: test.has_unobserved(),
             passes_on_real_clock: test.passes_on_real_clock(),
             replaced: if test.is_overruled() { 0 } else { test.replaced_runs },
+            has_costly_violation: test.has_costly_violation(),
+            has_unchecked_raft: test.has_unchecked_raft,
         }
     }
 }

@@ -18,6 +18,7 @@ use crate::second_opinion::dispute_row;
 use crate::terminal::NOTHING_TESTED;
 use crate::terminal::tables::verdict_style;
 use crate::terminal::text::Painter;
+use crate::unchecked_raft::unchecked_raft_row;
 use crate::units::{count, plural};
 use crate::verdict::TestVerdict;
 use crate::visible::without;
@@ -178,6 +179,13 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
         let visibility =
             affected.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default();
         let number = report.suites.len() + report.overruns().len() + 1;
+        tests.push(zero_point_row(row_text, number, visibility));
+    }
+    if let Some(row_text) = unchecked_raft_row(report) {
+        let affected = report.tests().filter(|test| test.has_unchecked_raft);
+        let visibility =
+            affected.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default();
+        let number = report.suites.len() + report.overruns().len() + 2;
         tests.push(zero_point_row(row_text, number, visibility));
     }
     let score = options.scheme.score(&SuiteCounts::of(report)).rounded();

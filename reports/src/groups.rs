@@ -5,6 +5,10 @@
 //! 101 at index 3" are in one group. For property violations and liveness failures, the message and
 //! the location are ignored, because one bug can produce many different messages.
 //!
+//! A course's test in Go goes on after a violation, and may then fail for an unrelated reason. Such
+//! runs are also grouped by the failure that ended them. If the violation occurs in most passing
+//! runs too, it does not explain the failed runs, and the report lists those subgroups instead.
+//!
 //! The run with the lowest iteration number represents its group, so that the report does not
 //! depend on which process finished first.
 
@@ -78,6 +82,8 @@ impl Key {
 #[derive(Clone, Debug)]
 struct Group {
     key: Key,
+    /// For a subgroup, the index of the violation's group in `Groups::by_arrival`.
+    parent: Option<usize>,
     runs: u64,
     /// The seeds of the group's earliest runs, keyed by iteration. Contains at most [`SEED_CAP`]
     /// entries.
@@ -87,12 +93,16 @@ struct Group {
     representative: FailureGroup,
 }
 
+/// The sentence that follows the description of a violation that most passing runs have too.
+const COMMON_VIOLATION_NOTE: &str =
+    "Most passing runs have that violation too, so it may not be the cause of this failure";
+
 /// Collects the failed runs of one test into groups of equivalent failures.
 #[derive(Clone, Debug, Default)]
 pub struct Groups {
-    /// Maps the key of each group to its index in `by_arrival`.
-    index: BTreeMap<Key, usize>,
-    /// The failure groups, in order of arrival.
+    /// Maps the parent and the key of each group to the group's index in `by_arrival`.
+    index: BTreeMap<(Option<usize>, Key), usize>,
+    /// The failure groups and their subgroups, in order of arrival.
     by_arrival: Vec<Group>,
     /// Number of failed runs that got no group because `GROUP_CAP` was reached.
     unlisted: u64,
@@ -103,19 +113,45 @@ impl Groups {
     /// `None` if a new group would exceed `GROUP_CAP`. The returned `Noted` tells whether the run
     /// created a group, and whether the run now represents its group.
     pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, Noted) {
-        let key = Key::of(failure);
-        if let Some(&arrival) = self.index.get(&key) {
-            let is_representative = self.by_arrival[arrival].add(outcome, failure);
-            return (Some(arrival), Noted::failed(false, is_representative));
-        }
-        if self.by_arrival.len() == GROUP_CAP {
+        let Some((group, mut noted)) = self.add_below(None, outcome, failure) else {
             self.unlisted += 1;
             return (None, Noted::failed(false, false));
+        };
+        let final_failure =
+            outcome.record.as_ref().and_then(|record| record.final_failure.as_ref());
+        let subgroup = final_failure
+            .filter(|_| failure.kind == FailureKind::Safety)
+            .and_then(|final_failure| self.add_below(Some(group), outcome, final_failure));
+        let Some((subgroup, noted_in_subgroup)) = subgroup else { return (Some(group), noted) };
+        noted.told |= noted_in_subgroup.told;
+        (Some(subgroup), noted)
+    }
+
+    /// Adds a failed run to a group that has the given `parent`. Returns `None` if the run needs a
+    /// new group, but `parent` already has `GROUP_CAP` groups.
+    fn add_below(
+        &mut self,
+        parent: Option<usize>,
+        outcome: &RunOutcome,
+        failure: &Failure,
+    ) -> Option<(usize, Noted)> {
+        let key = (parent, Key::of(failure));
+        if let Some(&arrival) = self.index.get(&key) {
+            let is_representative = self.by_arrival[arrival].add(outcome, failure);
+            return Some((arrival, Noted::failed(false, is_representative)));
+        }
+        if self.groups_below(parent).count() == GROUP_CAP {
+            return None;
         }
         let arrival = self.by_arrival.len();
-        self.index.insert(key.clone(), arrival);
-        self.by_arrival.push(Group::new(key, outcome, failure));
-        (Some(arrival), Noted::failed(true, true))
+        self.by_arrival.push(Group { parent, ..Group::new(key.1.clone(), outcome, failure) });
+        self.index.insert(key, arrival);
+        Some((arrival, Noted::failed(true, true)))
+    }
+
+    /// Returns the indices of the groups that have the given `parent`.
+    fn groups_below(&self, parent: Option<usize>) -> impl Iterator<Item = usize> {
+        (0..self.by_arrival.len()).filter(move |index| self.by_arrival[*index].parent == parent)
     }
 
     /// Returns the number of failed runs that belong to no group because `GROUP_CAP` was reached.
@@ -129,18 +165,39 @@ impl Groups {
     /// The most frequent groups come first. Among equally frequent groups, the groups with detail
     /// lines come first.
     pub fn listed(&self) -> (Vec<FailureGroup>, Vec<usize>) {
-        let mut order: Vec<usize> = (0..self.by_arrival.len()).collect();
-        order.sort_by(|&a, &b| {
-            let (a, b) = (&self.by_arrival[a], &self.by_arrival[b]);
-            let rank = |group: &Group| {
-                (Reverse(group.runs), group.representative.details.is_empty(), group.iteration)
-            };
-            rank(a).cmp(&rank(b)).then_with(|| a.key.cmp(&b.key))
-        });
-        let mut positions = vec![0; order.len()];
-        for (position, &arrival) in order.iter().enumerate() {
-            positions[arrival] = position;
+        self.listed_with(|_| false)
+    }
+
+    /// Like [`listed`](Self::listed), but replaces the group of a violation with its subgroups if
+    /// `is_common` returns true for the name of the violated property.
+    pub(crate) fn listed_with(
+        &self,
+        is_common: impl Fn(&str) -> bool,
+    ) -> (Vec<FailureGroup>, Vec<usize>) {
+        let mut order: Vec<usize> = self.groups_below(None).collect();
+        for parent in order.clone() {
+            let group = &self.by_arrival[parent];
+            let subgroups: Vec<usize> = self.groups_below(Some(parent)).collect();
+            let subgroup_runs: u64 =
+                subgroups.iter().map(|index| self.by_arrival[*index].runs).sum();
+            if subgroup_runs == group.runs
+                && order.len() + subgroups.len() <= GROUP_CAP + 1
+                && group.key.property.as_deref().is_some_and(&is_common)
+            {
+                order.retain(|index| *index != parent);
+                order.extend(subgroups);
+            }
         }
+        order.sort_by_key(|&index| {
+            let group = &self.by_arrival[index];
+            let lacks_details = group.representative.details.is_empty();
+            (Reverse(group.runs), lacks_details, group.iteration, &group.key)
+        });
+        let position = |index: usize| order.iter().position(|listed| *listed == index);
+        let positions = self.by_arrival.iter().enumerate().map(|(index, group)| {
+            position(index).or_else(|| position(group.parent?)).unwrap_or_default()
+        });
+        let positions = positions.collect();
         (order.iter().map(|&arrival| self.by_arrival[arrival].to_report()).collect(), positions)
     }
 }
@@ -149,6 +206,7 @@ impl Group {
     fn new(key: Key, outcome: &RunOutcome, failure: &Failure) -> Self {
         Self {
             key,
+            parent: None,
             runs: 1,
             seeds: BTreeMap::from([(outcome.iteration, Seed(outcome.seed))]),
             iteration: outcome.iteration,
@@ -173,11 +231,20 @@ impl Group {
     }
 
     fn to_report(&self) -> FailureGroup {
-        FailureGroup {
+        let mut report = FailureGroup {
             runs: self.runs,
             seeds: self.seeds.values().copied().collect(),
             ..self.representative.clone()
+        };
+        if self.parent.is_some() {
+            let failure = report.as_failure();
+            crate::replay::change_mark(&mut report.replay, |mark| mark.with_failure(&failure));
+            // The first detail describes the violation.
+            if let Some(violation) = report.details.first_mut() {
+                *violation = format!("{violation}. {COMMON_VIOLATION_NOTE}");
+            }
         }
+        report
     }
 }
 

@@ -165,6 +165,7 @@ fn rerun(suite: &SuiteReport, failure: &FailureGroup) -> TestRerun {
         .location
         .iter()
         .map(|location| format!("at {location}"))
+        .chain(failure.hint().map(|code| format!("look at {code}")))
         .chain(plain_text::replay_command(suite, failure))
         .chain(failure.details.iter().cloned())
         .chain(plain_text::output_lines(failure))

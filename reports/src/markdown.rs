@@ -190,6 +190,7 @@ fn render_failure(
     };
     let _ = write!(text, "\n{number}. **{}**{frequency}\n\n", escape_markdown(&failure.title()));
     let mut lines = vec![failure.message.clone()];
+    lines.extend(failure.hint().map(|code| format!("look at {code}")));
     lines.extend(failure.step.iter().map(|step| format!("step  {step}")));
     lines.extend(failure.location.iter().map(|location| format!("at    {location}")));
     let omitted = failure.details.len().saturating_sub(MAX_DETAIL_LINES);

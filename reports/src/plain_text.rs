@@ -118,6 +118,7 @@ fn append_failure(
     }
     let runs = plural(failure.runs, "run");
     lines.push(format!("{} in {runs}: {}", failure.title(), failure.message));
+    lines.extend(failure.hint().map(|code| format!("  look at {code}")));
     for (label, text) in [("step", &failure.step), ("at", &failure.location)] {
         lines.extend(text.iter().map(|text| format!("  {label:8}{text}")));
     }

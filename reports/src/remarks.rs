@@ -88,7 +88,8 @@ impl Report {
     /// Returns all notes and warnings about the session, one line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
         let isolation_note = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
-        let notes = self.notes.iter().cloned().chain(self.disputes());
+        let notes = self.predicted_deductions().into_iter().chain(self.notes.iter().cloned());
+        let notes = notes.chain(self.disputes());
         let notes = notes.chain(self.disturbed());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(isolation_note)
     }

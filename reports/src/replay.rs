@@ -99,9 +99,15 @@ pub(crate) fn options_note(line: &str) -> Option<&'static str> {
 /// Records in the command's `--was` value that `failed` of `runs` runs had this failure. Does
 /// nothing if `line` does not end with that option.
 pub(crate) fn add_failure_rate(line: &mut String, failed: u64, runs: u64) {
+    change_mark(line, |mark| mark.seen_in(failed, runs));
+}
+
+/// Applies `change` to the command's `--was` value. Does nothing if `line` does not end with that
+/// option.
+pub(crate) fn change_mark(line: &mut String, change: impl FnOnce(Mark) -> Mark) {
     let Some((start, mark)) = line.rsplit_once(' ') else { return };
     if let Some(mark) = mark.parse::<Mark>().ok().filter(|_| start.ends_with(WAS)) {
-        *line = format!("{start} {}", mark.seen_in(failed, runs));
+        *line = format!("{start} {}", change(mark));
     }
 }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use thiserror::Error;
 
 use crate::counts::{SuiteCounts, TestCounts};
+use crate::deductions::explain_deductions;
 use crate::model::Report;
 use crate::units::{count, plural};
 use crate::unobserved::Unobserved;
@@ -87,13 +88,18 @@ pub struct Scheme {
     /// Points of individual tests, keyed by full test ID. An entry here overrides the points from
     /// `suites`.
     pub tests: BTreeMap<String, f64>,
+    /// Whether the course has turned off the rule that a safety violation always costs points.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub skips_deductions: bool,
 }
 
 /// The points earned and the maximum possible points.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Score {
-    /// The points that were earned.
+    /// The points that were earned. The number is negative for a test without points in which a
+    /// safety violation costs points.
+    #[cfg_attr(test, schemars(with = "serde_json::Number"))]
     pub points: f64,
     /// The maximum possible points.
     pub of: f64,
@@ -177,13 +183,14 @@ impl Scheme {
         report.score = Some(Marks { score, flaky, partial: false, adjusted: None });
     }
 
-    /// Returns messages that explain why passed tests did not earn their full points. The list is
-    /// usually empty.
+    /// Returns messages that explain why passed tests did not earn their full points, and why tests
+    /// without points cost points. The list is usually empty.
     pub fn unearned(&self, suites: &[SuiteCounts]) -> Vec<String> {
         let scored = suites.iter().flat_map(|suite| {
             suite.tests.iter().map(|test| (test.clone(), self.test(suite, test).rounded()))
         });
-        explain_passed_tests(&scored.collect::<Vec<_>>())
+        let scored: Vec<(TestCounts, Score)> = scored.collect();
+        explain_passed_tests(&scored).into_iter().chain(explain_deductions(&scored)).collect()
     }
 
     /// Computes the total score of a submission over all `suites`.
@@ -196,17 +203,26 @@ impl Scheme {
         suite.tests.iter().map(|test| self.test(suite, test)).sum()
     }
 
-    /// Computes the score of one test of `suite`.
+    /// Computes the score of one test of `suite`. The points are negative if the test has no points
+    /// of its own, and a safety violation in it costs points.
     pub fn test(&self, suite: &SuiteCounts, test: &TestCounts) -> Score {
+        let score = self.score_without_deduction(suite, test);
+        Score { points: score.points - self.deduction(suite, test), ..score }
+    }
+
+    pub(crate) fn score_without_deduction(&self, suite: &SuiteCounts, test: &TestCounts) -> Score {
         let max_points = self.max_points(suite, test);
-        if test.unobserved && self.unobserved == Unobserved::Withhold {
+        let fraction = self.flaky.earned_fraction(test);
+        let is_withheld = test.unobserved && self.unobserved == Unobserved::Withhold;
+        // `Flaky::AtLeast` forgives some failed runs, but it must not forgive a violation.
+        if is_withheld || (fraction >= 1.0 && self.charges_for_violation(test)) {
             return Score::none_of(max_points);
         }
-        Score { points: max_points * self.flaky.earned_fraction(test), of: max_points }
+        Score { points: max_points * fraction, of: max_points }
     }
 
     /// Returns the maximum points that `test` can earn.
-    fn max_points(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
+    pub(crate) fn max_points(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
         if let Some(points) = self.tests.get(&test.test) {
             return *points;
         }
@@ -282,8 +298,9 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
     let scored = report.tests().filter_map(|test| Some((test.into(), test.score?)));
     let scored: Vec<(TestCounts, Score)> = scored.collect();
     let mut lines = explain_passed_tests(&scored);
+    lines.extend(explain_deductions(&scored));
     let lost_points = |(test, score): &&(TestCounts, Score)| {
-        test.verdict == TestVerdict::Flaky && score.points < score.of
+        test.verdict == TestVerdict::Flaky && score.of > 0.0 && score.points < score.of
     };
     if let n_tests @ 1.. = scored.iter().filter(lost_points).count() as u64 {
         let effect = if flaky == Flaky::Proportional {
@@ -292,7 +309,13 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
             "earned no points"
         };
         let tests = plural(n_tests, "flaky test");
-        lines.push(format!("{tests} {effect}: {}", flaky.describe_condition()));
+        let has_violation =
+            scored.iter().filter(lost_points).any(|(test, _)| test.has_costly_violation);
+        let suffix = match flaky {
+            Flaky::AtLeast(_) if has_violation => ", and no run violates safety",
+            _ => "",
+        };
+        lines.push(format!("{tests} {effect}: {}{suffix}", flaky.describe_condition()));
     }
     let planned = scored.iter().map(|(test, _)| test.planned).max().unwrap_or(0);
     if let Flaky::AtLeast(required) = flaky

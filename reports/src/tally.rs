@@ -23,7 +23,7 @@ use crate::model::{
     schema_id,
 };
 use crate::outcome::{Noted, RunOutcome};
-use crate::properties::Properties;
+use crate::properties::{PROPERTY_CAP, Properties};
 use crate::remarks::Note;
 use crate::sample::{Column, Sample, micros_to_seconds, seconds_to_micros};
 use crate::sandbox::Sandbox;
@@ -202,11 +202,8 @@ impl Aggregate {
 
     fn suite_report(&self, suite: &SuiteInfo, clock: Clock) -> SuiteReport {
         let suite_clock = suite.clock.unwrap_or(clock);
-        let tests: Vec<TestReport> = suite
-            .tests
-            .iter()
-            .map(|test| self.test_report(test, suite.implemented, suite_clock))
-            .collect();
+        let tests: Vec<TestReport> =
+            suite.tests.iter().map(|test| self.test_report(test, suite, suite_clock)).collect();
         let medians = tests.iter().map(|test| test.virtual_s.map(|spread| spread.median));
         // Round to microseconds again, because adding rounded floats introduces small errors.
         let iteration_s =
@@ -228,13 +225,29 @@ impl Aggregate {
         }
     }
 
-    fn test_report(&self, test: &TestInfo, implemented: bool, clock: Clock) -> TestReport {
+    fn test_report(&self, test: &TestInfo, suite: &SuiteInfo, clock: Clock) -> TestReport {
         let report = match self.checks.get(&test.id) {
             Some(check) => SourceCheck::test_report(check.as_ref(), test),
-            None => self.tests[&test.id].report(test, clock).clear_run_data_if_unbuilt(),
+            None => {
+                let is_common = |property: &str| self.is_common_violation(property, test, suite);
+                self.tests[&test.id].report(test, clock, is_common).clear_run_data_if_unbuilt()
+            }
         };
-        let verdict = if implemented { report.verdict } else { TestVerdict::NotImplemented };
-        TestReport { verdict, ..report }
+        let verdict = if suite.implemented { report.verdict } else { TestVerdict::NotImplemented };
+        TestReport { verdict, deducts_for_violations: suite.deducts_for_violations, ..report }
+    }
+
+    /// Returns whether most passing runs of `test` violate `property`. If the test has no passing
+    /// run, uses the passing runs of its `suite`.
+    fn is_common_violation(&self, property: &str, test: &TestInfo, suite: &SuiteInfo) -> bool {
+        let own_tally = &self.tests[&test.id];
+        let tallies: Vec<&TestTally> = if own_tally.passed_runs() > 0 {
+            vec![own_tally]
+        } else {
+            suite.tests.iter().filter_map(|other| self.tests.get(&other.id)).collect()
+        };
+        let violations = tallies.iter().filter_map(|tally| tally.passed_violations.get(property));
+        2 * violations.sum::<u64>() > tallies.iter().map(|tally| tally.passed_runs()).sum()
     }
 
     fn totals(&self, suites: &[SuiteReport], wall: Duration, clock: Clock) -> Totals {
@@ -296,6 +309,8 @@ struct TestTally {
     sample: Sample,
     failures: Groups,
     properties: Properties,
+    /// For each property, the number of runs that passed although they violated the property.
+    passed_violations: BTreeMap<String, u64>,
     warnings: Distinct,
     /// The iteration number and the seed of the earliest run that produced a warning.
     earliest_warning: Option<(u64, u64)>,
@@ -351,6 +366,12 @@ impl TestTally {
         let kind = failure.as_ref().map(|failure| failure.kind);
         self.counts.add(kind);
         self.is_disturbed |= outcome.is_disturbed;
+        let passed_record = outcome.record.iter().filter(|_| failure.is_none());
+        for watched in passed_record.flat_map(|record| &record.watched) {
+            if watched.violated && self.passed_violations.len() < PROPERTY_CAP {
+                *self.passed_violations.entry(watched.property.clone()).or_default() += 1;
+            }
+        }
         let (group, noted) = match &failure {
             Some(failure) => self.failures.add(outcome, failure),
             None => (None, Noted::passed()),
@@ -371,6 +392,10 @@ impl TestTally {
         noted
     }
 
+    fn passed_runs(&self) -> u64 {
+        self.counts.runs - self.counts.failed
+    }
+
     fn verdict(&self) -> TestVerdict {
         match TestVerdict::of(self.counts) {
             // An exploration fails if any scenario fails, even if most scenarios do not trigger the
@@ -384,11 +409,17 @@ impl TestTally {
     }
 
     /// Builds the report for `test`. `clock` is the clock that its runs were configured to use.
-    fn report(&self, test: &TestInfo, clock: Clock) -> TestReport {
+    /// `is_common` returns whether most passing runs violate the given property.
+    fn report(
+        &self,
+        test: &TestInfo,
+        clock: Clock,
+        is_common: impl Fn(&str) -> bool,
+    ) -> TestReport {
         let Counts { runs, failed, errors, .. } = self.counts;
         let explored = runs + errors + u64::from(self.is_exploring);
         let planned = if self.is_exploration { self.planned.max(explored) } else { self.planned };
-        let (mut failures, positions) = self.failures.listed();
+        let (mut failures, positions) = self.failures.listed_with(is_common);
         for failure in failures.iter_mut().filter(|_| !self.is_exploration) {
             crate::replay::add_failure_rate(&mut failure.replay, failure.runs, runs + errors);
         }

@@ -46,7 +46,7 @@ pub fn reason_text(reason: &str) -> &str {
 /// Two kinds of reason are reported: a design choice of the submission, and behavior that Raft's
 /// checkers could not follow. `NOT_REACHED` (the test could not create the situation that it needs)
 /// is reported only if no run confirmed the property.
-fn unobserved_reason(property: &PropertyReport) -> Option<&str> {
+pub(crate) fn unobserved_reason(property: &PropertyReport) -> Option<&str> {
     let is_relevant = |reason: &&str| {
         ![NOT_SHOWN, NOT_REPORTED_REASON, AFTER_A_VIOLATION, NEVER_CHECKED].contains(reason)
     };

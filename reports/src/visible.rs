@@ -5,6 +5,7 @@ use crate::remarks::Subject;
 use crate::sample::{micros_to_seconds, seconds_to_micros};
 use crate::score::Score;
 use crate::second_opinion::dispute_row;
+use crate::unchecked_raft::unchecked_raft_row;
 use crate::{plain_text, replay};
 
 /// Returns a copy of `report` without the tests for whose full ID `hidden` returns true.
@@ -31,7 +32,9 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     let mut marks = report.score.clone();
     if let Some(marks) = &mut marks {
         let scores = suites.iter().flat_map(|suite| &suite.tests).filter_map(|test| test.score);
-        marks.score = scores.sum::<Score>().rounded();
+        let sum: Score = scores.sum();
+        // A visible test can cost points that only hidden tests have earned.
+        marks.score = Score { points: sum.points.max(0.0), ..sum }.rounded();
         marks.partial = true;
         if let Some(adjusted) = &mut marks.adjusted {
             adjusted.points = None;
@@ -70,7 +73,8 @@ pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec
     let deadline = (!deadline_notes.is_empty())
         .then(|| ("incomplete grading".to_owned(), deadline_notes.join("\n")));
     let overruns = plain_text::describe_overruns(&visible_report);
-    overruns.into_iter().chain(disputes).chain(deadline).collect()
+    let unchecked_raft = unchecked_raft_row(&visible_report);
+    overruns.into_iter().chain(disputes).chain(unchecked_raft).chain(deadline).collect()
 }
 
 /// Returns whether a note about `subject` could reveal information about a hidden test. The caller

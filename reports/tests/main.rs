@@ -6,6 +6,7 @@ mod audits;
 mod class;
 mod classes;
 mod compare;
+mod deductions;
 mod exploration;
 mod fixtures;
 mod formats;

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
 use std::time::Duration;
 
+use protocol::clue::LOOK_AT;
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
 use recording::{Dialect, Findings, Inference, Played, Review, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
@@ -76,13 +77,12 @@ impl Observer for RecordingObserver {
                 *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
         }
-        // In a scenario, mark unchecked properties as `avoidable` (a change to the submission could
-        // make them observable), so that a course may withhold the points. The checkers are the
-        // only source of a scenario's verdict.
+        // If violations fail a run, mark the unchecked properties as `avoidable` (a change to the
+        // submission could make them observable), so that a course may withhold the points.
         let unobserved_findings = |reason| {
             let mut findings = Findings::unobserved(reason);
             for watched in &mut findings.watched {
-                watched.avoidable = request.scenario.is_some();
+                watched.avoidable = self.is_strict();
             }
             findings
         };
@@ -125,6 +125,10 @@ impl Observer for RecordingObserver {
     fn is_strict(&self) -> bool {
         self.violations == Violations::Fail
     }
+
+    fn grades_raft(&self, request: &Request) -> bool {
+        self.is_strict() && self.wants(request) && self.raft_detection != RaftDetection::Absent
+    }
 }
 
 impl Violations {
@@ -156,7 +160,10 @@ impl Violations {
                 )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
-                record.warnings.push(format!("{}: {}", violation.title(), violation.message));
+                let hint =
+                    reports::hint::for_violation(&violation).map(|code| format!("{LOOK_AT}{code}"));
+                let hint = hint.unwrap_or_default();
+                record.warnings.push(format!("{}: {}{hint}", violation.title(), violation.message));
                 record.history = violation.details;
                 return;
             }
@@ -167,6 +174,9 @@ impl Violations {
                 let hangs = test_failure.kind == FailureKind::EndlessLoop
                     || (record.is_none() && !test_failure.kind.says_nothing());
                 let kind = if hangs { test_failure.kind } else { violation.kind };
+                if let Some(record) = record.as_mut().filter(|_| self == Self::Warn && !hangs) {
+                    record.final_failure = with_earlier_violation(test_failure, &violation);
+                }
                 Failure {
                     kind,
                     step: test_failure.step.clone(),
@@ -259,8 +269,18 @@ fn describe_later_failure(failure: &Failure) -> String {
         .fold(line, |line, detail| line + separator + detail)
 }
 
-/// Returns `violation` with `line` inserted at the start of its details.
-fn with_first_detail(mut violation: Failure, line: String) -> Failure {
-    violation.details.insert(0, line);
-    violation
+/// Returns `test_failure`, with a line about the `violation` that occurred earlier in the same run.
+/// Returns `None` if `test_failure` is inconclusive, because then only the violation fails the run.
+fn with_earlier_violation(test_failure: &Failure, violation: &Failure) -> Option<Box<Failure>> {
+    // Leave out the violation's hint, because it may have nothing to do with the test's failure.
+    let facts = violation.message.split(LOOK_AT).next().unwrap_or_default();
+    let line = format!("earlier in the same run, {}: {facts}", violation.title());
+    (!test_failure.kind.says_nothing())
+        .then(|| Box::new(with_first_detail(test_failure.clone(), line).bounded()))
+}
+
+/// Returns `failure` with `line` inserted at the start of its details.
+fn with_first_detail(mut failure: Failure, line: String) -> Failure {
+    failure.details.insert(0, line);
+    failure
 }

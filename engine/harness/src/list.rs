@@ -25,6 +25,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
         kind: SuiteKind::Runs,
         processes: suite.processes,
         nodes: suite.has_nodes(),
+        deducts_for_violations: suite.deducts_for_violations,
         needs: suite.needs.map(str::to_owned),
         implemented: submission.is_some_and(|submission| {
             suite

@@ -43,6 +43,7 @@ impl fmt::Display for Together {
 
 /// The description of one suite in the catalogue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct SuiteInfo {
     /// The suite's ID, such as `part2`.
     pub id: String,
@@ -72,6 +73,9 @@ pub struct SuiteInfo {
     /// Whether the submission's servers run in separate processes when a run is isolated.
     #[serde(default, skip_serializing_if = "is_false")]
     pub nodes: bool,
+    /// Whether a safety violation always costs points in this suite, even in a test without points.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub deducts_for_violations: bool,
     /// The kind of the contract that the suite tests, or `None` if the suite tests the toolkit
     /// itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -88,6 +88,7 @@ impl Record {
     #[must_use]
     pub fn bounded(mut self) -> Self {
         self.failure = self.failure.map(Failure::bounded);
+        self.final_failure = self.final_failure.map(|failure| Box::new(failure.bounded()));
         self.warnings = cut_lines(&self.warnings, DETAILS_LIMITS);
         self.history = cut_lines(&self.history, HISTORY_LIMITS);
         self.situations.truncate(MAX_SITUATIONS);
@@ -148,6 +149,8 @@ mod tests {
                 details: extra_lines,
                 ..Failure::new(FailureKind::Panic, message)
             }),
+            // Only the grader sets this field, after it has received the record.
+            final_failure: None,
             virtual_s: f64::MAX,
             wall_s: f64::MAX,
             cpu_s: f64::MAX,

@@ -50,6 +50,19 @@ impl Mark {
         Self { rate: (1..=runs).contains(&failed).then_some((failed, runs)), ..self }
     }
 
+    /// Returns this mark for another `failure` of the same run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_failure(self, failure: &Failure) -> Self {
+        Self { failure: Some(failure_hash(failure)), ..self }
+    }
+
+    /// Returns whether the mark's failure hash is the hash of `failure`.
+    #[doc(hidden)]
+    pub fn identifies(self, failure: &Failure) -> bool {
+        self.failure == Some(failure_hash(failure))
+    }
+
     /// Returns whether the mark contains neither a trace hash nor a failure hash.
     pub fn is_empty(self) -> bool {
         self.trace.is_none() && self.failure.is_none()

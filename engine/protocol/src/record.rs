@@ -115,6 +115,11 @@ pub struct Record {
     /// The reason why the run did not pass. This is `Some` if and only if the verdict is `Fail`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
+    /// The failure that ended the run, if `failure` is a violation after which the test went on. A
+    /// course's own tests in Go do not stop at a violation.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub final_failure: Option<Box<Failure>>,
     /// How a failed run ended, if the judge saw it end abnormally, for example because a process
     /// was killed. A problem with the machine may have caused such a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -179,6 +184,7 @@ impl Record {
             clock: request.clock,
             verdict: Verdict::Pass,
             failure: None,
+            final_failure: None,
             cause: None,
             is_replacement: false,
             warnings: Vec::new(),

@@ -54,6 +54,13 @@ pub trait Observer: Debug + Send + Sync {
 
     /// Returns whether this observer can fail a run that passed its test.
     fn is_strict(&self) -> bool;
+
+    /// Returns whether this observer expects to find a Raft in the run for `request`, and fails the
+    /// run if that Raft violates a property.
+    #[doc(hidden)]
+    fn grades_raft(&self, _request: &Request) -> bool {
+        false
+    }
 }
 
 /// Calls `run` while `observer` reads the run's recording on another thread. The recording pipe is

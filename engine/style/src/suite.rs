@@ -32,6 +32,7 @@ pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
         kind: SuiteKind::Reads,
         processes: false,
         nodes: false,
+        deducts_for_violations: false,
         needs: None,
         implemented: true,
         tests: Rule::ALL.map(test).to_vec(),

@@ -325,6 +325,7 @@ impl<'a> Grading<'a> {
         let ended_early = exploration_cancelled || collector.ended_early(session, iterations);
         let unfinished = MissingRuns { session, collector: &collector, deadline: self.deadline };
         let mut report = report(&session_info, &collector.aggregate, ended_early);
+        report.mark_unchecked_raft(|id| grades_raft(session, self.harness, id));
         let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
         for note in log_error_note.into_iter().chain(early_end_notes) {
             report.add_note(&note.text, note.subject);
@@ -346,6 +347,14 @@ impl<'a> Grading<'a> {
             test.disturbed_runs = entry.map_or(0, |(_, repeats)| repeats.replaced_runs());
         }
         report
+    }
+}
+
+/// Returns whether the test `id` belongs to a lab in Go, and fails if the lab's Raft is unsafe.
+fn grades_raft(session: &Session, harness: &Harness, id: &str) -> bool {
+    match session.tests.iter().position(|planned| planned.id == id) {
+        Some(test) => session.grades_raft(test),
+        None => id == exploration::TEST_ID && go::explorer(harness).is_some(),
     }
 }
 

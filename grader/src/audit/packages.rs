@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Error};
 use protocol::{Catalogue, TestInfo};
@@ -114,6 +114,19 @@ fn built_in_bug_files(name: &str, breakable: &str) -> SourceFiles {
     vec![(Manifest::FILE.into(), manifest), ("src/lib.rs".into(), library)]
 }
 
+/// Creates the folder for `--packages`, and returns its absolute path. An existing folder is
+/// refused, so that no file of the user is overwritten.
+fn create_new_folder(folder: &Path) -> Result<PathBuf> {
+    fs::create_dir(folder).and_then(|()| folder.canonicalize()).map_err(|error| {
+        let message = format!(
+            "cannot create the folder `{}`: {error}. Give `--packages` a new name in an existing \
+             folder",
+            folder.display()
+        );
+        Stop::new(SETUP, message)
+    })
+}
+
 fn write_files(folder: &Path, files: SourceFiles) -> anyhow::Result<()> {
     for (file, text) in files {
         let file = folder.join(file);
@@ -221,11 +234,14 @@ impl Packages {
             Stop::new(SETUP, format!("cannot create a temporary folder: {error}"))
         })?;
         let references = read_references(plan, toolkit)?;
+        let output = match &plan.packages_folder {
+            Some(kept_folder) => create_new_folder(kept_folder)?,
+            None => folder.path().to_owned(),
+        };
         let mut errors = Vec::new();
-        let bugs =
-            package_entries::<AboutBug>(plan, toolkit, &references, folder.path(), &mut errors);
+        let bugs = package_entries::<AboutBug>(plan, toolkit, &references, &output, &mut errors);
         let variants =
-            package_entries::<AboutVariant>(plan, toolkit, &references, folder.path(), &mut errors);
+            package_entries::<AboutVariant>(plan, toolkit, &references, &output, &mut errors);
         if let Some((last, others)) = errors.split_last() {
             let details: String =
                 others.iter().flat_map(|message| [message.as_str(), "\n"]).collect();

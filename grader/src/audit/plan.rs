@@ -61,6 +61,8 @@ pub(crate) struct AuditPlan {
     pub(crate) costs_file: Option<PathBuf>,
     /// Paths of earlier audit reports whose results are merged into this audit.
     pub(crate) merge_files: Vec<PathBuf>,
+    /// The folder in which the generated packages are kept. `None` means a temporary folder.
+    pub(crate) packages_folder: Option<PathBuf>,
     /// Path of the JSON report, or `-` for standard output.
     pub(crate) json: Option<PathBuf>,
     /// Path of the HTML report, or `-` for standard output.
@@ -104,6 +106,7 @@ impl AuditPlan {
             shard: shard.unwrap_or(Shard::ALL),
             costs_file: args.costs,
             merge_files: args.merge,
+            packages_folder: args.packages,
             json: args.json.or_else(|| shard.map(shard_file)),
             html: args.html,
         })

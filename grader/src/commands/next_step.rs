@@ -131,6 +131,7 @@ mod tests {
             kind,
             processes: false,
             nodes: false,
+            deducts_for_violations: false,
             needs: Some(needs.to_owned()),
             implemented: true,
             tests: Vec::new(),

@@ -91,6 +91,9 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
+    if asks_about_final_failure(&result, args.was, recorded.as_ref()) {
+        result.report_final_failure();
+    }
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
@@ -152,6 +155,20 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         terminal::warn(&format!("{env_note}. This may be why the failure was not reproduced"));
     }
     Ok(code)
+}
+
+/// Returns whether the user asked to replay the failure that ended the run, and not an earlier
+/// violation in the same run. `mark` is the value of `--was`.
+fn asks_about_final_failure(
+    result: &RunResult,
+    mark: Option<Mark>,
+    recorded: Option<&RecordedFailure>,
+) -> bool {
+    let Some(final_failure) = result.final_failure() else { return false };
+    match recorded {
+        Some(recorded) => recorded.failure.property.is_none(),
+        None => mark.is_some_and(|mark| mark.identifies(final_failure)),
+    }
 }
 
 /// Returns the program that runs the `planned` test. For a lab in Go, a separate program plays a

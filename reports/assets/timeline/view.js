@@ -55,8 +55,10 @@ class View {
       this.toStall(stalled, ENOUGH, LONGEST);
       return;
     }
-    // A course's own test goes on after a violation.
-    const violation = line.steps.find((step) => line.words(step).startsWith("safety violated"));
+    // A course's own test goes on after a violation, and the report may be about a later failure.
+    const isViolation = (text) => text.startsWith("safety violated");
+    const isAboutViolation = line.raw.failure === null || isViolation(line.raw.failure[0] ?? "");
+    const violation = line.steps.find((step) => isAboutViolation && isViolation(line.words(step)));
     const end = violation === undefined ? line.end : line.at[violation];
     let [i, seen] = [violation ?? line.count, 0];
     while (i > 0 && seen < ENOUGH && end - line.at[i - 1] < LONGEST) {

@@ -127,6 +127,8 @@ struct FailureView<'a> {
     title: String,
     often: String,
     message: String,
+    /// The code that the student should look at.
+    hint: Option<String>,
     step: Option<String>,
     location: Option<String>,
     /// The heading above the failure's `details`.
@@ -545,11 +547,13 @@ fn failure_view<'a>(
     if omitted > 0 {
         details.push(format!("… {}", plural(omitted as u64, "more line")));
     }
+    let (facts, hint) = crate::hint::split(group.property.as_deref(), &group.message);
     FailureView {
         number,
         title: sanitize_line(&group.title()),
         often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
-        message: sanitize_line(&group.message),
+        message: sanitize_line(facts),
+        hint: hint.map(sanitize_line),
         step: group.step.as_deref().map(sanitize_line),
         location: group.location.as_deref().map(sanitize_line),
         heading: if group.kind == FailureKind::Style {

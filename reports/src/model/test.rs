@@ -22,6 +22,14 @@ pub struct TestReport {
     pub description: String,
     /// The test's weight in the total score.
     pub points: u32,
+    /// Whether a safety violation in this test always costs points, unless the course has turned
+    /// that rule off. If the test has no points, its score is then negative.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deducts_for_violations: bool,
+    /// Whether violations of Raft's safety would fail this test, but the checkers could not follow
+    /// the submission's Raft. This is set only for a lab in Go.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unchecked_raft: bool,
     /// The resource limits for one run. Limits that are not set are omitted.
     #[cfg_attr(test, schemars(with = "crate::schema::Limits"))]
     pub limits: Limits,
@@ -122,6 +130,8 @@ impl TestReport {
             course_name: test.course_name.clone(),
             description: test.description.clone(),
             points: test.points,
+            deducts_for_violations: false,
+            has_unchecked_raft: false,
             limits: test.limits,
             verdict: TestVerdict::Undetermined,
             score: None,
@@ -386,6 +396,11 @@ impl FailureGroup {
     /// Returns the kind of failure as text, for example `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
+    }
+
+    /// Returns the code to look at for the violated property, unless the message has its own hint.
+    pub(crate) fn hint(&self) -> Option<&'static str> {
+        crate::hint::for_property(self.property.as_deref(), &self.message)
     }
 
     /// Converts the group back to the `Failure` that its first run reported.

@@ -99,8 +99,13 @@ pub(super) fn print_causes(
         print_headline(page, failure, brevity.message_lines);
         if is_in_full {
             findings::print_context(page, INDENT, failure, brevity);
-        } else if let Some(location) = &failure.location {
-            page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);
+        } else {
+            for (label, text) in [("at", failure.location.as_deref()), ("look at", failure.hint())]
+            {
+                if let Some(text) = text {
+                    page.labelled(INDENT, LABEL_WIDTH, (label, TextStyle::Dim), text);
+                }
+            }
         }
         cause.print_other_tests(page, layout.rows.is_none());
         // Print the path of the log file if a replay cannot show a log. Also print it if the report

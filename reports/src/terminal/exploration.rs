@@ -6,6 +6,7 @@ use super::properties::property_style;
 use super::text::{TextStyle, plain};
 use super::{Options, Page};
 use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
+use crate::hint;
 use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
 use crate::unobserved::reason_text;
@@ -48,7 +49,11 @@ fn print_violation(
         ),
     };
     page.line(&format!("{number}. {headline} ({frequency})"));
-    page.wrapped(INDENT, &case.failure.message);
+    let (facts, code) = hint::split(case.failure.property.as_deref(), &case.failure.message);
+    page.wrapped(INDENT, facts);
+    if let Some(code) = code {
+        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), code);
+    }
     if let Some(location) = &case.failure.location {
         page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);
     }

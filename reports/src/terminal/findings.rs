@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
-use protocol::clue::LOOK_AT;
-use raft_trace::Property;
 
 use super::Page;
 use super::brevity::Brevity;
@@ -90,6 +88,7 @@ pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
     let verdict = page.painter.paint(verdict_style(test.verdict), test.words());
     let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
     let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
+    let points = points.or_else(|| test.describe_deduction().map(|text| format!(" ({text})")));
     format!("{name}: {verdict}{}", points.unwrap_or_default())
 }
 
@@ -155,8 +154,7 @@ pub(super) fn print_context(
     failure: &FailureGroup,
     brevity: Brevity,
 ) {
-    let code = failure.property.as_deref().and_then(Property::named).map(Property::kept_by);
-    let code = code.filter(|_| !failure.message.contains(LOOK_AT));
+    let code = failure.hint();
     let (location, step) = (failure.location.as_deref(), failure.step.as_deref());
     for (label, text) in [("at", location), ("look at", code), ("step", step)] {
         if let Some(text) = text {

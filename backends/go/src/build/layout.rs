@@ -206,7 +206,14 @@ fn detect_raft(lab: &Lab, calls: &[String]) -> RaftDetection {
         tokenize(text).iter().any(|token| token.text.to_lowercase().contains("appendentr"))
     };
     let graded_package = Path::new(&lab.graded_package);
+    // A service's lab includes the Raft that it is built on, in a package such as `raft1`.
+    let is_in_raft_package = |(file, _): (&Path, _)| {
+        let package = base_name(file.parent().unwrap_or(file));
+        package.to_string_lossy().trim_end_matches(|character: char| character.is_ascii_digit())
+            == "raft"
+    };
     if !base_name(graded_package).to_string_lossy().starts_with("raft")
+        && !texts().any(is_in_raft_package)
         && !texts().any(has_append_entries)
     {
         RaftDetection::Absent

@@ -117,6 +117,7 @@ fn empty_suite(id: String, title: String, package: &str) -> SuiteInfo {
         kind: SuiteKind::Runs,
         processes: true,
         nodes: false,
+        deducts_for_violations: false,
         needs: None,
         implemented: true,
         tests: Vec::new(),

@@ -54,7 +54,18 @@ pub(crate) fn from_report(student: &str, digest: &str, report: &Report) -> Vec<Q
     undetermined_question(student, digest, report)
         .into_iter()
         .chain(disputed_question(student, digest, report))
+        .chain(unchecked_raft_question(student, digest, report))
         .collect()
+}
+
+fn unchecked_raft_question(student: &str, digest: &str, report: &Report) -> Option<Question> {
+    let text = format!(
+        "{} Read the code, because an unsafe Raft could pass in this way. Should the submission \
+         keep its current score? If not, set its `points` in the `--exceptions` file.",
+        report.unchecked_raft()?
+    );
+    let facts = ["unchecked raft", student, digest];
+    Some(doubt(Topic::Unchecked, &facts, &text, "keep the submission's current score"))
 }
 
 fn disputed_question(student: &str, digest: &str, report: &Report) -> Option<Question> {

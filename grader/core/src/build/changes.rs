@@ -225,9 +225,18 @@ pub(super) fn add_scenario_test<'a>(
         let title = format!("The {author}'s scenarios");
         let course = format!("the {author}");
         let (id, kind, tests) = (name.to_owned(), SuiteKind::Runs, Vec::new());
-        catalogue
-            .suites
-            .insert(index, SuiteInfo { id, title, course, kind, tests, ..template.clone() });
+        catalogue.suites.insert(
+            index,
+            SuiteInfo {
+                id,
+                title,
+                course,
+                kind,
+                tests,
+                deducts_for_violations: false,
+                ..template.clone()
+            },
+        );
         index
     });
     let suite = &mut catalogue.suites[index];

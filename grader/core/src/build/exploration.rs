@@ -78,6 +78,7 @@ pub(super) fn suite_for_lab(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
         kind: SuiteKind::Explores,
         processes: false,
         nodes: true,
+        deducts_for_violations: false,
         needs: Some(kind.clone()),
         implemented: catalogue.suites.iter().any(is_implemented),
         tests: vec![test],

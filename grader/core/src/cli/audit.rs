@@ -55,6 +55,12 @@ pub struct AuditArgs {
     /// Build the solutions and the suites, but run no tests
     #[arg(long)]
     pub no_run: bool,
+    /// Keep the solutions as Cargo packages in this new folder
+    ///
+    /// You can then read a solution's code, or test the solution with
+    /// `grader run -S DIR/bugs/LAB/NAME`.
+    #[arg(long, value_name = "DIR")]
+    pub packages: Option<PathBuf>,
     /// The option that selects a shard of the audit.
     #[command(flatten)]
     pub shard: ShardArgs,

@@ -191,6 +191,7 @@ mod tests {
             kind: SuiteKind::Runs,
             processes: false,
             nodes: false,
+            deducts_for_violations: false,
             needs: None,
             implemented: true,
             tests: Vec::new(),

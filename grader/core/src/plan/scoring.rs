@@ -36,8 +36,10 @@ impl ScoringRules {
     /// Returns all settings that affect points as a JSON value. The value contains no Rust field
     /// names, so renaming a field does not change it.
     pub fn points_key(&self) -> serde_json::Value {
-        let Scheme { flaky, unobserved, suites, tests } = &self.scheme;
-        serde_json::json!([flaky, *unobserved == Unobserved::Withhold, suites, tests])
+        let Scheme { flaky, unobserved, suites, tests, skips_deductions } = &self.scheme;
+        let key = serde_json::json!([flaky, *unobserved == Unobserved::Withhold, suites, tests]);
+        // Leave the key unchanged for the default, because stored classes contain its hash.
+        if *skips_deductions { serde_json::json!([key, "no deductions"]) } else { key }
     }
 
     /// Reads the rules for points and hidden tests from `settings`.
@@ -57,11 +59,13 @@ impl ScoringRules {
                 .iter()
                 .map(|(id, points)| (id.clone(), points.0))
                 .collect(),
+            skips_deductions: settings.points.deduct_for_violations == Some(false),
         };
         let results = &settings.results;
         let points = &settings.points;
         let is_set = points.flaky.is_some()
             || points.unobserved.is_some()
+            || points.deduct_for_violations.is_some()
             || !points.suites.is_empty()
             || !points.tests.is_empty();
         Ok(Self {

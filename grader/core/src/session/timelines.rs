@@ -106,22 +106,27 @@ impl TimelineRecorder<'_> {
     /// `None` if there is nothing to draw.
     fn save_failed_run(&self, failure: &FailureGroup) -> Result<Option<String>> {
         let seed = failure.seeds.first().context("the seed of the failed run is unknown")?.0;
-        self.save_timeline(seed, |result| trace_hash(result) == failure.trace_hash.as_deref())
+        let is_same = |result: &RunResult| trace_hash(result) == failure.trace_hash.as_deref();
+        self.save_timeline(seed, failure.property.is_none(), is_same)
     }
 
     /// Saves the timeline of the run with `seed` for comparison. `passed` is the expected outcome
     /// of that run. Returns `None` if there is no seed or no timeline.
     fn save_compared_run(&self, seed: Option<Seed>, passed: bool) -> Result<Option<ComparedRun>> {
         let Some(seed) = seed else { return Ok(None) };
-        let timeline = self.save_timeline(seed.0, |result| result.passed() == passed)?;
+        let timeline = self.save_timeline(seed.0, false, |result| result.passed() == passed)?;
         Ok(timeline.map(|file| ComparedRun { seed, timeline: Some(file) }))
     }
 
     /// Repeats the run with `seed`, saves its timeline and returns the file's path. `is_same`
     /// checks that the repetition reproduced the original run.
+    ///
+    /// If `shows_final_failure` is true, the timeline shows the failure that ended the run, and not
+    /// an earlier violation.
     fn save_timeline(
         &self,
         seed: u64,
+        shows_final_failure: bool,
         is_same: impl Fn(&RunResult) -> bool,
     ) -> Result<Option<String>> {
         let Self { session, test, folder, cancel, cpu_time } = *self;
@@ -141,12 +146,15 @@ impl TimelineRecorder<'_> {
             return Ok(None);
         }
         let allowance = session.run_allowance(test, seed);
-        let (result, used) = run_and_measure(program, &request, &allowance, cancel);
+        let (mut result, used) = run_and_measure(program, &request, &allowance, cancel);
         cpu_time.set(cpu_time.get().saturating_add(used));
         ensure!(
             is_same(&result),
             "a second run with seed {seed} behaved differently from the first run"
         );
+        if shows_final_failure {
+            result.report_final_failure();
+        }
         let trace = trace.read(&result)?;
         if trace.events.is_empty() {
             return Ok(None);

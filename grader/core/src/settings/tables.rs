@@ -118,6 +118,9 @@ pub struct PointSettings {
     /// What happens if the checkers cannot observe a property in a submission's messages. `warn`
     /// (default) awards the test's points, and `withhold` does not.
     pub unobserved: Option<Unobserved>,
+    /// Whether a safety violation in `raft-plus`, `snapshots` or `kv` always costs points, even in
+    /// a test without points. Default: `true`.
+    pub deduct_for_violations: Option<bool>,
     /// Points for each suite, by suite ID.
     pub suites: BTreeMap<String, Points>,
     /// Points for each test, by full test ID.

@@ -24,6 +24,9 @@ pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Scree
             || "passed".to_owned(),
             |failure| format!("failed: {}", failure.headline()),
         ));
+    if let Some(code) = result.failure().and_then(reports::hint::for_violation) {
+        text += &format_line(format!("  look at: {code}"));
+    }
     // Writing to a string cannot fail.
     if let Some(Failure { step, location, details, .. }) =
         result.failure().filter(|_| !is_log_shown)

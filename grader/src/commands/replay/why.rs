@@ -29,7 +29,7 @@ use crate::terminal::{Progress, Screen};
 use crate::trace::TraceFile;
 use curve::{FailureCurve, FailureTally, RateJump};
 use render::{BreakpointSyntax, SearchFindings};
-use search::{CauseSearch, SearchStats};
+use search::{CauseSearch, SearchStats, Target};
 
 /// Wall-clock time limit of the `--why` search if `--for` is not given.
 const DEFAULT_BUDGET: Duration = Duration::from_mins(1);
@@ -50,23 +50,23 @@ impl CauseAnalysis<'_> {
     /// Searches for the cause of the failure in the run with this `result` and `trace`, and prints
     /// the findings.
     ///
-    /// Returns the failure rate over time for the HTML timeline. Returns `None` if the run passed
-    /// or has no verdict.
+    /// Returns the failure rate over time for the HTML timeline. Returns `None` if the run has no
+    /// verdict, or passed without a violation.
     pub(super) fn analyze(&self, result: &RunResult, trace: &Trace) -> Result<Option<Risk>> {
         let Self { source, command, base, interrupt, screen, .. } = *self;
-        let Some(failure) = result.failure().filter(|failure| !failure.kind.says_nothing()) else {
+        let Some(target) = Target::from_result(result) else {
             screen.print(
                 "`--why` has nothing to analyze, because this run passed or has no verdict\n",
             )?;
             return Ok(None);
         };
-        screen.print(&screen.wrapped(&format!("failed: {}", failure.headline())))?;
+        screen.print(&screen.wrapped(&format_heading(result)))?;
         let mut program = self.run.program.clone();
         program.command.iter_mut().for_each(|command| command.check_determinism = false);
         let request = Request { trace: None, ..self.run.request.clone() };
         let search = CauseSearch {
             run: RunSpec { program: &program, request: &request, ..self.run },
-            failure,
+            target,
             ended_s: result.record.as_ref().map_or(f64::INFINITY, |record| record.virtual_s),
             jobs: Jobs::new(base.settings.jobs)?.max_parallel_simulated(),
             start: Instant::now(),
@@ -132,6 +132,19 @@ impl CauseAnalysis<'_> {
         }
         Ok(())
     }
+}
+
+/// Describes the failure of `result`, or the violation in a run that passed.
+fn format_heading(result: &RunResult) -> String {
+    if let Some(failure) = result.failure() {
+        return format!("failed: {}", failure.headline());
+    }
+    // The last warning of a passed run describes its violation.
+    let violation = result.record.as_ref().and_then(|record| record.warnings.last());
+    format!(
+        "The test passed, so this analysis treats the violation as the failure: {}",
+        violation.map_or("", String::as_str)
+    )
 }
 
 /// Repeats the run, and returns the steps that its threads take between the simulated times

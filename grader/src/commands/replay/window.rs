@@ -97,10 +97,15 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
         .collect()
 }
 
-/// Returns the time at which the checkers first reported a safety violation in a Go lab, or `None`
-/// if there is no such event. A Go test keeps running after a violation.
+/// Returns the time at which the checkers first reported a safety violation in a Go lab. Returns
+/// `None` if there is no such event, or if the run is reported with a later failure. A Go test keeps
+/// running after a violation.
 pub(super) fn violation_ns(trace: &Trace) -> Option<u64> {
     let title = protocol::FailureKind::Safety.to_string();
+    let headline = trace.end.as_ref().and_then(|end| end.failure.as_ref()?.first());
+    if headline.is_some_and(|headline| !headline.starts_with(&title)) {
+        return None;
+    }
     let is_violation =
         |kind: &EventKind| matches!(kind, EventKind::Step(step) if step.starts_with(&title));
     trace.events.iter().find(|event| is_violation(&event.what)).map(|event| event.at_ns)

@@ -6,12 +6,16 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::path::Path;
 
+use citations::Verification;
 use needs::needs;
+use protocol::FailureKind;
+use reports::{Report, Trace};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, dir_with_go_course, run_and_read_report};
+use super::{TESTS_FAILED, dir_with_go_course, grader, run_and_read_report};
 use crate::{TestDir, files, fixture_path, read};
 
 /// A faulty Raft implementation, parsed from its `bug.toml`.
@@ -38,10 +42,15 @@ struct Changes {
 }
 
 #[derive(Deserialize)]
-struct Change {
-    file: String,
-    old: String,
-    new: String,
+pub(super) struct Change {
+    pub(super) file: String,
+    pub(super) old: String,
+    pub(super) new: String,
+}
+
+/// Parses the `changes.toml` in `folder`.
+pub(super) fn read_changes(folder: &Path) -> Vec<Change> {
+    toml::from_str::<Changes>(&read(&folder.join("changes.toml"))).expect("valid").change
 }
 
 impl Bug {
@@ -102,13 +111,13 @@ pub(super) fn plant_all(dir: &TestDir) -> Vec<Bug> {
     let mut picks = BTreeMap::<String, BTreeMap<String, String>>::new();
     let mut bugs = Vec::new();
     for name in names {
-        let text = |file: &str| read(&fixture_path("go-bugs").join(&name).join(file));
-        let Changes { change: changes } = toml::from_str(&text("changes.toml")).expect("valid");
-        for Change { file, old, new } in changes {
+        let folder = fixture_path("go-bugs").join(&name);
+        for Change { file, old, new } in read_changes(&folder) {
             let pick = picks.entry(file).or_default().entry(old.clone()).or_insert(old);
             *pick = format!("pick({name:?}, {new}, {pick})");
         }
-        let bug = Bug { name: name.clone(), ..toml::from_str(&text("bug.toml")).expect("valid") };
+        let description = toml::from_str(&read(&folder.join("bug.toml"))).expect("valid");
+        let bug = Bug { name: name.clone(), ..description };
         writeln!(tests, "{}", bug.go_test_function()).expect("a text");
         bugs.push(bug);
     }
@@ -151,6 +160,27 @@ fn the_checkers_name_the_property_that_each_bug_violates() {
         assert!(bug.departure.as_ref().is_none_or(is_warned), "{test:#}");
         assert!(bug.is_detected_in(&report), "{test:#}");
     }
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn every_cited_event_is_in_the_trace() {
+    let dir = dir_with_go_course();
+    plant_all(&dir);
+    dir.write("grader.toml", "[go]\nviolations = 'fail'");
+    run_and_read_report(&dir, "--suite go --count 1 --seed 1", TESTS_FAILED);
+    let report = Report::read(&dir.path("report.json")).expect("a report");
+    let mut verification = Verification::default();
+    for test in report.tests() {
+        for group in test.failures.iter().filter(|group| group.kind == FailureKind::Safety) {
+            let args = format!("--test {} --seed {}", test.id, group.seeds[0]);
+            grader(&dir, &format!("replay {args} --trace trace.jsonl")).assert().failure();
+            let trace = Trace::read(&dir.path("trace.jsonl")).expect("a trace");
+            verification.check_group(&test.id, group, &trace);
+        }
+    }
+    verification.assert_true(50);
 }
 
 /// The checkers infer the meaning of a renamed RPC field from the recorded run. A bug can make that

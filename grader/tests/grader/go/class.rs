@@ -5,10 +5,12 @@ use std::os::unix::fs::symlink;
 
 use needs::needs;
 use snapbox::str;
+use testkit::exit::{PASSED, CLASS_UNFINISHED};
 
 use super::{copy_folder, dir_with_go_course, fixture_path, grader};
 use crate::class::normalized_summary;
-use crate::{TestDir, read};
+use crate::student::assert_contains_all;
+use crate::{TestDir, files, read};
 
 /// The `grader.toml` of a course whose Go files are in the folder `course`.
 const SETTINGS: &str = "test = \"InitialElection\"\n[go]\ntests = \"course\"\n";
@@ -165,4 +167,28 @@ fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
 
     fs::write(&tests, text).expect("written");
     grader(&dir, "class class --seed 1").assert().success();
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn a_raft_that_the_checkers_cannot_find_goes_under_review() {
+    let dir = dir_with_empty_class();
+    add_correct_submission(&dir, "ann");
+    add_correct_submission(&dir, "bob");
+    for file in files(&dir.path("class/bob/raft")) {
+        let file = format!("class/bob/raft/{file}");
+        dir.write(&file, &read(&dir.path(&file)).replace("RequestVote", "Ballot"));
+    }
+    let summary_with = |violations: &str, exit_code: i32| {
+        let _ = fs::remove_dir_all(dir.path("class-grades"));
+        dir.write("grader.toml", &format!("{SETTINGS}violations = {violations:?}\n"));
+        grader(&dir, "class class --seed 1").assert().code(exit_code);
+        normalized_summary(&dir)
+    };
+    assert_contains_all(&summary_with("warn", PASSED), &["\nann||graded|1|", "\nbob||graded|1|"]);
+    assert_contains_all(
+        &summary_with("fail", CLASS_UNFINISHED),
+        &["\nann||graded|1|", "\nbob||review|1|", "found no RPC handler"],
+    );
 }

@@ -47,6 +47,7 @@ pub const SUITE: Suite = Suite {
     title: "Extra Raft tests: partitions, restarts during elections, thread usage and efficiency",
     course: "the toolkit",
     budget_s: 1000.0,
+    deducts_for_violations: true,
     knobs: REPLY_LOSS_NETWORK,
     tests: &[
         Test {

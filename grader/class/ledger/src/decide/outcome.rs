@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
+use reports::TestVerdict;
 use reports::class::{Status, Topic};
-use reports::counts::TestCounts;
+use reports::counts::{SuiteCounts, TestCounts};
 use reports::score::Score;
 
 use super::candidate::Candidate;
@@ -140,9 +141,9 @@ impl<'a> Scenario<'_, 'a> {
             tested.status = Some(Status::NoSubmission);
             tested.earned = Some(0.0);
         } else if let Some(result) = self.row.result(&counted.work.digest) {
-            self.raise_questions_of_result(result, &mut counted);
+            let counts = self.interpret_result(result, &mut counted);
             tested.status = Some(result.status);
-            tested.earned = Some(self.score(result, counted.overrules_real_clock));
+            tested.earned = Some(self.row.policy.scheme.score(&counts).rounded().points);
         } else {
             tested.needs.push(run_of(&selected.candidate, selected.read));
         }
@@ -150,17 +151,14 @@ impl<'a> Scenario<'_, 'a> {
         Tested { counted: Some(counted), ..tested }
     }
 
-    fn score(&self, result: &TestResult, overrules_real_clock: bool) -> f64 {
-        let mut counts = Cow::Borrowed(&result.counts);
-        if overrules_real_clock {
-            let tests = counts.to_mut().iter_mut().flat_map(|suite| &mut suite.tests);
-            tests.for_each(TestCounts::overrule_real_clock);
-        }
-        self.row.policy.scheme.score(&counts).rounded().points
-    }
-
-    /// Raises the doubts that the test runs of `counted` reported.
-    fn raise_questions_of_result(&mut self, result: &TestResult, counted: &mut Counted) {
+    /// Raises the doubts that the test runs of `counted` reported. Returns the test results that
+    /// count in this scenario.
+    fn interpret_result<'r>(
+        &mut self,
+        result: &'r TestResult,
+        counted: &mut Counted,
+    ) -> Cow<'r, [SuiteCounts]> {
+        let mut counts = Cow::Borrowed(&result.counts[..]);
         for question in &result.questions {
             let mut typed = points::about_result(question);
             if question.topic == Topic::Disputed {
@@ -168,12 +166,25 @@ impl<'a> Scenario<'_, 'a> {
                 let facts = [&*self.row.student.id, &counted.work.digest, key];
                 typed.doubt = typed.doubt.with_former_id(&facts);
             }
+            let mut change_tests = |change: fn(&mut TestCounts)| {
+                counts.to_mut().iter_mut().flat_map(|suite| &mut suite.tests).for_each(change);
+            };
             match self.choose(typed) {
                 Interpretation::AsReported => {}
-                Interpretation::SimulatedClock => counted.overrules_real_clock = true,
+                Interpretation::SimulatedClock => {
+                    counted.overrules_real_clock = true;
+                    change_tests(TestCounts::overrule_real_clock);
+                }
                 Interpretation::MightHavePassed => self.suppose_untested(counted.when),
+                Interpretation::MightBeUnsafe => change_tests(|test| {
+                    if test.has_unchecked_raft {
+                        test.verdict = TestVerdict::Fail;
+                    }
+                }),
+                Interpretation::MightBeSafe => change_tests(|test| test.unobserved = false),
             }
         }
+        counts
     }
 
     fn to_counted(&self, selected: &Selected<'a>) -> Counted {

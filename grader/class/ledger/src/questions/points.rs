@@ -71,6 +71,10 @@ pub(crate) enum Interpretation {
     SimulatedClock,
     /// A run that gave no verdict, or that did not take place, would have passed.
     MightHavePassed,
+    /// The tests in which the checkers could not follow the Raft would have had violations.
+    MightBeUnsafe,
+    /// The checkers would have found no violation in the Raft that they could not follow.
+    MightBeSafe,
 }
 
 /// Converts a `question` that the test runs raised. The text was stored with the test result.
@@ -88,6 +92,11 @@ pub(crate) fn about_result(question: &Question) -> TypedDoubt<Interpretation> {
     }
     if question.answers.iter().all(|answer| answer.choice != ACCEPT) {
         typed = typed.with_accept(Interpretation::AsReported, "keep the current score");
+    }
+    if question.topic == Topic::Unchecked {
+        return typed
+            .with_possibility(Interpretation::MightBeUnsafe, Role::IfDifferent)
+            .with_possibility(Interpretation::MightBeSafe, Role::IfDifferent);
     }
     typed.with_possibility(Interpretation::MightHavePassed, Role::IfBetter)
 }

@@ -85,6 +85,14 @@ impl RateJump {
     fn overlaps(self, other: Self) -> bool {
         self.from_ns < other.to_ns && other.from_ns < self.to_ns
     }
+
+    /// Returns whether the later of the two jumps ends at no higher rate than the earlier jump. The
+    /// later jump then only makes up for a dip in the measurements.
+    fn contradicts(self, other: Self) -> bool {
+        let (earlier, later) =
+            if self.from_ns < other.from_ns { (self, other) } else { (other, self) };
+        later.after.failure_rate() <= earlier.after.failure_rate()
+    }
 }
 
 /// The failure rates that have been measured so far, as a function of the simulated time.
@@ -219,7 +227,7 @@ impl FailureCurve {
                 jumps.is_empty() || jump.before.runs.min(jump.after.runs) >= RUNS_PER_ROUND[2];
             if jumps.len() < MAX_JUMPS
                 && has_enough_runs
-                && !jumps.iter().any(|higher| higher.overlaps(jump))
+                && !jumps.iter().any(|higher| higher.overlaps(jump) || higher.contradicts(jump))
             {
                 jumps.push(jump);
             }

@@ -25,11 +25,38 @@ const MAX_DELAYS_TESTED: usize = 3;
 /// of reruns switch just after the delay.
 const RUNS_PER_DELAY: u64 = 12;
 
+/// The event whose cause is searched for.
+#[derive(Clone, Copy)]
+pub(super) enum Target<'a> {
+    /// The failure that ended the run.
+    Failure(&'a Failure),
+    /// A violation after which a course's test in Go went on. The test may then pass or fail.
+    EarlierViolation,
+}
+
+impl<'a> Target<'a> {
+    /// Returns the event that `result` reports. Returns `None` if the run has no verdict, or passed
+    /// without a violation.
+    pub(super) fn from_result(result: &'a RunResult) -> Option<Self> {
+        match result.failure() {
+            Some(failure) if failure.kind.says_nothing() => None,
+            Some(failure) if failure.property.is_none() || !went_on_after_violation(result) => {
+                Some(Self::Failure(failure))
+            }
+            _ => went_on_after_violation(result).then_some(Self::EarlierViolation),
+        }
+    }
+}
+
+fn went_on_after_violation(result: &RunResult) -> bool {
+    result.record.iter().flat_map(|record| &record.watched).any(|watched| watched.violated)
+}
+
 /// Reruns a failed run to find out when the failure became likely. Each rerun repeats the original
 /// run up to a chosen time, and then continues with new random numbers.
 pub(super) struct CauseSearch<'a> {
     pub(super) run: RunSpec<'a>,
-    pub(super) failure: &'a Failure,
+    pub(super) target: Target<'a>,
     /// The simulated time at which the failed run ended, in seconds.
     pub(super) ended_s: f64,
     pub(super) jobs: usize,
@@ -150,12 +177,13 @@ impl CauseSearch<'_> {
     /// by chance. A failure that occurs much later does not match, because it has a different
     /// cause.
     pub(super) fn has_same_failure(&self, result: &RunResult) -> bool {
-        let original = self.failure;
+        let Target::Failure(original) = self.target else { return went_on_after_violation(result) };
         let is_later = result
             .record
             .as_ref()
             .is_some_and(|record| record.virtual_s > 1.25 * self.ended_s + 1.0);
-        result.failure().filter(|_| !is_later).is_some_and(|other| {
+        let failure = result.final_failure().or(result.failure());
+        failure.filter(|_| !is_later).is_some_and(|other| {
             let is_violation = original.property.is_some() && other.property.is_some();
             other.kind == original.kind && (is_violation || other.location == original.location)
         })

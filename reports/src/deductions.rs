@@ -1,0 +1,94 @@
+//! Computes and explains the points that a safety violation costs in a test without points.
+//!
+//! Some suites have tests without points, so that adding such a test does not change the suite's
+//! total. A violation in such a test still proves that the submission is unsafe. It therefore costs
+//! as much as one other test of the suite. A suite never gives less than 0 points.
+
+use protocol::FailureKind;
+
+use crate::counts::{SuiteCounts, TestCounts};
+use crate::model::{Report, TestReport};
+use crate::remarks::listed;
+use crate::score::{Scheme, Score};
+
+impl Scheme {
+    /// Returns whether `test` has a safety violation that must cost points.
+    pub(crate) fn charges_for_violation(&self, test: &TestCounts) -> bool {
+        test.has_costly_violation && !self.skips_deductions
+    }
+
+    /// Returns the points that a violation in `test` takes from the other tests of `suite`.
+    pub(crate) fn deduction(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
+        let has_deduction = |test: &&TestCounts| {
+            self.charges_for_violation(test) && self.max_points(suite, test) <= 0.0
+        };
+        if !has_deduction(&test) {
+            return 0.0;
+        }
+        let earlier_tests = suite.tests.iter().take_while(|other| other.test != test.test);
+        let earlier_deductions = earlier_tests.filter(has_deduction).count() as f64;
+        let earned: f64 =
+            suite.tests.iter().map(|test| self.score_without_deduction(suite, test).points).sum();
+        let cost = self.points_of_typical_test(suite);
+        (earned - earlier_deductions * cost).clamp(0.0, cost)
+    }
+
+    /// Returns the median of the points of the tests in `suite`, ignoring the tests without points.
+    fn points_of_typical_test(&self, suite: &SuiteCounts) -> f64 {
+        let all_points = suite.tests.iter().map(|test| self.max_points(suite, test));
+        let mut points: Vec<f64> = all_points.filter(|points| *points > 0.0).collect();
+        points.sort_by(f64::total_cmp);
+        points.get(points.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
+    }
+}
+
+/// Returns a message that names the tests with negative scores, or `None` if there are none.
+pub(crate) fn explain_deductions(scored: &[(TestCounts, Score)]) -> Option<String> {
+    let deducted = || scored.iter().filter(|(_, score)| score.points < 0.0);
+    let tests = listed(&deducted().map(|(test, _)| test.test.as_str()).collect::<Vec<_>>())?;
+    let cost = format_cost(deducted().map(|(_, score)| *score).sum());
+    Some(format!("safety violations cost {cost} in these tests without points: {tests}"))
+}
+
+/// Formats a negative `score` as a cost, such as "1.5 points".
+fn format_cost(score: Score) -> String {
+    let points = Score { points: -score.points, ..score }.rounded().points;
+    let unit = if (points - 1.0).abs() < f64::EPSILON { "point" } else { "points" };
+    format!("{points} {unit}")
+}
+
+impl TestReport {
+    /// Returns whether a run had a safety violation that costs points, unless the course has turned
+    /// that rule off.
+    pub(crate) fn has_costly_violation(&self) -> bool {
+        self.deducts_for_violations
+            && self.failures.iter().any(|failure| failure.kind == FailureKind::Safety)
+    }
+
+    /// Returns whether this test will cost points in a graded run. Returns `false` if the test is
+    /// already scored, because its score then shows the cost.
+    fn predicts_deduction(&self) -> bool {
+        self.score.is_none() && self.points == 0 && self.has_costly_violation()
+    }
+
+    /// Returns a phrase such as "costs 1 point", if this test has no points but costs points.
+    pub(crate) fn describe_deduction(&self) -> Option<String> {
+        match self.score {
+            Some(score) => (score.points < 0.0).then(|| format!("costs {}", format_cost(score))),
+            None => self.predicts_deduction().then(|| "costs points".to_owned()),
+        }
+    }
+}
+
+impl Report {
+    /// Returns a remark about the tests that will cost points in a graded run, although they have
+    /// no points. Returns `None` if there are no such tests, or if the report has a score.
+    pub(crate) fn predicted_deductions(&self) -> Option<String> {
+        let tests = self.tests().filter(|test| test.predicts_deduction());
+        let tests = listed(&tests.map(|test| test.id.as_str()).collect::<Vec<_>>())?;
+        Some(format!(
+            "a safety violation in a test without points costs as much as one other test of its \
+             suite. This applies to: {tests}"
+        ))
+    }
+}

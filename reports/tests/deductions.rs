@@ -1,0 +1,76 @@
+//! Tests that a safety violation in a test without points costs as much as one other test.
+
+use insta::assert_snapshot;
+use protocol::{Failure, FailureKind};
+use reports::score::{Flaky, Scheme, story};
+use reports::terminal::Options;
+use reports::{Report, terminal};
+
+use crate::fixtures::{build_report, failed_run, part2_suite, passed_run, safety_violation};
+
+const RUNS: u64 = 4;
+const TEST_WITHOUT_POINTS: usize = 2;
+
+/// Returns a report of two tests with 10 points each, and one test without points. One run of each
+/// of the `failing_tests` ends with `failure`.
+fn report_with(failure: &Failure, failing_tests: &[usize], deducts: bool) -> Report {
+    let mut suite = part2_suite(3);
+    suite.deducts_for_violations = deducts;
+    suite.tests[TEST_WITHOUT_POINTS].points = 0;
+    let runs = (0..3).flat_map(|test| (0..RUNS).map(move |iteration| (test, iteration)));
+    let runs = runs.map(|(test, iteration)| {
+        if iteration == 0 && failing_tests.contains(&test) {
+            failed_run(test, iteration, failure.clone())
+        } else {
+            passed_run(test, iteration)
+        }
+    });
+    build_report(vec![suite], RUNS, runs, false)
+}
+
+fn violation() -> Failure {
+    safety_violation("election safety", 3)
+}
+
+fn explain_score(mut report: Report, scheme: &Scheme) -> Vec<String> {
+    scheme.mark(&mut report);
+    story(&report)
+}
+
+#[test]
+fn a_violation_costs_one_test_and_the_total_stays_the_same() {
+    let report = report_with(&violation(), &[TEST_WITHOUT_POINTS], true);
+    assert_snapshot!(explain_score(report.clone(), &Scheme::default()).join("\n"), @"");
+    let lenient = Scheme { flaky: Flaky::AtLeast(1), ..Scheme::default() };
+    assert_eq!(explain_score(report, &lenient)[0], "10 of 20 points");
+}
+
+#[test]
+fn a_suite_never_gives_negative_points() {
+    let report = report_with(&violation(), &[0, 1, TEST_WITHOUT_POINTS], true);
+    assert_eq!(explain_score(report, &Scheme::default())[0], "0 of 20 points");
+}
+
+#[test]
+fn nothing_else_costs_points() {
+    let stall = Failure::new(FailureKind::Liveness, "no leader was elected");
+    let switched_off = Scheme { skips_deductions: true, ..Scheme::default() };
+    for (failure, deducts, scheme) in [
+        (stall, true, Scheme::default()),
+        (violation(), false, Scheme::default()),
+        (violation(), true, switched_off),
+    ] {
+        let report = report_with(&failure, &[TEST_WITHOUT_POINTS], deducts);
+        assert_eq!(explain_score(report, &scheme)[0], "20 of 20 points");
+    }
+}
+
+#[test]
+fn a_run_without_a_score_announces_the_cost() {
+    let render = |deducts| {
+        let report = report_with(&violation(), &[TEST_WITHOUT_POINTS], deducts);
+        terminal::render(&report, Options { width: 200, color: false })
+    };
+    assert!(render(true).contains("costs as much as one other test"), "{}", render(true));
+    assert!(!render(false).contains("costs"), "{}", render(false));
+}
