@@ -10,6 +10,7 @@ use crate::counts::{SuiteCounts, TestCounts};
 use crate::model::{Report, TestReport};
 use crate::remarks::listed;
 use crate::score::{Scheme, Score};
+use crate::units::plural;
 
 impl Scheme {
     /// Returns whether `test` has a safety violation that must cost points.
@@ -47,7 +48,17 @@ pub(crate) fn explain_deductions(scored: &[(TestCounts, Score)]) -> Option<Strin
     let deducted = || scored.iter().filter(|(_, score)| score.points < 0.0);
     let tests = listed(&deducted().map(|(test, _)| test.test.as_str()).collect::<Vec<_>>())?;
     let cost = format_cost(deducted().map(|(_, score)| *score).sum());
-    Some(format!("safety violations cost {cost} in these tests without points: {tests}"))
+    let is_unpaid = |(test, score): &&(TestCounts, Score)| {
+        test.has_costly_violation && score.of <= 0.0 && score.points >= 0.0
+    };
+    let remainder = match scored.iter().filter(is_unpaid).count() {
+        0 => String::new(),
+        count => format!(
+            ". Violations in {} cost nothing more, because a suite never gives less than 0 points",
+            plural(count as u64, "other test")
+        ),
+    };
+    Some(format!("safety violations cost {cost} in these tests without points: {tests}{remainder}"))
 }
 
 /// Formats a negative `score` as a cost, such as "1.5 points".

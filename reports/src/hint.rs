@@ -9,7 +9,9 @@ use raft_trace::Property;
 const OTHER_HINTS: [(&str, &str); 2] = [
     (
         "linearizability",
-        "how a server recognizes a repeated request, and when a server may answer a request",
+        "when a server may answer a read: it must still be the leader, and must have applied all \
+         committed writes. For a lost or doubled write, check how a server recognizes a repeated \
+         request",
     ),
     ("money is conserved", "which locks a transfer holds while it changes the two balances"),
 ];

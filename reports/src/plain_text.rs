@@ -19,6 +19,10 @@ const MAX_DETAIL_LINES: usize = 12;
 /// truncated after `max_chars` characters.
 pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: usize) -> String {
     let mut lines = vec![test.description.clone(), describe_outcome(suite, test)];
+    lines.extend(
+        test.describe_deduction()
+            .map(|cost| format!("This test has no points, but its safety violation {cost}.")),
+    );
     for failure in test.failures.iter().take(MAX_FAILURES_SHOWN) {
         lines.push(String::new());
         append_failure(&mut lines, suite, failure, suite.has_runs() && !test.is_unbuilt());

@@ -4,9 +4,10 @@ use insta::assert_snapshot;
 use protocol::{Failure, FailureKind};
 use reports::score::{Flaky, Scheme, story};
 use reports::terminal::Options;
-use reports::{Report, terminal};
+use reports::{Report, json, terminal};
 
 use crate::fixtures::{build_report, failed_run, part2_suite, passed_run, safety_violation};
+use crate::schemas::{load_schema, parse_and_validate};
 
 const RUNS: u64 = 4;
 const TEST_WITHOUT_POINTS: usize = 2;
@@ -49,6 +50,15 @@ fn a_violation_costs_one_test_and_the_total_stays_the_same() {
 fn a_suite_never_gives_negative_points() {
     let report = report_with(&violation(), &[0, 1, TEST_WITHOUT_POINTS], true);
     assert_eq!(explain_score(report, &Scheme::default())[0], "0 of 20 points");
+}
+
+#[test]
+fn the_score_of_a_deduction_is_valid_in_a_json_report() {
+    let mut report = report_with(&violation(), &[TEST_WITHOUT_POINTS], true);
+    Scheme::default().mark(&mut report);
+    let schema = load_schema(include_str!("../schema/report-1.schema.json"));
+    let value = parse_and_validate(&schema, &json::render(&report));
+    assert_eq!(value["suites"][0]["tests"][TEST_WITHOUT_POINTS]["score"]["points"], -10.0);
 }
 
 #[test]

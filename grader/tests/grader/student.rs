@@ -166,7 +166,7 @@ fn everyday_mistakes_are_named() {
     lab.edit("src/state.rs", &[["saved.is_empty()", "saved.len() < 999"]]);
     expect(
         "part3/basic-persistence",
-        &["persists and restores its state, because the server restarted between the conflicting \
+        &["restarted between the conflicting \
            events"],
     );
 }

@@ -45,7 +45,7 @@ pub enum Topic {
     Undetermined,
     /// Some tests fail on the simulated clock, but the failure is not confirmed on the real clock.
     Disputed,
-    /// Violations of Raft's safety cost points, but the checkers could not follow the student's Raft.
+    /// Safety violations cost points, but the checkers could not follow the student's Raft.
     Unchecked,
     /// Some of the student's work may not have been tested, for example an ignored part of the
     /// upload. This question applies only if the submission lost points.

@@ -67,6 +67,8 @@ fn print_violation(
     print_last_lines(page, INDENT + 2, &case.history);
     if case.history.is_empty() && case.events == 0 {
         page.wrapped(INDENT + 2, "(the failure occurs without any injected fault)");
+    } else if (1..case.events).contains(&case.history.len()) {
+        page.wrapped(INDENT + 2, "(the run failed before the remaining events)");
     }
     page.blank_line();
     page.replay_command(INDENT, Some(&case.replay));

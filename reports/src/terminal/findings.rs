@@ -88,7 +88,8 @@ pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
     let verdict = page.painter.paint(verdict_style(test.verdict), test.words());
     let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
     let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
-    let points = points.or_else(|| test.describe_deduction().map(|text| format!(" ({text})")));
+    let points =
+        points.or_else(|| test.describe_deduction().map(|cost| format!(" (a violation {cost})")));
     format!("{name}: {verdict}{}", points.unwrap_or_default())
 }
 

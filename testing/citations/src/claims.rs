@@ -82,6 +82,14 @@ const RULES: &[(&str, Rule)] = &[
          term {term}",
         |claim, trace| was_sent(claim, trace, true),
     ),
+    (
+        "server {leader} sent server {server} an InstallSnapshot( [(]in chunks[)])? up to {entry}",
+        |claim, trace| {
+            trace.sent_by(claim.get("leader")).any(|(receiver, sent)| {
+                (receiver, sent.prev, sent.last) == (claim.server(), None, claim.position())
+            })
+        },
+    ),
     ("server {server} is the leader of term {term} and stores {entry}", |claim, trace| {
         let (server, index) = (claim.server(), claim.get("index"));
         trace.accepted_by(server).any(|entry| entry.index >= index)

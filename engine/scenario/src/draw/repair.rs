@@ -14,6 +14,8 @@ use crate::{MAX_UNTIL, Scenario};
 
 /// Time in milliseconds within which a leader sends a heartbeat and receives the replies.
 const HEARTBEAT_ROUND_MS: u32 = 150;
+/// Percentage of these scenarios that have the ending `RivalCandidate`.
+const RIVAL_PERCENT: u32 = 8;
 
 /// The events that follow the disturbance of the repair.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,6 +28,9 @@ enum Ending {
     /// The laggard becomes the leader after the repair. In a cluster of at least five servers, it
     /// must then repair the log of a second laggard.
     LaggardLeads,
+    /// Two candidates run in the same term. The winner's repair of the laggard has just begun when
+    /// the loser's delayed vote request arrives.
+    RivalCandidate,
 }
 
 /// Returns whether a lab with these `options` is a Raft that can play these scenarios.
@@ -41,8 +46,12 @@ pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) 
     network.latency_ms = network.latency_ms.clamp(1, 25);
     let snapshots = if options.snapshots && rng.chance(85) { rng.log_uniform(1, 8) } else { 0 };
     let laggard = rng.in_range(0..servers);
-    let second_laggard = (servers >= 5).then(|| (laggard + rng.in_range(1..servers)) % servers);
-    let ending = if rng.chance(if second_laggard.is_some() { 70 } else { 20 }) {
+    let has_rival = rng.chance(RIVAL_PERCENT);
+    let second_laggard =
+        (servers >= 5 && !has_rival).then(|| (laggard + rng.in_range(1..servers)) % servers);
+    let ending = if has_rival {
+        Ending::RivalCandidate
+    } else if rng.chance(if second_laggard.is_some() { 70 } else { 20 }) {
         Ending::LaggardLeads
     } else {
         rng.choose(&[Ending::LeaderReplaced, Ending::LaggardRestarts])
@@ -93,24 +102,29 @@ impl RepairBuilder {
         let agreed_count = self.timeline.rng.log_uniform(1, 4);
         self.submit(Victim::Leader, agreed_count);
         self.now_ms += HEARTBEAT_ROUND_MS;
-        let repair_steps = self.add_absence();
+        let missed_snapshot = self.add_absence();
+        let add_ending = match self.ending {
+            Ending::LeaderReplaced => Self::replace_leader,
+            Ending::LaggardRestarts => Self::restart_laggard,
+            Ending::LaggardLeads => Self::let_laggard_lead,
+            Ending::RivalCandidate => return self.add_contested_election(),
+        };
+        let repair_steps = self.reconnect_laggard(missed_snapshot);
         let repair_step = self.timeline.rng.choose(&repair_steps);
         self.add(Action::Wait(repair_step));
         let has_hold = self.add_disturbance();
-        let release = has_hold.then_some(Action::Release(Holds::Oldest));
-        match self.ending {
-            Ending::LeaderReplaced => self.replace_leader(release),
-            Ending::LaggardRestarts => self.restart_laggard(release),
-            Ending::LaggardLeads => self.let_laggard_lead(release),
-        }
+        add_ending(self, has_hold.then_some(Action::Release(Holds::Oldest)));
+    }
+
+    fn hold_requests_from(&mut self, server: Victim) {
+        self.add(Action::Hold(Messages { from: Some(server), ..Messages::default() }));
     }
 
     /// Blocks the requests of all other servers until the laggard wins an election.
     fn elect_laggard(&mut self) {
         let laggard = self.laggard;
         for server in (0..self.timeline.servers).filter(|server| *server != laggard) {
-            let from = Some(Victim::Server(server));
-            self.add(Action::Hold(Messages { from, ..Messages::default() }));
+            self.hold_requests_from(Victim::Server(server));
         }
         // A wait is limited, so start it only when an election timer may first expire.
         self.now_ms += HEARTBEAT_ROUND_MS;
@@ -118,13 +132,14 @@ impl RepairBuilder {
         self.add(Action::Discard(Holds::All));
     }
 
-    /// Cuts the laggard off, commits commands without it, and reconnects it. Returns the steps that
-    /// the repair of its log will probably have.
-    fn add_absence(&mut self) -> Vec<Trigger> {
+    /// Cuts the laggard off, and commits commands without it. Returns whether the laggard has
+    /// missed enough commands to need a snapshot.
+    fn add_absence(&mut self) -> bool {
         let laggard = Victim::Server(self.laggard);
         let will_lead = self.ending == Ending::LaggardLeads;
         let rng = &mut self.timeline.rng;
-        let needs_snapshot = self.snapshots > 0 && rng.chance(if will_lead { 90 } else { 50 });
+        let may_need_snapshot = self.snapshots > 0 && self.ending != Ending::RivalCandidate;
+        let needs_snapshot = may_need_snapshot && rng.chance(if will_lead { 90 } else { 50 });
         // Some leaders keep the entries that their latest snapshot covers. So miss two snapshots.
         let max_interval = self.snapshots + self.timeline.servers as u32;
         let missed_count = if needs_snapshot {
@@ -137,8 +152,6 @@ impl RepairBuilder {
         } else {
             rng.in_range(0..=missed_count)
         };
-        // A new leader assumes that the laggard has its whole log, so its first request is refused.
-        let has_third_leader = !needs_snapshot || rng.chance(25);
 
         if let Some(server) = self.second_laggard {
             self.add(Action::Crash(Victim::Server(server)));
@@ -148,6 +161,13 @@ impl RepairBuilder {
         self.add(Action::Wait(Trigger::Wins));
         self.submit(Victim::Leader, missed_count);
         self.now_ms += 2 * HEARTBEAT_ROUND_MS;
+        needs_snapshot
+    }
+
+    /// Reconnects the laggard, and returns the steps that the repair of its log will probably have.
+    fn reconnect_laggard(&mut self, needs_snapshot: bool) -> Vec<Trigger> {
+        // A new leader assumes that the laggard has its whole log, so its first request is refused.
+        let has_third_leader = !needs_snapshot || self.timeline.rng.chance(25);
         if has_third_leader {
             self.add(Action::Restart(Victim::Leader));
             self.add(Action::Wait(Trigger::Wins));
@@ -158,6 +178,31 @@ impl RepairBuilder {
             if needs_snapshot { Trigger::InstallsSnapshot } else { Trigger::AcknowledgesRepair };
         let first_step = has_third_leader.then_some(Trigger::RefusesEntries);
         first_step.into_iter().chain([last_step]).collect()
+    }
+
+    /// Lets a rival start an election whose requests are held back. Another server then wins the
+    /// same term. The rival's requests arrive when the laggard refuses the winner's first entries.
+    fn add_contested_election(&mut self) {
+        let (servers, laggard) = (self.timeline.servers, self.laggard);
+        let rival = (laggard + self.timeline.rng.in_range(1..servers)) % servers;
+        let others = (0..servers).filter(|server| ![laggard, rival].contains(server));
+        others.clone().for_each(|server| self.add(Action::Crash(Victim::Server(server))));
+        self.add(Action::Restart(Victim::Server(rival)));
+        self.hold_requests_from(Victim::Server(rival));
+        // The laggard must not learn of a later term before the election.
+        self.hold_requests_from(Victim::Server(laggard));
+        self.add(Action::Connect(Back::Server(laggard)));
+        self.now_ms += HEARTBEAT_ROUND_MS;
+        self.add(Action::Wait(Trigger::Stands));
+        // Give the rival time to send all of its requests.
+        self.now_ms += 10;
+        self.add(Action::Crash(Victim::Server(rival)));
+        others.for_each(|server| self.add(Action::Start(Back::Server(server))));
+        self.now_ms += HEARTBEAT_ROUND_MS;
+        self.add(Action::Wait(Trigger::RefusesEntries));
+        self.hold_requests_from(Victim::Leader);
+        self.add(Action::Release(Holds::Oldest));
+        self.now_ms += HEARTBEAT_ROUND_MS;
     }
 
     /// Injects a fault into the repair. Returns whether the fault holds messages back.

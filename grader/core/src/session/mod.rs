@@ -202,8 +202,8 @@ impl Session {
         (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned_runs(test)))
     }
 
-    /// Returns whether the test with the index `test` belongs to a lab in Go, and fails if the lab's
-    /// Raft is unsafe.
+    /// Returns whether the test with the index `test` belongs to a lab in Go, and fails if the
+    /// lab's Raft is unsafe.
     pub(crate) fn grades_raft(&self, test: usize) -> bool {
         let request = || self.request(Job { test, iteration: 0 }, String::new());
         let observer = self.program_for_test(test).observer.as_ref();

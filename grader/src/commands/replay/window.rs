@@ -98,8 +98,8 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
 }
 
 /// Returns the time at which the checkers first reported a safety violation in a Go lab. Returns
-/// `None` if there is no such event, or if the run is reported with a later failure. A Go test keeps
-/// running after a violation.
+/// `None` if there is no such event, or if the run is reported with a later failure. A Go test
+/// keeps running after a violation.
 pub(super) fn violation_ns(trace: &Trace) -> Option<u64> {
     let title = protocol::FailureKind::Safety.to_string();
     let headline = trace.end.as_ref().and_then(|end| end.failure.as_ref()?.first());

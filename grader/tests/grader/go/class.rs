@@ -5,7 +5,7 @@ use std::os::unix::fs::symlink;
 
 use needs::needs;
 use snapbox::str;
-use testkit::exit::{PASSED, CLASS_UNFINISHED};
+use testkit::exit::{CLASS_UNFINISHED, PASSED};
 
 use super::{copy_folder, dir_with_go_course, fixture_path, grader};
 use crate::class::normalized_summary;

@@ -43,8 +43,8 @@ pub(crate) enum EventKind {
         leader: ServerId,
         last: Position,
     },
-    /// The server may have stored the entries up to `last`, because a request with these entries has
-    /// arrived. The server has not acknowledged them.
+    /// The server may have stored the entries up to `last`, because a request with these entries
+    /// has arrived. The server has not acknowledged them.
     ReceivesEntries {
         term: Term,
         leader: ServerId,

@@ -69,7 +69,8 @@ impl Checkers {
         };
         let message = format!(
             "server {server} became the leader of term {term} too early. A majority had voted for \
-             it, but {detail}"
+             it, but {detail}. The server may have counted a refusal, a vote of an earlier term, \
+             or the same vote twice"
         );
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }

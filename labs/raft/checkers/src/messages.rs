@@ -271,9 +271,10 @@ struct FieldReader<'a> {
 
 impl<'a> FieldReader<'a> {
     fn extras(&self) -> ExtraFields {
-        let has_entry_fields = self.fields.0.iter().any(
-            |field| matches!(&field.value, Value::List(list) if list.columns.len() > ENTRY_FIELD_COUNT),
-        );
+        let has_entry_fields = self.fields.0.iter().any(|field| match &field.value {
+            Value::List(list) => list.columns.len() > ENTRY_FIELD_COUNT,
+            _ => false,
+        });
         let mut extras = ExtraFields { has_entry_fields, ..ExtraFields::default() };
         let real_vote = self.source.reading.and_then(|reading| reading.real_vote.as_ref());
         let unused_fields =

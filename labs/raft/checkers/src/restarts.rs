@@ -24,27 +24,30 @@ impl Checkers {
         })
     }
 
-    /// Returns a hint to append to the message of `violation`, if a restart may have caused the
-    /// violation.
-    pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
+    /// Returns a hint to append to the message of `violation`, if a server has never persisted its
+    /// state.
+    pub(crate) fn never_saved_hint(&self, violation: &Violation) -> Option<String> {
         let mut servers = violation.servers.iter().chain(&self.unsaved_servers);
-        if let Some(server) = servers.find(|server| self.unsaved_servers.contains(server)) {
-            return Some(format!(
-                ". Note that {}{LOOK_AT}{PERSISTENCE_HINT}",
-                describe_never_saved(*server)
-            ));
-        }
+        let server = servers.find(|server| self.unsaved_servers.contains(server))?;
+        Some(format!(". Note that {}{LOOK_AT}{PERSISTENCE_HINT}", describe_never_saved(*server)))
+    }
+
+    /// Returns a hint to append to the message of `violation`, if a restart may have caused the
+    /// violation. The restart may also be a coincidence, so the hint names a second place.
+    pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
         let server = self.find_restarted_server(violation)?;
-        let next_hint = match violation.property {
-            AcknowledgedEntriesStay => "the code that removes log entries",
-            ElectionRestriction | LeaderCompleteness => "how the RequestVote handler compares logs",
-            OneVoteATerm => "the code that grants and clears the vote",
-            TermsNeverGoBack => "the code that sets the current term",
+        let other_place = match violation.property {
+            AcknowledgedEntriesStay => "all code that removes log entries",
+            ElectionRestriction | LeaderCompleteness => {
+                "how the last log entry is found and compared in an election"
+            }
+            OneVoteATerm => "all code that grants or clears the vote",
+            TermsNeverGoBack => "all code that sets the current term",
             property => property.kept_by(),
         };
         Some(format!(
-            "{LOOK_AT}how server {server} persists and restores its state, because the server \
-             restarted between the conflicting events. Then check {next_hint}"
+            "{LOOK_AT}two places. One is {other_place}. The other is how the state is persisted \
+             and restored, because server {server} restarted between the conflicting events"
         ))
     }
 

@@ -7,9 +7,10 @@
 use std::fmt;
 use std::time::Duration;
 
+use protocol::clue::LOOK_AT;
 use raft_trace::Property::{
-    AcknowledgedEntriesStay, CommitRule, ElectionRestriction, LogMatching, MatchIndex, NoGaps,
-    StateMachineSafety,
+    AcknowledgedEntriesStay, CommitRule, ElectionRestriction, LeaderAppendOnly, LogMatching,
+    MatchIndex, NoGaps, StateMachineSafety,
 };
 
 use crate::history::EventKind;
@@ -122,6 +123,20 @@ impl Checkers {
         }
     }
 
+    /// Returns a hint to append to the message of `violation`, if a snapshot may have caused the
+    /// violation. `is_suspect` tells whether `describe_suspect_snapshot` has found a request.
+    pub(crate) fn snapshot_hint(&self, violation: &Violation, is_suspect: bool) -> Option<String> {
+        let first_server = violation.servers.first().and_then(|server| self.servers.get(*server));
+        let may_have_cut_log = violation.property == AcknowledgedEntriesStay
+            && first_server.is_some_and(|state| state.held_log.snapshot_index.is_some());
+        let place = match violation.property {
+            CommitRule | MatchIndex => "how the leader handles the reply to InstallSnapshot",
+            _ => "how the InstallSnapshot handler changes and persists the server's state",
+        };
+        (is_suspect || may_have_cut_log)
+            .then(|| format!("{LOOK_AT}{place}. Then check {}", violation.property.kept_by()))
+    }
+
     /// Describes the latest InstallSnapshot that one of the servers has received, if that request
     /// may have caused `violation`.
     pub(crate) fn describe_suspect_snapshot(&self, violation: &Violation) -> Option<String> {
@@ -132,7 +147,7 @@ impl Checkers {
                 AcknowledgedEntriesStay | ElectionRestriction => {
                     violation.servers.first() == Some(&transfer.to)
                 }
-                LogMatching | MatchIndex => is_involved(transfer.to),
+                LeaderAppendOnly | LogMatching | MatchIndex => is_involved(transfer.to),
                 StateMachineSafety | NoGaps => {
                     is_involved(transfer.to) && violation.index == Some(last.index)
                 }

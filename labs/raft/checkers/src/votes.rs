@@ -259,7 +259,7 @@ impl Checkers {
         let restarted = self.servers[voter].restart_suffix();
         let message = format!(
             "server {voter} voted in term {term} for server {candidate}, whose log {}. However, \
-             the voter's log was more up to date: the voter had stored {held}{restarted}",
+             the voter's log was more up to date: the voter had acknowledged {held}{restarted}",
             last.as_end()
         );
         Err(Violation::new(ElectionRestriction, message)

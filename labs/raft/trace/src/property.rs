@@ -111,8 +111,8 @@ impl Property {
                 "the code that grants (in RequestVote), clears and persists the vote"
             }
             Self::ElectionRestriction | Self::LeaderCompleteness => {
-                "how the RequestVote handler compares logs, and how the log is truncated and \
-                 persisted"
+                "how the RequestVote handler compares logs, and whether each acknowledged entry is \
+                 stored and kept"
             }
             Self::LeaderAppendOnly => "the code in which a leader appends a command to its log",
             Self::LogMatching => "how the AppendEntries handler checks and stores entries",
@@ -132,7 +132,10 @@ impl Property {
             Self::StaleTermsAreRefused | Self::LeadersAreFollowed => {
                 "how the RPC handler compares the request's term with the current term"
             }
-            Self::NothingButMessages => "any global variables or files that the servers share",
+            Self::NothingButMessages => {
+                "whether a server stores received entries at the wrong index, and whether the \
+                 servers share global variables or files"
+            }
         }
     }
 

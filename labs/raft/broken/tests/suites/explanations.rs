@@ -12,8 +12,8 @@ use testkit::{Folder, campaign};
 
 use crate::run::{BugInfo, SuiteTest, find_test};
 
-/// Runs a test once. If the run fails with a report that needs a check, repeats the run with a trace
-/// and returns the failure and the trace.
+/// Runs a test once. If the run fails with a report that needs a check, repeats the run with a
+/// trace and returns the failure and the trace.
 fn failure_with_trace(
     submission: impl Fn() -> Submission,
     (suite, test): SuiteTest,

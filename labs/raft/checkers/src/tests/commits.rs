@@ -199,7 +199,8 @@ proptest! {
         let mut latest = 0;
         for leader in order {
             let term = leader as Term + 1;
-            state.record_ack(1, term, append_request(term, 0, EMPTY_LOG, &logs[leader], 0).last(), StorageProof::Acknowledged);
+            let last = append_request(term, 0, EMPTY_LOG, &logs[leader], 0).last();
+            state.record_ack(1, term, last, StorageProof::Acknowledged);
             latest = latest.max(leader);
             prop_assert_eq!(state.commits.terms(), logs[latest].clone());
             for index in 1..=state.commits.last_committable() {

@@ -135,7 +135,7 @@ fn a_vote_for_a_log_that_is_less_up_to_date() {
     assert_violation(
         cluster.grant_vote(2, 0, 3, position(1, 1)),
         ElectionRestriction,
-        "the voter had stored index 2 of term 1",
+        "the voter had acknowledged index 2 of term 1",
     );
 }
 

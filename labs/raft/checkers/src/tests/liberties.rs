@@ -88,7 +88,7 @@ fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
     assert_violation(
         with_tail().grant_vote(2, 1, 3, position(1, 1)),
         ElectionRestriction,
-        "the voter had stored index 2",
+        "the voter had acknowledged index 2",
     );
 }
 

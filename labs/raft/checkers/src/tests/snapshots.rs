@@ -47,4 +47,5 @@ fn a_snapshot_that_cuts_the_log_is_named() {
     let message = cluster.0.failure(&lost).message;
     let cause = "after server 0 sent server 2 an InstallSnapshot up to index 2 of term 1, ";
     assert!(message.starts_with(cause), "{message}");
+    assert!(message.contains("Look at how the InstallSnapshot handler"), "{message}");
 }
