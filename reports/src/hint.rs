@@ -9,9 +9,9 @@ use raft_trace::Property;
 const OTHER_HINTS: [(&str, &str); 2] = [
     (
         "linearizability",
-        "when a server may answer a read: it must still be the leader, and must have applied all \
-         committed writes. For a lost or doubled write, check how a server recognizes a repeated \
-         request",
+        "when a server may answer a read: it must still be the leader, its lease (if any) must be \
+         valid, and it must have applied all committed writes. For a lost or doubled write, check \
+         how a server recognizes a repeated request",
     ),
     ("money is conserved", "which locks a transfer holds while it changes the two balances"),
 ];

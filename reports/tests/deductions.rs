@@ -41,7 +41,10 @@ fn explain_score(mut report: Report, scheme: &Scheme) -> Vec<String> {
 #[test]
 fn a_violation_costs_one_test_and_the_total_stays_the_same() {
     let report = report_with(&violation(), &[TEST_WITHOUT_POINTS], true);
-    assert_snapshot!(explain_score(report.clone(), &Scheme::default()).join("\n"), @"");
+    assert_snapshot!(explain_score(report.clone(), &Scheme::default()).join("\n"), @"
+    10 of 20 points
+    safety violations cost 10 points in these tests without points: part2/reconcile-long-logs
+    ");
     let lenient = Scheme { flaky: Flaky::AtLeast(1), ..Scheme::default() };
     assert_eq!(explain_score(report, &lenient)[0], "10 of 20 points");
 }

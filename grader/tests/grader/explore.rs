@@ -36,6 +36,7 @@ fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed sched
 
 1. safety violated: election safety (run 1)
    servers 1 and 2 lead term 3
+   look at how votes are granted and counted, and when a leader reads its current term
 
    Details of the failure:
      1 leads
@@ -226,7 +227,7 @@ error: invalid value `0runs` for `--explore <TIME|RUNS>`: expected a duration su
     refused(
         &["replay", "--seed", "1", "--scenario", "servers 3; until 2s; 1 crush leader"],
         str![[r#"
-error: invalid value `servers 3; until 2s; 1 crush leader` for `--scenario <SCENARIO>`: unexpected `crush` in `1 crush leader`: expected one of the actions `submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`
+error: invalid value `servers 3; until 2s; 1 crush leader` for `--scenario <SCENARIO>`: unexpected `crush` in `1 crush leader`: expected one of the actions `submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, `pause`, `resume`, `clock` or `wait`
 
 "#]],
     );

@@ -123,6 +123,12 @@ const RULES: &[(&str, Rule)] = &[
          {index}",
         |claim, trace| trace.has_applied(claim.server(), claim.get("index")),
     ),
+    ("server {server} restores a snapshot up to index {index}", |claim, trace| {
+        let suffix = format!(" {}", claim.get("index"));
+        let is_restore = |text: &str| text.starts_with("restored at") && text.ends_with(&suffix);
+        let mut events = trace.at(claim.server());
+        events.any(|event| matches!(event, EventKind::Other { text, .. } if is_restore(text)))
+    }),
     ("servers {server} and {other} applied different commands at index {index}", |claim, trace| {
         let servers = [claim.server(), claim.get("other")];
         servers.into_iter().all(|server| trace.has_applied(server, claim.get("index")))

@@ -68,7 +68,7 @@ fn an_error_names_the_word_and_what_would_be_right() {
         error_message("servers 5; until 8s; 0.9 crush leader"),
         "unexpected `crush` in `0.9 crush leader`: expected one of the actions `submit`, `read`, \
          `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, \
-         `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`"
+         `heal`, `hold`, `release`, `discard`, `pause`, `resume`, `clock` or `wait`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crash laeder"),

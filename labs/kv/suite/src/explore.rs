@@ -65,7 +65,7 @@ fn run_scenario(ctx: &Context, scenario: &Scenario) -> Result {
         let mut player = Player::new(cluster, workload);
         player.play_and_heal(scenario)?;
 
-        ctx.at("After all faults were repaired");
+        ctx.at("Repair all faults, read all keys, and check the history of the whole run");
         service.wait_for_calls(std::mem::take(&mut player.workload.batches).into_values())?;
         let client_keys = cluster.clients().skip(MAX_SHARING_CLIENTS).map(key_for_client);
         service.run_calls(reader, client_keys.map(Call::Get).collect())?;

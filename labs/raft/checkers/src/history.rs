@@ -74,6 +74,10 @@ pub(crate) enum EventKind {
     Applies {
         index: LogIndex,
     },
+    /// The server gives its state machine a snapshot that ends at `index`.
+    RestoresSnapshot {
+        index: LogIndex,
+    },
 }
 
 /// An event at a server, with its time.
@@ -156,7 +160,7 @@ impl Event {
                 (matches_server || matches_candidate) && matches_term(term) && is_about_votes
             }
             EventKind::AcceptsCommand { index, .. } => violation.index == Some(index),
-            EventKind::Applies { index } => {
+            EventKind::Applies { index } | EventKind::RestoresSnapshot { index } => {
                 violation.index == Some(index)
                     || (matches_server && violation.applied_before == Some(index))
             }
@@ -188,6 +192,7 @@ impl EventKind {
                 | Self::ReceivesSnapshot { .. }
                 | Self::AnnouncesCommit { .. }
                 | Self::Applies { .. }
+                | Self::RestoresSnapshot { .. }
         )
     }
 }
@@ -256,6 +261,9 @@ impl fmt::Display for Event {
                 )
             }
             EventKind::Applies { index } => write!(f, "applies index {index}"),
+            EventKind::RestoresSnapshot { index } => {
+                write!(f, "restores a snapshot up to index {index}")
+            }
         }
     }
 }

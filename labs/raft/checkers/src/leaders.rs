@@ -22,6 +22,7 @@ impl Checkers {
             Some(leader) if leader.server == server => Ok(()),
             Some(leader) => {
                 let other = leader.server;
+                self.history.add(server, EventKind::BecomesLeader { term });
                 let message = format!(
                     "servers {other} and {server} both claim to be the leader of term {term}, but \
                      a term may have at most one leader"

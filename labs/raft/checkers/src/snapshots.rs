@@ -102,7 +102,10 @@ impl Checkers {
                 let message = format!(
                     "{claim}, but a majority stores an entry of term {term} at that index (§7)"
                 );
-                Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
+                let hint = "where a snapshot's last included term comes from, both when a server \
+                            takes a snapshot and when a leader sends one";
+                let violation = Violation::new(LogMatching, message).look_at(hint);
+                violation.terms([last.term, term]).index(last.index)
             }
             None => self.uncommitted_violation(claim, last.index),
         };
@@ -113,7 +116,7 @@ impl Checkers {
     /// must be able to know that `index` is committed.
     pub(crate) fn check_restore(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
         range::check_index(server, index)?;
-        self.history.add(server, EventKind::Applies { index });
+        self.history.add(server, EventKind::RestoresSnapshot { index });
         self.coverage.count_check(CommitRule);
         self.allow_early_commit(server, index);
         if self.is_hidden_commit(index) {

@@ -218,6 +218,7 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
                 "seed",
                 "jobs",
                 "no-run",
+                "packages",
             ],
         )),
         common_options: Some(&["lab", "only", "count", "seed", "jobs", "html", "json"]),

@@ -91,7 +91,8 @@ impl RateJump {
     fn contradicts(self, other: Self) -> bool {
         let (earlier, later) =
             if self.from_ns < other.from_ns { (self, other) } else { (other, self) };
-        later.after.failure_rate() <= earlier.after.failure_rate()
+        earlier.after.runs >= RUNS_PER_ROUND[2]
+            && later.after.failure_rate() <= earlier.after.failure_rate()
     }
 }
 
