@@ -127,6 +127,14 @@ fn create_new_folder(folder: &Path) -> Result<PathBuf> {
     })
 }
 
+/// Writes a `grader.toml` into `folder`, which allows the dependencies of the kept packages.
+pub(crate) fn write_build_settings(folder: &Path, settings: &BuildSettings) -> Result<()> {
+    let build = Table::from_iter([("dependencies".into(), settings.dependencies.clone().into())]);
+    let text = Table::from_iter([("build".into(), build.into())]).to_string();
+    write_files(folder, vec![("grader.toml".into(), text)])
+        .map_err(|error| Stop::new(SETUP, format!("{error:#}")))
+}
+
 fn write_files(folder: &Path, files: SourceFiles) -> anyhow::Result<()> {
     for (file, text) in files {
         let file = folder.join(file);

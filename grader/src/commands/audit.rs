@@ -10,7 +10,7 @@ use reports::units::{plural, rounded};
 use crate::audit::auditor::EntryAuditor;
 use crate::audit::batch::Findings;
 use crate::audit::outputs::Outputs;
-use crate::audit::packages::{AnyEntry, Packages};
+use crate::audit::packages::{AnyEntry, Packages, write_build_settings};
 use crate::audit::plan::AuditPlan;
 use crate::audit::previous;
 use crate::build::artifacts::Artifacts;
@@ -42,6 +42,9 @@ pub(crate) fn run_audit(args: AuditArgs, base: &BaseConfig) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
 
     let settings = packages.build_settings(&base.settings.build, &toolkit)?;
+    if let Some(folder) = &plan.packages_folder {
+        write_build_settings(folder, &settings)?;
+    }
     let breakable = packages.breakable_packages(&toolkit);
     let artifacts =
         Artifacts::new(BuildFor::Submissions(&breakable), &toolkit, &settings, &interrupt);

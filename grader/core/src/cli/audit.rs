@@ -57,8 +57,8 @@ pub struct AuditArgs {
     pub no_run: bool,
     /// Keep the solutions as Cargo packages in this new folder
     ///
-    /// You can then read a solution's code, or test the solution with
-    /// `grader run -S DIR/bugs/LAB/NAME`.
+    /// You can then read a solution's code, or test the solution with `grader run -S bugs/LAB/NAME`
+    /// in that folder.
     #[arg(long, value_name = "DIR")]
     pub packages: Option<PathBuf>,
     /// The option that selects a shard of the audit.

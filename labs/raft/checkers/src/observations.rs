@@ -340,6 +340,12 @@ impl Checkers {
         self.history.add(server, EventKind::Applies { index });
     }
 
+    /// Like [`applied_wrongly`](Self::applied_wrongly), for a snapshot that ends at `index`.
+    #[doc(hidden)]
+    pub fn restored_wrongly(&mut self, server: ServerId, index: LogIndex) {
+        self.history.add(server, EventKind::RestoresSnapshot { index });
+    }
+
     /// Checks that `incarnation` is allowed to restore a snapshot that ends at `index`.
     pub fn restored(&mut self, incarnation: Incarnation, index: LogIndex) -> SafetyResult {
         self.has_applied_up_to(incarnation, Some(index));

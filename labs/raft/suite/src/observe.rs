@@ -228,6 +228,17 @@ impl Observers {
         self.safety.fail(violation)
     }
 
+    /// Ends the test, because `server` caused `violation` when it restored the snapshot at `index`.
+    pub(super) fn fail_on_invalid_restore(
+        &self,
+        server: ServerId,
+        index: LogIndex,
+        violation: &Violation,
+    ) -> ! {
+        self.safety.with_checkers(|checkers| checkers.restored_wrongly(server, index));
+        self.safety.fail(violation)
+    }
+
     /// Records that `incarnation` has crashed. This is called before the storage is copied for the
     /// next incarnation, so the copy is at least as recent as everything that the observers have
     /// seen.

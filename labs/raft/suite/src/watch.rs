@@ -126,7 +126,7 @@ impl Applied {
         self.trace_snapshot(server, "restored", index);
         let restored = self.state.lock().restore(server, index, data);
         if let Err(violation) = restored {
-            self.observers.fail_on_invalid_apply(
+            self.observers.fail_on_invalid_restore(
                 server,
                 index,
                 &violation.servers([server]).index(index),
