@@ -226,12 +226,10 @@ impl Aggregate {
     }
 
     fn test_report(&self, test: &TestInfo, suite: &SuiteInfo, clock: Clock) -> TestReport {
+        let is_common = |property: &str| self.is_common_violation(property, test, suite);
         let report = match self.checks.get(&test.id) {
             Some(check) => SourceCheck::test_report(check.as_ref(), test),
-            None => {
-                let is_common = |property: &str| self.is_common_violation(property, test, suite);
-                self.tests[&test.id].report(test, clock, is_common).clear_run_data_if_unbuilt()
-            }
+            None => self.tests[&test.id].report(test, clock, is_common).clear_run_data_if_unbuilt(),
         };
         let verdict = if suite.implemented { report.verdict } else { TestVerdict::NotImplemented };
         TestReport { verdict, deducts_for_violations: suite.deducts_for_violations, ..report }

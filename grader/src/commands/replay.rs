@@ -91,9 +91,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
-    if asks_about_final_failure(&result, args.was, recorded.as_ref()) {
-        result.report_final_failure();
-    }
+    select_failure(&mut result, args.was, recorded.as_ref());
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
@@ -157,17 +155,16 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     Ok(code)
 }
 
-/// Returns whether the user asked to replay the failure that ended the run, and not an earlier
-/// violation in the same run. `mark` is the value of `--was`.
-fn asks_about_final_failure(
-    result: &RunResult,
-    mark: Option<Mark>,
-    recorded: Option<&RecordedFailure>,
-) -> bool {
-    let Some(final_failure) = result.final_failure() else { return false };
-    match recorded {
+/// Makes `result` report the failure that ended the run, if the user asked about that failure and
+/// not about an earlier violation in the same run. `mark` is the value of `--was`.
+fn select_failure(result: &mut RunResult, mark: Option<Mark>, recorded: Option<&RecordedFailure>) {
+    let Some(final_failure) = result.final_failure() else { return };
+    let is_wanted = match recorded {
         Some(recorded) => recorded.failure.property.is_none(),
         None => mark.is_some_and(|mark| mark.identifies(final_failure)),
+    };
+    if is_wanted {
+        result.report_final_failure();
     }
 }
 

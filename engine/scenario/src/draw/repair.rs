@@ -91,6 +91,12 @@ impl RepairBuilder {
         self.timeline.schedule(self.now_ms, action);
     }
 
+    fn add_if_some(&mut self, action: Option<Action>) {
+        if let Some(action) = action {
+            self.add(action);
+        }
+    }
+
     fn submit(&mut self, to: Victim, count: u32) {
         if count > 0 {
             self.add(Action::Submit { to, count });
@@ -236,7 +242,7 @@ impl RepairBuilder {
         let election_step =
             self.timeline.rng.choose(&[Trigger::Votes, Trigger::Votes, Trigger::Wins]);
         self.add(Action::Wait(election_step));
-        release.into_iter().for_each(|release| self.add(release));
+        self.add_if_some(release);
         self.now_ms += HEARTBEAT_ROUND_MS;
     }
 
@@ -251,13 +257,13 @@ impl RepairBuilder {
         // Prevent the leader from restoring any entries that the laggard loses.
         let absent_server = self.timeline.rng.choose(&[laggard, Victim::Leader]);
         self.add(Action::Disconnect(absent_server));
-        release.into_iter().for_each(|release| self.add(release));
+        self.add_if_some(release);
         self.now_ms += ELECTION_TIME_MS;
     }
 
     fn let_laggard_lead(&mut self, release: Option<Action>) {
         self.now_ms += 2 * HEARTBEAT_ROUND_MS;
-        release.into_iter().for_each(|release| self.add(release));
+        self.add_if_some(release);
         self.elect_laggard();
         self.add(Action::Start(Back::All));
         self.now_ms += 2 * HEARTBEAT_ROUND_MS;

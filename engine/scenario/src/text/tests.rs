@@ -73,12 +73,14 @@ fn an_error_names_the_word_and_what_would_be_right() {
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crash laeder"),
         "unexpected `laeder` in `0.9 crash laeder`: expected a server number, or one of the words \
-         `leader`, `others`, `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
+         `leader`, `others`, `all`, `candidate`, `voter`, `refuser`, `follower`, `winner`, \
+         `entry-refuser`, `repaired-follower` or `snapshot-installer`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crash"),
         "`0.9 crash` is incomplete: expected a server number, or one of the words `leader`, \
-         `others`, `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
+         `others`, `all`, `candidate`, `voter`, `refuser`, `follower`, `winner`, \
+         `entry-refuser`, `repaired-follower` or `snapshot-installer`"
     );
     assert_eq!(
         error_message("servers 5; until 8s; 1 cut 0 1"),

@@ -22,7 +22,6 @@ impl Checkers {
             Some(leader) if leader.server == server => Ok(()),
             Some(leader) => {
                 let other = leader.server;
-                self.history.add(server, EventKind::BecomesLeader { term });
                 let message = format!(
                     "servers {other} and {server} both claim to be the leader of term {term}, but \
                      a term may have at most one leader"
@@ -31,6 +30,15 @@ impl Checkers {
             }
             None => self.record_new_leader(server, term),
         }
+    }
+
+    /// Like `record_leader`, for a `server` that has sent a request or accepted a command as the
+    /// leader. If the term already has another leader, the report lists both leaders' events.
+    fn record_acting_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        if self.leaders.get(&term).is_some_and(|leader| leader.server != server) {
+            self.history.add(server, EventKind::BecomesLeader { term });
+        }
+        self.record_leader(server, term)
     }
 
     fn record_new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
@@ -131,8 +139,9 @@ impl Checkers {
             return self
                 .fail_or_warn(Violation::new(ElectionSafety, message).servers([server]), false);
         }
-        let claim =
-            self.check_request_term(server, term).and_then(|()| self.record_leader(server, term));
+        let claim = self
+            .check_request_term(server, term)
+            .and_then(|()| self.record_acting_leader(server, term));
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!("{actual}, but sent an AppendEntries with term {term}");
@@ -209,7 +218,7 @@ impl Checkers {
         command: u64,
     ) -> SafetyResult {
         let Position { index, term } = position;
-        self.record_leader(server, term)?;
+        self.record_acting_leader(server, term)?;
         if index == 0 {
             let message = format!(
                 "server {server} returned index 0 for a new command, but log indices must start at \

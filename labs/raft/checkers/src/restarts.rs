@@ -39,7 +39,7 @@ impl Checkers {
         let other_place = match violation.property {
             AcknowledgedEntriesStay => "all code that removes log entries",
             ElectionRestriction | LeaderCompleteness => {
-                "how the last log entry is found and compared in an election"
+                "how the RequestVote handler compares logs and finds the last entry"
             }
             OneVoteATerm => "all code that grants or clears the vote",
             TermsNeverGoBack => "all code that sets the current term",

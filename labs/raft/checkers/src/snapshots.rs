@@ -10,6 +10,7 @@
 //! the entries of a snapshot are already committed.
 
 use crate::{LogIndex, ServerId, range};
+use protocol::clue::LOOK_AT;
 use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
@@ -100,12 +101,11 @@ impl Checkers {
             Some(term) if term == last.term => return Ok(()),
             Some(term) => {
                 let message = format!(
-                    "{claim}, but a majority stores an entry of term {term} at that index (§7)"
+                    "{claim}, but a majority stores an entry of term {term} at that index \
+                     (§7){LOOK_AT}where a snapshot's last included term comes from, both when a \
+                     server takes a snapshot and when a leader sends one"
                 );
-                let hint = "where a snapshot's last included term comes from, both when a server \
-                            takes a snapshot and when a leader sends one";
-                let violation = Violation::new(LogMatching, message).look_at(hint);
-                violation.terms([last.term, term]).index(last.index)
+                Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
             }
             None => self.uncommitted_violation(claim, last.index),
         };

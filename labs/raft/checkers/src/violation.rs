@@ -22,8 +22,6 @@ pub struct Violation {
     /// The course rule that was broken. This field is for behaviour that breaks a course rule but
     /// does not violate Raft's safety.
     pub(crate) rule: Option<CourseRule>,
-    /// The code to look at, if the check knows a better place than the usual one for the property.
-    pub(crate) suspect_code: Option<&'static str>,
 }
 
 impl Violation {
@@ -37,7 +35,6 @@ impl Violation {
             index: None,
             applied_before: None,
             rule: None,
-            suspect_code: None,
         }
     }
 
@@ -61,10 +58,6 @@ impl Violation {
     #[must_use]
     pub fn of_rule(self, rule: CourseRule) -> Self {
         Self { rule: Some(rule), ..self }
-    }
-
-    pub(crate) fn look_at(self, code: &'static str) -> Self {
-        Self { suspect_code: Some(code), ..self }
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {
