@@ -91,7 +91,8 @@ const RULES: &[(&str, Rule)] = &[
         },
     ),
     ("server {server} is the leader of term {term} and stores {entry}", |claim, trace| {
-        let (server, index) = (claim.server(), claim.get("index"));
+        let server = claim.server();
+        let index = claim.get("index");
         trace.accepted_by(server).any(|entry| entry.index >= index)
             || trace.sent_by(server).any(|(_, sent)| sent.last.index >= index)
             || trace.vote_requests(server).any(|(_, last)| last.index >= index)

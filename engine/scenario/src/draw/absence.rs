@@ -80,18 +80,8 @@ pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) 
     let network = mix::mostly_reliable_network(&mut rng, 85);
     let snapshots = if options.snapshots && rng.chance(75) { rng.log_uniform(1, 12) } else { 0 };
     let mut timeline = Timeline { rng, servers, clients: 0, until: MAX_UNTIL, events: Vec::new() };
-    let until = Millis(add_events(&mut timeline, snapshots, &options.faults));
-    Scenario {
-        contract: options.contract.clone(),
-        servers,
-        clients: 0,
-        value_bytes: 0,
-        network,
-        apply_ms: 0,
-        snapshots,
-        until,
-        events: timeline.into_events(),
-    }
+    timeline.until = Millis(add_events(&mut timeline, snapshots, &options.faults));
+    timeline.into_scenario(network, snapshots, options)
 }
 
 /// Adds all events of the scenario, and returns the time of the last event in milliseconds.

@@ -47,7 +47,7 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 pub use self::optional::OptionalFault;
 pub use self::tailor::CommonFault;
 use crate::event::{Action, Event, Messages, Millis, Victim};
-use crate::{MAX_EVENTS, Scenario};
+use crate::{MAX_EVENTS, Network, Scenario};
 
 /// Options that control the random generation of scenarios.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -166,17 +166,7 @@ impl Scenario {
         if timeline.rng.chance(50) {
             optional::add_faults(&mut timeline, &mut network, &options.faults);
         }
-        Self {
-            contract: options.contract.clone(),
-            servers,
-            clients: 0,
-            value_bytes: 0,
-            network,
-            apply_ms,
-            snapshots,
-            until,
-            events: timeline.into_events(),
-        }
+        Self { apply_ms, ..timeline.into_scenario(network, snapshots, options) }
     }
 }
 
@@ -268,6 +258,20 @@ impl Timeline {
         let restart_ms = ms + self.rng.log_uniform(10, 400);
         self.schedule(restart_ms, Action::Restart(victim));
         restart_ms
+    }
+
+    fn into_scenario(self, network: Network, snapshots: u32, options: &Options) -> Scenario {
+        Scenario {
+            contract: options.contract.clone(),
+            servers: self.servers,
+            clients: self.clients,
+            value_bytes: 0,
+            network,
+            apply_ms: 0,
+            snapshots,
+            until: self.until,
+            events: self.into_events(),
+        }
     }
 
     fn into_events(self) -> Vec<Event> {

@@ -60,17 +60,8 @@ pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) 
     let mut builder =
         RepairBuilder { timeline, now_ms: 0, snapshots, laggard, second_laggard, ending };
     builder.add_events();
-    Scenario {
-        contract: options.contract.clone(),
-        servers,
-        clients: 0,
-        value_bytes: 0,
-        network,
-        apply_ms: 0,
-        snapshots,
-        until: Millis(builder.now_ms),
-        events: builder.timeline.into_events(),
-    }
+    builder.timeline.until = Millis(builder.now_ms);
+    builder.timeline.into_scenario(network, snapshots, options)
 }
 
 /// Adds the events of one scenario in the order of their times.
@@ -189,7 +180,8 @@ impl RepairBuilder {
     /// Lets a rival start an election whose requests are held back. Another server then wins the
     /// same term. The rival's requests arrive when the laggard refuses the winner's first entries.
     fn add_contested_election(&mut self) {
-        let (servers, laggard) = (self.timeline.servers, self.laggard);
+        let servers = self.timeline.servers;
+        let laggard = self.laggard;
         let rival = (laggard + self.timeline.rng.in_range(1..servers)) % servers;
         let others = (0..servers).filter(|server| ![laggard, rival].contains(server));
         others.clone().for_each(|server| self.add(Action::Crash(Victim::Server(server))));

@@ -45,17 +45,7 @@ pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) 
     } else {
         add_mixed_events(&mut timeline, &mut network, &options.faults);
     }
-    Scenario {
-        contract: options.contract.clone(),
-        servers,
-        clients,
-        value_bytes,
-        network,
-        apply_ms: 0,
-        snapshots,
-        until: timeline.until,
-        events: timeline.into_events(),
-    }
+    Scenario { value_bytes, ..timeline.into_scenario(network, snapshots, options) }
 }
 
 /// Adds random calls, random faults, and repeated episodes of one kind. An episode is a fault with

@@ -10,7 +10,8 @@ use super::{dir_with_warm_cache, edit_raft_file, grader, run_and_read_report};
 use crate::{TestDir, fixture_path, read, read_json};
 
 fn dir_with_habits() -> TestDir {
-    let (dir, fixture) = (dir_with_warm_cache("list"), fixture_path("go-liberties"));
+    let dir = dir_with_warm_cache("list");
+    let fixture = fixture_path("go-liberties");
     for Change { file, old, new } in read_changes(&fixture) {
         edit_raft_file(&dir, file.trim_start_matches("raft/"), &[[&old, &new]]);
     }

@@ -164,14 +164,17 @@ fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Res
 
     cluster.step(2);
     let is_sent = Arc::new(AtomicBool::new(false));
-    let (sends, was_sent) = (Arc::clone(&is_sent), Arc::clone(&is_sent));
+    let sent_flag_writer = Arc::clone(&is_sent);
+    let sent_flag_reader = Arc::clone(&is_sent);
     let to_old_leader = |method| Messages::requests().to(old_leader).method(method);
     cluster.hold(to_old_leader(INSTALL_SNAPSHOT).matching(move |_, _| {
-        sends.store(true, Ordering::Relaxed);
+        sent_flag_writer.store(true, Ordering::Relaxed);
         false
     }));
-    let held_appends = cluster
-        .hold(to_old_leader(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)));
+    let held_appends = cluster.hold(
+        to_old_leader(APPEND_ENTRIES)
+            .matching(move |_, _| sent_flag_reader.load(Ordering::Relaxed)),
+    );
     cluster.connect(old_leader);
     let is_installed = cluster.wait_until_applied(old_leader, snapshot_index, 2 * election_time());
 

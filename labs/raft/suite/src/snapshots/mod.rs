@@ -325,7 +325,8 @@ fn crash_between_saves(cluster: &Cluster) -> Result {
     let mut lag = SnapshotLag::new(cluster);
     run_rounds(cluster, 8, |round| {
         lag.until_sent(|extra_lag| {
-            let (is_install, nth) = (round % 2 == 0, round.div_ceil(2));
+            let is_install = round % 2 == 0;
+            let nth = round.div_ceil(2);
             cluster.step(1);
             let lagging = cluster.after(cluster.one_leader()?, 1);
             cluster.crash(lagging);
