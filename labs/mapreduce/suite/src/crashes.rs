@@ -2,7 +2,6 @@
 
 use labkit::suite::test;
 use labkit::{Context, Failure, Test};
-use labrt::load::Stopwatch;
 use labrt::time::{Duration, Instant};
 
 use super::app::App;
@@ -76,17 +75,13 @@ fn run_crash_test(
 
     ctx.step(2);
     let mut last_worker_start = Instant::now();
-    let mut event_count = 0;
-    let mut last_event_time = Stopwatch::start();
+    let mut idle_timer = job.start_idle_timer();
     let timeout = reissue_after + max_stall + SHORT_TIMEOUT.time();
     job.wait_for("expected the job to finish", time_limit, |job| {
         if last_worker_start.elapsed() > MIN_RESTART_INTERVAL && job.replace_worker(&app)? {
             last_worker_start = Instant::now();
         }
-        let current_count = job.journal().len();
-        if current_count > event_count {
-            (event_count, last_event_time) = (current_count, Stopwatch::start());
-        } else if last_event_time.has_exceeded(timeout) {
+        if idle_timer.is_idle_for(timeout) {
             return Err(job.no_progress_failure(timeout, reissue_after));
         }
         Ok(job.is_job_over()?.then_some(()))

@@ -25,7 +25,7 @@ use tempfile::TempDir;
 use super::app::App;
 use super::peer::socket_pair;
 use super::probe::{
-    AppKind, Gates, Journal, JournalEntry, KeyedApp, Probe, ProbeAction, ProbePlan,
+    AppKind, Gates, IdleTimer, Journal, JournalEntry, KeyedApp, Probe, ProbeAction, ProbePlan,
 };
 use super::process::Process;
 use super::server;
@@ -151,6 +151,11 @@ impl<'a> TestJob<'a> {
     /// Returns the events recorded so far for the job's map and reduce calls.
     pub(super) fn journal(&self) -> Vec<JournalEntry> {
         self.journal.read()
+    }
+
+    /// Starts measuring the time for which no map or reduce call starts or returns.
+    pub(super) fn start_idle_timer(&self) -> IdleTimer {
+        IdleTimer::start(&self.journal)
     }
 
     /// Returns the plan for a probe, which is an application that the test controls. This probe

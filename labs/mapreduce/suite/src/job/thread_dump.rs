@@ -2,8 +2,9 @@
 //! event does not happen.
 
 use labkit::{Failure, FailureKind};
+use labrt::load::Stopwatch;
 use labrt::thread::sleep;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 use labrt::waits::{Thread, told};
 
 use super::TestJob;
@@ -11,7 +12,7 @@ use crate::probe::{Phase, first_repeated_call};
 use crate::process::{Process, still_running_message};
 
 /// Maximum time to wait for the thread dumps of the processes. Resolving the source locations can
-/// take several seconds.
+/// take several seconds. Time that the run loses to the machine's load does not count.
 const DUMP_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -63,7 +64,7 @@ impl TestJob<'_> {
             return Vec::new();
         }
         let dump_folder = self.dump_folder.clone();
-        let requested_at = Instant::now();
+        let since_request = Stopwatch::start();
         loop {
             let processes = self.processes().chain(extra_process.as_deref_mut());
             let running_processes: Vec<(u32, String)> =
@@ -73,7 +74,7 @@ impl TestJob<'_> {
                 Some((name.clone(), (now, label_threads(name, threads))))
             };
             let mut dumps: Vec<_> = running_processes.iter().filter_map(read_dump).collect();
-            if dumps.len() == running_processes.len() || requested_at.elapsed() > DUMP_TIMEOUT {
+            if dumps.len() == running_processes.len() || since_request.has_exceeded(DUMP_TIMEOUT) {
                 dumps.retain(|(_, (_, threads))| !threads.is_empty());
                 return dumps;
             }

@@ -9,7 +9,7 @@ use labrt::time::Duration;
 use super::{JOB_TIMEOUT, REDUCES, SHORT_TIMEOUT, TestJob};
 use crate::app::App;
 use crate::output::JobOutput;
-use crate::probe::describe_unfinished_calls;
+use crate::probe::{describe_unfinished_calls, has_running_call};
 use crate::process::Process;
 
 /// Maximum number of unfinished map or reduce calls that a failure lists.
@@ -128,23 +128,36 @@ impl TestJob<'_> {
         let expected = self.expected_output(app)?;
         let mut last_check = Stopwatch::start();
         let mut complete_since = None;
+        let mut idle_timer = self.start_idle_timer();
         self.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
-            if last_check.has_exceeded(OUTPUT_POLL_INTERVAL) {
+            if complete_since.is_none() && last_check.has_exceeded(OUTPUT_POLL_INTERVAL) {
                 last_check = Stopwatch::start();
                 let is_complete = job.read_output()?.difference(&expected).is_none();
-                complete_since = complete_since.or(is_complete.then_some(last_check));
+                complete_since = is_complete.then_some(last_check);
             }
+            let has_no_recent_calls = idle_timer.is_idle_for(SHORT_TIMEOUT.time() / 2);
             if complete_since.is_some_and(|since| since.has_exceeded(SHORT_TIMEOUT.time())) {
-                let message = format!(
-                    "the output has been complete for {} s, but the coordinator is still running. \
-                     Check that `Coordinator::done` returns `Ok(true)` once all reduce tasks have \
-                     finished",
-                    SHORT_TIMEOUT.value()
-                );
-                return Err(job.timeout_failure(message));
+                return Err(job.never_done_failure(has_no_recent_calls));
             }
             Ok(job.is_job_over()?.then_some(()))
         })
+    }
+
+    /// Returns the failure for a coordinator that keeps running although the output is complete.
+    ///
+    /// The machine's load can make a correct coordinator reassign a task and wait for the new
+    /// attempt. That does not excuse the coordinator if no attempt is running or blocked.
+    fn never_done_failure(&mut self, has_no_recent_calls: bool) -> Failure {
+        let failure = self.timeout_failure(format!(
+            "the output has been complete for {} s, but the coordinator is still running. Check \
+             that `Coordinator::done` returns `Ok(true)` once all reduce tasks have finished",
+            SHORT_TIMEOUT.value()
+        ));
+        let may_be_blocked = self.hold.is_some() || has_running_call(&self.journal());
+        if has_no_recent_calls && !may_be_blocked {
+            self.ctx.set_depends_on_timing(false);
+        }
+        failure
     }
 
     /// Returns whether the coordinator has exited successfully. Fails if the coordinator has exited

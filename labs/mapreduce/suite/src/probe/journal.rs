@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
+use labrt::load::Stopwatch;
+use labrt::time::Duration;
 
 /// The map phase or the reduce phase of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,6 +58,34 @@ impl Journal {
     }
 }
 
+/// Measures how long a journal has had no new event, without the time that the run loses to the
+/// machine's load.
+pub(crate) struct IdleTimer {
+    journal: Journal,
+    event_count: usize,
+    since_last_event: Stopwatch,
+}
+
+impl IdleTimer {
+    pub(crate) fn start(journal: &Journal) -> Self {
+        Self {
+            journal: journal.clone(),
+            event_count: journal.len(),
+            since_last_event: Stopwatch::start(),
+        }
+    }
+
+    /// Returns whether no call has started or returned for `duration`. Call this method often,
+    /// because the timer restarts only when the method sees a new event.
+    pub(crate) fn is_idle_for(&mut self, duration: Duration) -> bool {
+        if self.journal.len() > self.event_count {
+            *self = Self::start(&self.journal);
+            return false;
+        }
+        self.since_last_event.has_exceeded(duration)
+    }
+}
+
 /// Returns the `Begin` events of the calls in `phase`, in chronological order.
 pub(crate) fn started_calls(
     entries: &[JournalEntry],
@@ -82,6 +112,13 @@ pub(crate) fn has_ended(entries: &[JournalEntry], phase: Phase, name: &str) -> b
         entry.phase == phase && entry.kind == EventKind::End && entry.name == name
     };
     entries.iter().any(is_match)
+}
+
+/// Returns whether a call has started and has not returned. This includes the calls of a worker
+/// that has crashed.
+pub(crate) fn has_running_call(entries: &[JournalEntry]) -> bool {
+    let count = |kind| entries.iter().filter(|entry| entry.kind == kind).count();
+    count(EventKind::Begin) > count(EventKind::End)
 }
 
 /// Returns a description for each file or key whose calls have started but never ended.
@@ -156,6 +193,24 @@ mod tests {
             name: name.into(),
         };
         events.iter().map(entry).collect()
+    }
+
+    #[test]
+    fn a_repeated_call_is_running_until_both_attempts_have_returned() {
+        let events = [('B', 1, "a"), ('B', 2, "a"), ('E', 1, "a"), ('E', 2, "a")];
+        assert!(has_running_call(&map_entries(&events[..3])));
+        assert!(!has_running_call(&map_entries(&events)));
+    }
+
+    #[test]
+    fn a_new_event_restarts_the_idle_timer() {
+        let journal = Journal::default();
+        let mut timer = IdleTimer::start(&journal);
+        journal.record(Phase::Map, EventKind::Begin, 1, "a");
+        assert!(!timer.is_idle_for(Duration::ZERO));
+        labrt::thread::sleep(Duration::from_millis(1));
+        assert!(timer.is_idle_for(Duration::ZERO));
+        assert!(!timer.is_idle_for(Duration::from_hours(1)));
     }
 
     #[test]

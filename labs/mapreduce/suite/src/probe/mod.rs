@@ -25,8 +25,9 @@ use action::CallContext;
 
 pub(super) use action::{CallError, Gates, ProbeAction};
 pub(super) use journal::{
-    EventKind, Journal, JournalEntry, Phase, count_overlapping_calls, describe_unfinished_calls,
-    first_repeated_call, has_ended, started_calls, worker_pids,
+    EventKind, IdleTimer, Journal, JournalEntry, Phase, count_overlapping_calls,
+    describe_unfinished_calls, first_repeated_call, has_ended, has_running_call, started_calls,
+    worker_pids,
 };
 pub(super) use keyed::{AppKind, KeyedApp};
 
