@@ -23,6 +23,7 @@
 //! | `extended` | additional scenarios for a Raft that our suites do not test |
 //! | `service` | scenarios with clients |
 //! | `leader_change` | scenarios with clients around a change of leader |
+//! | `takeover` | scenarios with clients in which a repaired server becomes the leader |
 //! | `tailor` | a variant of a scenario for a lab's roles and excluded faults |
 
 mod absence;
@@ -35,6 +36,7 @@ mod repair;
 mod service;
 mod storage;
 mod tailor;
+mod takeover;
 mod targeted;
 mod workload;
 
@@ -123,6 +125,9 @@ const ABSENCE_PERCENT: u32 = 60;
 /// the remaining scenarios.
 const REPAIR_PERCENT: u32 = 25;
 
+/// Percentage of a service's scenarios in which a repaired server becomes the leader.
+const TAKEOVER_PERCENT: u32 = 6;
+
 impl Scenario {
     /// Generates a random scenario from `seed`.
     ///
@@ -135,17 +140,18 @@ impl Scenario {
     fn draw_untailored(seed: u64, options: &Options) -> Self {
         let mut rng = ScenarioRng::new(seed);
         let servers = rng.cluster_size(&options.servers);
-        if !options.clients.is_empty() {
-            return service::generate(rng, servers, options);
-        }
         // A scenario about a lagging server determines its own length, so it cannot be used with a
         // fixed `until`. It also finds few bugs without optional faults.
         let may_be_absence = servers > 2 && options.until.is_none() && !options.faults.is_empty();
-        if may_be_absence && repair::is_possible(options) {
-            let mut repair_rng = ScenarioRng::new(seed.rotate_left(16));
-            if repair_rng.chance(REPAIR_PERCENT) {
-                return repair::generate(repair_rng, servers, options);
-            }
+        let mut repair_rng = ScenarioRng::new(seed.rotate_left(16));
+        if may_be_absence && takeover::is_possible(options) && repair_rng.chance(TAKEOVER_PERCENT) {
+            return takeover::generate(repair_rng, servers, options);
+        }
+        if !options.clients.is_empty() {
+            return service::generate(rng, servers, options);
+        }
+        if may_be_absence && repair::is_possible(options) && repair_rng.chance(REPAIR_PERCENT) {
+            return repair::generate(repair_rng, servers, options);
         }
         if may_be_absence && rng.chance(ABSENCE_PERCENT) {
             return absence::generate(rng, servers, options);
