@@ -9,9 +9,11 @@ use raft_trace::Property;
 const OTHER_HINTS: [(&str, &str); 2] = [
     (
         "linearizability",
-        "when a server may answer a read: it must still be the leader, its lease (if any) must be \
-         valid, and it must have applied all committed writes. For a lost or doubled write, check \
-         how a server recognizes a repeated request",
+        "the code that fits the symptom. If a write took effect twice, check how a server \
+         recognizes a repeated request, also after it has restored a snapshot. If a write is lost, \
+         check when a server reports a write as done. If a read returned an old value, check that \
+         the server was still the leader, had a valid lease (if any), and had applied all \
+         committed writes",
     ),
     ("money is conserved", "which locks a transfer holds while it changes the two balances"),
 ];

@@ -62,6 +62,20 @@ fn everything_is_shown_when_asked_for() {
 }
 
 #[test]
+fn an_entry_is_not_shown_as_applied_before_its_acknowledgement() {
+    let mut trace = TraceWriter::default();
+    trace.start_servers(3);
+    trace.wait(1).request(0, 1, "to=1 rpc=append term=1 prev=1@1 entries=1 last=2@1 commit=1");
+    trace.wait(1).line("x", TraceEvent::Apply, 0, 7, "index=1 command=101");
+    trace.wait(1).answer(1, 1, "rpc=append term=1 success=true next=3");
+    trace.wait(1).network(TraceEvent::Receive, 1);
+    trace.wait(1).line("x", TraceEvent::Apply, 0, 8, "index=2 command=102");
+    let log = render_unfiltered(&trace.to_trace(), 120);
+    let positions = ["applies 1: 101", "log to 2", "applies 2: 102"].map(|text| log.find(text));
+    assert!(positions[0].is_some() && positions.is_sorted(), "{log}");
+}
+
+#[test]
 fn a_test_without_a_cluster_has_no_columns() {
     let mut trace = TraceWriter::default();
     trace.step("1. Call");

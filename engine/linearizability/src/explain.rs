@@ -68,17 +68,22 @@ pub(crate) fn explain<M: Model>(
     let is_stuck = |outcome| matches!(outcome, Some(Outcome::Stuck(_)));
     let mut mentioned =
         minimal_subset(candidates.clone(), |retained| is_stuck(checks.run(retained, &[])));
-    let repeated = if mentioned.is_empty() { checks.find_repeated(&candidates) } else { None };
+    let is_write = |number: &usize| {
+        let operation = &history.operations[*number];
+        !M::is_read(&operation.call, operation.answer())
+    };
+    let mut repeated = None;
+    if mentioned.is_empty() {
+        // If only some replicas have repeated a write, the other reads may not show the repetition.
+        let writes: Vec<usize> = candidates.iter().copied().filter(is_write).collect();
+        repeated = checks.find_repeated(&candidates).or_else(|| checks.find_repeated(&writes));
+    }
 
     let recent = candidates.get(MAX_RECENT_OPERATIONS).and_then(|number| returned(*number));
     candidates.sort_by_key(|number| !mentioned.contains(number));
     let evidence = (checks.reduce_with_timing(&candidates, None))
         .or_else(|| checks.reduce_with_timing(&candidates, Some(recent?)))
         .unwrap_or_else(|| mentioned.clone());
-    let is_write = |number: &usize| {
-        let operation = &history.operations[*number];
-        !M::is_read(&operation.call, operation.answer())
-    };
     if repeated.is_none() && !(evidence.starts_with(&mentioned) && mentioned.iter().any(is_write)) {
         mentioned.clone_from(&evidence);
     }

@@ -246,6 +246,23 @@ fn overlapping_reads_are_listed_with_their_writes_also_after_many_others() {
 }
 
 #[test]
+fn an_append_that_only_one_replica_has_repeated_is_named() {
+    let mut history = History::<Kv>::new(Unit::Lines);
+    for value in ["a", "b", "c"] {
+        let append = history.invoke(0, kv::Call::append("x", value), 0);
+        history.complete(append, "".into(), 0);
+    }
+    for answer in ["abc", "abbc"] {
+        let get = history.invoke(1, kv::Call::get("x"), 0);
+        history.complete(get, answer.into(), 0);
+    }
+    let result = history.check(MAX_CHECK_STEPS);
+    let CheckResult::Violated(violation) = result else { panic!("{result:?}") };
+    let expected = r#"append of "b" had taken effect more than once"#;
+    assert!(violation.sentence.ends_with(expected), "{}", violation.sentence);
+}
+
+#[test]
 fn too_few_steps_leave_a_history_undetermined() {
     let mut history = History::<Kv>::new(Unit::Lines);
     let puts: Vec<_> =

@@ -216,6 +216,12 @@ impl<'a> Digest<'a> {
             (EventKind::Applied { index, command }, Some(applier)) => {
                 let mut commands = vec![command.as_str()];
                 last = self.gather(first_index, |server, kind| match kind {
+                    // A message to the applier may commit the next entry. That entry must not be
+                    // shown as applied before the message.
+                    EventKind::Request(request) if request.to == applier => MergeDecision::Stop,
+                    EventKind::Answer(answer) if answer.from == Some(applier) => {
+                        MergeDecision::Stop
+                    }
                     _ if server != Some(applier) => MergeDecision::Skip,
                     EventKind::Applied { index: next_index, command }
                         if *next_index == index.saturating_add(commands.len() as u64) =>

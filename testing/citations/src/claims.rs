@@ -56,6 +56,9 @@ const RULES: &[(&str, Rule)] = &[
             || trace.sent_by(claim.server()).any(|(_, sent)| sent.term == claim.get("term"))
             || trace.accepted_by(claim.server()).any(|entry| entry.term == claim.get("term"))
     }),
+    ("server {server} sends an AppendEntries as the leader of term {term}", |claim, trace| {
+        trace.sent_by(claim.server()).any(|(_, sent)| sent.term == claim.get("term"))
+    }),
     (
         "server {server} accepts a command at index {index} as the leader of term {entry_term}",
         |claim, trace| trace.accepted_by(claim.server()).any(|entry| entry == claim.position()),

@@ -75,8 +75,10 @@ impl Checkers {
         let known_commit = &mut self.servers[server].known_commit;
         *known_commit = end.index.max(*known_commit);
         let message = format!(
-            "server {server} treated index {index} as committed before the leader announced the \
-             commit. This is safe only in a cluster in which two servers are a majority"
+            "server {server} treated index {index} as committed, but no message had shown that \
+             commit. The server had only received the entry from the leader of term {}. This is \
+             safe only in a cluster in which two servers are a majority",
+            end.term
         );
         self.record_departure(Violation::new(CommitRule, message).servers([server]));
     }

@@ -3,6 +3,7 @@
 //! Only these observations can prove that a server has lost an entry: a vote that it grants, a vote
 //! request that it sends, its log as leader, and its exposed internal state.
 
+use protocol::clue::LOOK_AT;
 use raft_trace::Property::AcknowledgedEntriesStay;
 
 use crate::traffic::Position;
@@ -127,6 +128,10 @@ impl Checkers {
         let state = &self.servers[server];
         let since = match state.held_log.describe_truncation(held.index) {
             Some(cut) => format!(". {cut}"),
+            None if self.may_ignore_own_snapshot(server, last) => format!(
+                "{LOOK_AT}how the server finds the index and the term of its last entry. If a \
+                 snapshot has replaced the whole log, they are those of the snapshot"
+            ),
             None => {
                 ". The server received no conflicting entry after the acknowledgement".to_owned()
             }
@@ -141,5 +146,15 @@ impl Checkers {
             .servers([server])
             .terms([held.term, term])
             .index(held.index))
+    }
+
+    /// Returns whether `server` may have reported an empty log because all its entries are in a
+    /// snapshot. After a restart, lost state is the more likely cause.
+    fn may_ignore_own_snapshot(&self, server: ServerId, reported_end: Position) -> bool {
+        let state = &self.servers[server];
+        self.takes_snapshots
+            && reported_end.index == 0
+            && state.known_commit > 0
+            && state.held_log.incarnation == state.incarnation
     }
 }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::fmt;
 
 use crate::{LogIndex, ServerId, Term};
-use raft_trace::Property::{ElectionRestriction, LeaderCompleteness};
+use raft_trace::Property::{ElectionRestriction, ElectionSafety, LeaderCompleteness};
 use std::time::Duration;
 
 use super::violation::Violation;
@@ -32,6 +32,10 @@ pub(crate) enum EventKind {
         candidate: ServerId,
     },
     BecomesLeader {
+        term: Term,
+    },
+    /// The server sends an AppendEntries. This is recorded only if another server leads `term`.
+    SendsAppend {
         term: Term,
     },
     AcceptsCommand {
@@ -152,12 +156,17 @@ impl Event {
         match self.kind {
             EventKind::Starts { .. } | EventKind::Crashes => matches_server,
             EventKind::BecomesLeader { term } => matches_server || violation.terms.contains(&term),
-            EventKind::RequestsVotes { term, .. } => matches_server && matches_term(term),
+            EventKind::RequestsVotes { term, .. } | EventKind::SendsAppend { term } => {
+                matches_server && matches_term(term)
+            }
             EventKind::Votes { term, candidate } => {
                 let matches_candidate = violation.servers.contains(&candidate);
                 let is_about_votes = violation.index.is_none()
                     || matches!(violation.property, ElectionRestriction | LeaderCompleteness);
                 (matches_server || matches_candidate) && matches_term(term) && is_about_votes
+            }
+            EventKind::AcceptsCommand { term, .. } if violation.property == ElectionSafety => {
+                matches_server && violation.terms.contains(&term)
             }
             EventKind::AcceptsCommand { index, .. } => violation.index == Some(index),
             EventKind::Applies { index } | EventKind::RestoresSnapshot { index } => {
@@ -215,6 +224,9 @@ impl fmt::Display for Event {
                 write!(f, "votes for server {candidate} in term {term}")
             }
             EventKind::BecomesLeader { term } => write!(f, "becomes the leader of term {term}"),
+            EventKind::SendsAppend { term } => {
+                write!(f, "sends an AppendEntries as the leader of term {term}")
+            }
             EventKind::AcceptsCommand { term, index } => {
                 write!(f, "accepts a command at index {index} as the leader of term {term}")
             }

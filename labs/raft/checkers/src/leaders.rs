@@ -12,6 +12,7 @@ use super::history::EventKind;
 use super::server::{Leader, StorageProof};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
+use protocol::clue::LOOK_AT;
 use protocol::cluster::name_servers;
 
 impl Checkers {
@@ -32,11 +33,16 @@ impl Checkers {
         }
     }
 
-    /// Like `record_leader`, for a `server` that has sent a request or accepted a command as the
-    /// leader. If the term already has another leader, the report lists both leaders' events.
-    fn record_acting_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
+    /// Like `record_leader`, for a `server` whose `action` only the leader of `term` may perform.
+    /// If the term already has another leader, the report lists that action.
+    fn record_acting_leader(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        action: EventKind,
+    ) -> SafetyResult {
         if self.leaders.get(&term).is_some_and(|leader| leader.server != server) {
-            self.history.add(server, EventKind::BecomesLeader { term });
+            self.history.add(server, action);
         }
         self.record_leader(server, term)
     }
@@ -139,9 +145,9 @@ impl Checkers {
             return self
                 .fail_or_warn(Violation::new(ElectionSafety, message).servers([server]), false);
         }
-        let claim = self
-            .check_request_term(server, term)
-            .and_then(|()| self.record_acting_leader(server, term));
+        let claim = self.check_request_term(server, term).and_then(|()| {
+            self.record_acting_leader(server, term, EventKind::SendsAppend { term })
+        });
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!("{actual}, but sent an AppendEntries with term {term}");
@@ -218,7 +224,9 @@ impl Checkers {
         command: u64,
     ) -> SafetyResult {
         let Position { index, term } = position;
-        self.record_acting_leader(server, term)?;
+        let acceptance = EventKind::AcceptsCommand { term, index };
+        let claim = self.record_acting_leader(server, term, acceptance);
+        claim.map_err(|violation| self.blame_missing_role_check(violation, server, term))?;
         if index == 0 {
             let message = format!(
                 "server {server} returned index 0 for a new command, but log indices must start at \
@@ -227,7 +235,7 @@ impl Checkers {
             let violation = Violation::new(LeaderAppendOnly, message).servers([server]);
             return Err(violation.of_rule(CourseRule::Numbering));
         }
-        self.history.add(server, EventKind::AcceptsCommand { term, index });
+        self.history.add(server, acceptance);
         if let Some(leader) = self.leaders.get_mut(&term) {
             leader.accepted_commands.push((index, self.history.now));
             leader.declined_commands = None;
@@ -250,6 +258,26 @@ impl Checkers {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Adds a hint to the `violation` of a `server` that has accepted a command in `term`, if the
+    /// server was not even a candidate in that term. The bug is then not in the election.
+    fn blame_missing_role_check(
+        &self,
+        violation: Violation,
+        server: ServerId,
+        term: Term,
+    ) -> Violation {
+        if !self.sees_votes() || self.candidates.contains_key(&(term, server)) {
+            return violation;
+        }
+        let message = format!(
+            "{}. Server {server} accepted a command in term {term}, but never requested votes for \
+             that term{LOOK_AT}the method that accepts a command. It must check the role, read the \
+             term and append the entry without releasing the lock",
+            violation.message
+        );
+        Violation { message, ..violation }
     }
 
     /// Checks that a leader does not overwrite an entry when it puts a new command at `position`.

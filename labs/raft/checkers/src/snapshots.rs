@@ -54,7 +54,11 @@ impl Checkers {
     /// is the ID of this handler call.
     pub(crate) fn begin_install(&mut self, server: ServerId, install: Install) -> u64 {
         self.record_received_snapshot(server, install);
-        self.servers[server].held_log.snapshot_index = Some(install.last.index);
+        let state = &mut self.servers[server];
+        // The server refuses a request of an earlier term, so that request explains no lost entry.
+        if install.term >= state.terms.highest {
+            state.held_log.snapshot_index = Some(install.last.index);
+        }
         self.begin_append(server, &self.snapshot_as_append(install))
     }
 

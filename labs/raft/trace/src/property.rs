@@ -133,8 +133,9 @@ impl Property {
                 "how the RPC handler compares the request's term with the current term"
             }
             Self::NothingButMessages => {
-                "whether a server stores received entries at the wrong index, and whether the \
-                 servers share global variables or files"
+                "whether a server appends a command when it is not the leader, or stores received \
+                 entries at the wrong index. Then check whether the servers share global \
+                 variables or files"
             }
         }
     }

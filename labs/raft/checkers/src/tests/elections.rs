@@ -13,6 +13,17 @@ fn two_leaders_of_a_term() {
 }
 
 #[test]
+fn a_follower_that_accepts_a_command_is_not_said_to_have_won() {
+    let mut cluster = replicated_cluster();
+    let violation = cluster.0.check_accepted_command(2, position(3, 1), int_hash(3)).unwrap_err();
+    let failure = cluster.0.failure(&violation);
+    assert!(failure.message.contains("Look at the method that accepts a command"), "{failure:?}");
+    let events = failure.details.join("\n");
+    assert!(events.contains("server 2 accepts a command at index 3"), "{events}");
+    assert!(!events.contains("server 2 becomes the leader"), "{events}");
+}
+
+#[test]
 fn a_leader_without_a_majority() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();

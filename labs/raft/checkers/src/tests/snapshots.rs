@@ -49,3 +49,26 @@ fn a_snapshot_that_cuts_the_log_is_named() {
     assert!(message.starts_with(cause), "{message}");
     assert!(message.contains("Look at how the InstallSnapshot handler"), "{message}");
 }
+
+#[test]
+fn a_snapshot_of_an_earlier_term_is_not_blamed_for_a_lost_entry() {
+    let mut cluster = replicated_cluster();
+    cluster.request_votes(2, 2, position(2, 1)).unwrap();
+    let args = json!({"term": 1, "leader": 0, "last_index": 1, "last_term": 1, "data": [7]});
+    let json = args.to_string().into_bytes();
+    let (request, _) = Request::read(INSTALL_SNAPSHOT, Encoded { bytes: &json, json: Some(&json) });
+    cluster.0.begins(cluster.incarnation(2), &request);
+    let lost = cluster.request_votes(2, 3, position(1, 1)).expect_err("it is wrong");
+    let message = cluster.0.failure(&lost).message;
+    assert!(!message.contains("InstallSnapshot"), "{message}");
+}
+
+#[test]
+fn a_candidate_with_an_empty_log_may_have_forgotten_its_snapshot() {
+    let mut cluster = replicated_cluster();
+    cluster.0.takes_snapshots = true;
+    cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
+    let lost = cluster.request_votes(2, 2, EMPTY_LOG).expect_err("it is wrong");
+    let message = cluster.0.failure(&lost).message;
+    assert!(message.contains("If a snapshot has replaced the whole log"), "{message}");
+}
