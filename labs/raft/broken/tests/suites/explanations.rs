@@ -36,9 +36,7 @@ fn every_cited_event_is_in_the_trace() {
     let mut verification = Verification::default();
     let drawn = find_test("raft-plus/drawn-scenarios");
     for bug in bugs() {
-        // A run of `drawn-scenarios` has a long trace, so only the full campaign includes it.
-        let drawn = campaign::is_full().then_some(drawn);
-        let tests = BugInfo::load(bug).tests.into_iter().chain(drawn);
+        let tests = BugInfo::load(bug).tests.into_iter().chain([drawn]);
         // The unit tests of `p2unit` call a single server directly, so their traces have no RPCs.
         for test in tests.filter(|(suite, _)| suite.needs == Some("raft")) {
             for seed in 0..campaign::sample_or_full(2, 12) {
@@ -52,7 +50,7 @@ fn every_cited_event_is_in_the_trace() {
         }
     }
 
-    verification.assert_true(500);
+    verification.assert_true(1000);
 }
 
 #[test]
