@@ -89,6 +89,8 @@ impl Record {
     pub fn bounded(mut self) -> Self {
         self.failure = self.failure.map(Failure::bounded);
         self.final_failure = self.final_failure.map(|failure| Box::new(failure.bounded()));
+        // A truncated key would match no event, so drop a focus whose key is too long.
+        self.log_focus.take_if(|focus| cut(&focus.key) != focus.key);
         self.warnings = cut_lines(&self.warnings, DETAILS_LIMITS);
         self.history = cut_lines(&self.history, HISTORY_LIMITS);
         self.situations.truncate(MAX_SITUATIONS);
@@ -151,6 +153,7 @@ mod tests {
             }),
             // Only the grader sets this field, after it has received the record.
             final_failure: None,
+            log_focus: None,
             virtual_s: f64::MAX,
             wall_s: f64::MAX,
             cpu_s: f64::MAX,

@@ -194,6 +194,7 @@ impl Record {
     pub fn harmless(mut self) -> Self {
         self.failure = self.failure.map(Failure::harmless);
         self.final_failure = self.final_failure.map(|failure| Box::new(failure.harmless()));
+        self.log_focus.iter_mut().for_each(|focus| sanitize_in_place(&mut focus.key));
         self.warnings.iter_mut().chain(&mut self.history).for_each(sanitize_in_place);
         for watched in &mut self.watched {
             sanitize_in_place(&mut watched.property);

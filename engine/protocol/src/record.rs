@@ -97,6 +97,28 @@ pub enum Lead {
     ForgottenEntry,
 }
 
+/// The part of a run's log that shows the cause of its failure. Reports print the command that
+/// narrows the log to this part.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct LogFocus {
+    /// The key of the operations that show the failure. The key is empty if they have none.
+    pub key: String,
+    /// The time at which the first of these operations was called, in nanoseconds on the run's
+    /// clock.
+    pub from_ns: u64,
+    /// The time at which the last of these operations returned, in nanoseconds on the run's clock.
+    pub to_ns: u64,
+}
+
+impl LogFocus {
+    /// Creates a focus on the events of `key` between `from_ns` and `to_ns`.
+    pub fn new(key: impl Into<String>, from_ns: u64, to_ns: u64) -> Self {
+        Self { key: key.into(), from_ns, to_ns }
+    }
+}
+
 /// The result of one run, which the harness sends to the grader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
@@ -120,6 +142,10 @@ pub struct Record {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub final_failure: Option<Box<Failure>>,
+    /// The part of the log that shows the cause of the failure, if a checker has found that part.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_focus: Option<LogFocus>,
     /// How a failed run ended, if the judge saw it end abnormally, for example because a process
     /// was killed. A problem with the machine may have caused such a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -185,6 +211,7 @@ impl Record {
             verdict: Verdict::Pass,
             failure: None,
             final_failure: None,
+            log_focus: None,
             cause: None,
             is_replacement: false,
             warnings: Vec::new(),

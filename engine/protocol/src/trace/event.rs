@@ -178,6 +178,20 @@ events! {
     /// `object` is the call's ID, and `text` is the reason. This event is not part of the trace
     /// hash.
     Rejected = 122, "rejected request";
+
+    // The next four events describe a test without a cluster, and are not part of the trace hash.
+    // The label of the line names the actor, which is a thread or a process.
+    /// An actor starts a call. `data` is an ID that is unique within the run. `text` is the call
+    /// with its arguments, such as `deposit(1, 50)`.
+    Call = 221, "call";
+    /// A call returns. `data` is the call's ID. `text` is the returned value, or is empty if the
+    /// call returns nothing.
+    CallReturn = 222, "call return";
+    /// An actor does something that is not a call. `text` starts with a verb, such as
+    /// `exits with code 1`.
+    Action = 223, "action";
+    /// Marks a call as evidence of the failure. `data` is the call's ID.
+    BlameCall = 224, "blame call";
 }
 
 impl From<TraceEvent> for Kind {
