@@ -280,6 +280,7 @@ impl FailureGroup {
             trace_hash: None,
             timeline: None,
             other_run: None,
+            folder: None,
         }
     }
 }

@@ -117,7 +117,7 @@ impl Report {
         for test in self.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.failures
                 .iter_mut()
-                .filter_map(|failure| failure.log.as_mut())
+                .flat_map(|failure| failure.log.iter_mut().chain(&mut failure.folder))
                 .for_each(update_path);
             test.timelines_mut().flatten().for_each(update_path);
         }

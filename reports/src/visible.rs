@@ -99,7 +99,7 @@ pub fn elsewhere(mut report: Report) -> Report {
         if !failure.replay.is_empty() {
             failure.replay = replay::elsewhere(&failure.replay);
         }
-        failure.log = None;
+        (failure.log, failure.folder) = (None, None);
     }
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     for line in

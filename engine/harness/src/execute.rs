@@ -71,11 +71,13 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     labrpc::describe::set_logged(request.trace.is_some());
     let adapt = context_adapter(request, nodes.clone());
     let has_command = request.command.is_some();
-    let harness = if work.spawns_processes() { harness.without_submission() } else { harness };
+    let spawns_processes = work.spawns_processes();
+    let harness = if spawns_processes { harness.without_submission() } else { harness };
     let submission = submission_factory(harness, nodes.clone());
     #[cfg(feature = "json-lines")]
     let (lives, submission) = crate::external_servers::prepare_submission(request, submission)?;
     let (outcome, context) = run_in_world(config, submission, work, adapt);
+    write_real_clock_trace(request, context.filter(|_| spawns_processes));
     let test_time = outcome.stats.time;
     let virtual_s = test_time.saturating_sub(labrt::load::lost_time()).as_secs_f64();
     let timing_cause =
@@ -142,6 +144,22 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let cause = failure.as_ref().and_then(|failure| cause.or(timing_cause(failure)));
     // Measure the CPU time last, because the determinism check starts the servers again.
     Ok(finish_record(Record { cause, cpu_s: cpu_s(), ..record }, failure, tally, notes))
+}
+
+/// Writes the events that the test has recorded in `context` to the requested trace file. On the
+/// simulated clock, the runtime has already written that file.
+fn write_real_clock_trace(request: &Request, context: Option<&Context>) {
+    let (Clock::Real, Some(path), Some(context)) = (request.clock, &request.trace, context) else {
+        return;
+    };
+    let mut bytes = Vec::new();
+    for line in context.real_clock_trace() {
+        line.write(&mut bytes);
+    }
+    // A missing trace does not change the verdict.
+    if let Err(error) = std::fs::write(path, bytes) {
+        eprintln!("cannot write the trace file `{}`: {error}", path.display());
+    }
 }
 
 /// Returns a closure that applies the settings of `request` to the test's context.

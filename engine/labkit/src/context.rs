@@ -2,6 +2,7 @@
 //! network, and collects the data for the report.
 
 mod harness;
+mod real_trace;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -141,6 +142,7 @@ struct State {
     round: Option<Round>,
     /// Whether the test has declared that a delay cannot make it fail.
     ignores_timing: bool,
+    real_trace: real_trace::RealTrace,
 }
 
 impl State {
@@ -277,6 +279,7 @@ impl Context {
             state.step = Some(step.clone());
             let steps = &mut state.tally.steps;
             steps.iter().position(|name| *name == step).unwrap_or_else(|| {
+                state.real_trace.record_new_step();
                 steps.push(step.clone());
                 steps.len() - 1
             })

@@ -274,6 +274,7 @@ mod tests {
             wall_s: 100.0,
             log: Log::default(),
             pages: Vec::new(),
+            evidence: None,
         };
         let allowance = Allowance::for_test(Clock::Real, 10.0);
         adjust_for_load(&mut result, &finished, &allowance, has_command);

@@ -9,10 +9,10 @@ use std::process::Command;
 use std::sync::Arc;
 
 use confine::{Job, Rules, Sandbox, Seal};
-use protocol::{Locks, NodeCommand, NodeProgram};
+use protocol::{Clock, Locks, NodeCommand, NodeProgram};
 
-use crate::Observer;
 use crate::fork_server::ForkServers;
+use crate::{Allowance, Observer};
 
 /// A harness binary that runs tests and does not contain the submission's code.
 #[derive(Clone, Debug)]
@@ -82,6 +82,16 @@ pub struct Adjustment {
 }
 
 impl Program {
+    /// Returns whether a run of this program on `clock` starts processes on the real clock, and
+    /// records their events in a trace. Labs in Go are recorded in a different way.
+    #[doc(hidden)]
+    pub fn traces_processes(&self, clock: Clock, allowance: &Allowance) -> bool {
+        clock == Clock::Real
+            && allowance.processes
+            && self.observer.is_none()
+            && self.starts.is_none()
+    }
+
     /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
     /// the environment and the permissions of this process.
     pub fn new(path: impl Into<PathBuf>) -> Self {

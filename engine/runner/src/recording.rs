@@ -161,8 +161,17 @@ mod tests {
         let amended = |ending| {
             let (clock, exit, log) = (protocol::Clock::Sim, String::new(), Log::new(0));
             let (cause, record, pages) = (None, None, Vec::new());
-            let mut result =
-                RunResult { clock, ending, cause, record, exit, wall_s: 0.0, log, pages };
+            let mut result = RunResult {
+                clock,
+                ending,
+                cause,
+                record,
+                exit,
+                wall_s: 0.0,
+                log,
+                pages,
+                evidence: None,
+            };
             report_observer_panic(&"an overflow", true)(&mut result);
             result.failure().cloned().expect("no pass")
         };

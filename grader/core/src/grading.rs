@@ -325,6 +325,7 @@ impl<'a> Grading<'a> {
         let ended_early = exploration_cancelled || collector.ended_early(session, iterations);
         let unfinished = MissingRuns { session, collector: &collector, deadline: self.deadline };
         let mut report = report(&session_info, &collector.aggregate, ended_early);
+        collector.logs.evidence.add_paths(&mut report);
         report.mark_unchecked_raft(|id| grades_raft(session, self.harness, id));
         let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
         for note in log_error_note.into_iter().chain(early_end_notes) {

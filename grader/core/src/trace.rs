@@ -47,11 +47,16 @@ impl TraceFile {
     /// Fails if the file cannot be read or does not contain a valid trace.
     pub fn read(&self, result: &RunResult) -> Result<Trace, ReadError> {
         let mut trace = Trace::read(self.path())?;
-        trace.end = Some(run_end(&trace, result));
-        if result.failure().is_some_and(may_be_stall) {
-            trace.stalled_ns = trace.last_progress_ns();
-        }
+        add_outcome(&mut trace, result);
         Ok(trace)
+    }
+}
+
+/// Adds the end time and the failure of the run with `result` to its `trace`.
+pub(crate) fn add_outcome(trace: &mut Trace, result: &RunResult) {
+    trace.end = Some(run_end(trace, result));
+    if result.failure().is_some_and(may_be_stall) {
+        trace.stalled_ns = trace.last_progress_ns();
     }
 }
 

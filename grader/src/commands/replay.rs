@@ -3,6 +3,7 @@
 mod code_origin;
 mod debug;
 mod env_switches;
+mod kept_files;
 mod log;
 mod recorded_failure;
 mod summary;
@@ -51,7 +52,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     // everything that affects the run. Other parts of the settings file, such as the build options,
     // still apply.
     let run_environment = RunEnvironment::new(&args.world, &Settings::default());
-    views.check_clock(run_environment.clock)?;
+    views.check_search(run_environment.clock)?;
     let source = find_submission(&args, &mut base)?;
     let debugger = args.debug.then(|| Debugger::for_submission(&source, &base)).transpose()?;
 
@@ -65,7 +66,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
 
     let mut planned = plan_with_session_limits(&harness, &args, &run_environment, &source)?;
     let mut program = select_program(&harness, &args, &source, &mut planned)?;
-    views.check_clock(planned.clock)?;
+    views.check_clock(&planned, &program)?;
     debugger.iter().try_for_each(|_| Debugger::check_debuggable(&planned, &source))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
@@ -125,6 +126,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     if !is_explained {
         screen.print(&summary::describe_run(&result, is_log_shown, screen))?;
     }
+    kept_files::save_and_print(&result, &request, &base, screen)?;
     suggest_real_clock(&result);
     if let Some(warning) = changed_by_debugger {
         terminal::warn(&warning);

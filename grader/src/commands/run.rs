@@ -120,7 +120,7 @@ impl RunCommand<'_> {
     /// Builds the submission, runs its tests, publishes the report, and returns the exit code.
     fn build_and_run(&self, timing: Timing<'_>, interrupt: &Interrupt) -> Result<u8> {
         let Self { plan, base, outputs } = *self;
-        let logs =
+        let mut logs =
             LogFolder::prepare(plan.logs.as_deref().map(absolute), || match &plan.part_file {
                 Some(part) => part.with_extension("logs"),
                 None => fresh_log_folder(base),
@@ -128,6 +128,8 @@ impl RunCommand<'_> {
 
         // A shard counts as a graded run, because its runs get points when the shards are merged.
         let is_graded = outputs.gives_points() || plan.part_file.is_some();
+        logs.evidence.keeps_timelines = true;
+        logs.evidence.keeps_files = !is_graded && !self.hides_tests();
         let mut harness = self.build_harness(is_graded, interrupt)?;
         if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
@@ -539,7 +541,7 @@ pub(super) fn report_exit_code(report: &Report, is_named: bool) -> u8 {
 
 /// Returns a unique path for the log folder of this session. The path is in the toolkit's target
 /// folder, or in the system's temporary folder if the toolkit is unavailable.
-fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
+pub(super) fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
     let folder =
         base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
     let now = jiff::Zoned::now().strftime("%Y-%m-%d-%H%M%S").to_string();

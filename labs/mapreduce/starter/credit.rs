@@ -9,6 +9,8 @@ use contracts::mapreduce::{Application, Error, Values};
 /// with LF or CRLF. An agency's name may contain spaces, and may be quoted. The crate `csv` handles
 /// all these cases. For a malformed row, return an error that includes the file name and the line
 /// number.
+///
+/// An output line has the form `Equifax 648`, without the colon that the handout's example shows.
 pub struct Credit;
 
 impl Application for Credit {

@@ -11,6 +11,7 @@ use contracts::mapreduce::{Application, Error, Workplace};
 /// file's full path exactly as it appears in `job.files`. Write each emitted pair to the
 /// intermediate file `mr-X-Y` in `workplace.folder`, where Y is
 /// [`bucket`](contracts::mapreduce::bucket)`(key, reduces)`. You choose the file format.
+/// `workplace.folder` is also the current directory.
 ///
 /// *Reduce task Y*: Read `mr-X-Y` for every X, sort the pairs by key, and call `application.reduce`
 /// once for each key with all its values. [`Listed`](contracts::mapreduce::Listed) turns a list

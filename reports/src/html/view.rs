@@ -137,6 +137,7 @@ struct FailureView<'a> {
     output: String,
     seeds: Vec<String>,
     log: Option<String>,
+    folder: Option<String>,
     replay: String,
     /// The encoded timeline of the failed run, which the page's scripts draw.
     timeline: Option<&'a str>,
@@ -565,6 +566,7 @@ fn failure_view<'a>(
         output: sanitize_lines(&group.output, OUTPUT_LINES).join("\n"),
         seeds: group.seeds.iter().map(ToString::to_string).collect(),
         log: group.log.as_deref().map(sanitize_line),
+        folder: group.folder.as_deref().map(sanitize_line),
         replay: plain(&group.replay),
         timeline,
         no_timeline,

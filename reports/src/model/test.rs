@@ -390,6 +390,10 @@ pub struct FailureGroup {
     /// stored.
     #[serde(default)]
     pub other_run: Option<ComparedRun>,
+    /// Path of a folder with the files that the first run with this failure has left, such as the
+    /// files of a MapReduce job. Absent if no files were kept.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
 }
 
 impl FailureGroup {

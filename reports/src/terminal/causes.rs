@@ -111,7 +111,11 @@ pub(super) fn print_causes(
         // Print the path of the log file if a replay cannot show a log. Also print it if the report
         // has no height limit, because a CI service keeps the file.
         if is_in_full && (layout.rows.is_none() || !cause.has_trace) {
-            page.labelled_verbatim(INDENT, "output", TextStyle::Plain, failure.log.as_deref());
+            // On the real clock, the log file of a run with a timeline shows the run's events.
+            let has_events = !cause.has_trace && failure.timeline.is_some();
+            let label = if has_events { "log" } else { "output" };
+            page.labelled_verbatim(INDENT, label, TextStyle::Plain, failure.log.as_deref());
+            page.labelled_verbatim(INDENT, "files", TextStyle::Plain, failure.folder.as_deref());
         }
         print_commands(page, failure, layout.folder);
         if cause.has_trace && !std::mem::replace(&mut has_printed_views, true) {

@@ -142,6 +142,7 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     page.wrapped(indent, &failure.message);
     print_context(page, indent, failure, Brevity::unlimited(1));
     page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
+    page.labelled_verbatim(indent, "files", TextStyle::Plain, failure.folder.as_deref());
     page.replay_command(indent, Some(&failure.replay));
     let shrink = crate::replay::shrink_command(&failure.replay);
     page.labelled_verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());

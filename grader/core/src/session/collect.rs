@@ -110,7 +110,7 @@ impl<'a> Collector<'a> {
             .iter()
             .flat_map(|record| &record.watched)
             .any(|property| property.violated);
-        let has_log = failed && !result.log.is_empty();
+        let has_log = failed && (!result.log.is_empty() || result.evidence.is_some());
         let outcome = RunOutcome {
             test: test.id.clone(),
             iteration: job.iteration,
@@ -130,7 +130,7 @@ impl<'a> Collector<'a> {
         };
         let noted = self.aggregate.record(&outcome);
         if let Some(file) = outcome.log.as_ref().filter(|_| noted.told) {
-            self.logs.save(file, &result.log, &result.pages);
+            self.logs.save(&test.id, file, result);
         }
         self.append_to_part_file(|| Line::Run(Box::new(outcome.clone())));
         (outcome, noted)

@@ -132,6 +132,7 @@ mod tests {
     fn run_result(ending: Ending) -> RunResult {
         RunResult {
             pages: Vec::new(),
+            evidence: None,
             clock: Clock::Sim,
             ending,
             cause: None,

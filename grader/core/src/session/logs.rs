@@ -3,8 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use runner::Log;
+use runner::RunResult;
 
+use super::evidence::EvidenceStore;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 
 /// The folder for the logs of failed runs. The default folder is created when the first log is
@@ -16,6 +17,8 @@ pub struct LogFolder {
     has_logs: bool,
     /// The error message for the first log that could not be written.
     write_error: Option<String>,
+    /// Saves the timelines and the files of runs that cannot be repeated.
+    pub evidence: EvidenceStore,
 }
 
 impl LogFolder {
@@ -45,7 +48,7 @@ impl LogFolder {
     }
 
     fn new(folder: PathBuf) -> Self {
-        Self { folder, has_logs: false, write_error: None }
+        Self { folder, has_logs: false, write_error: None, evidence: EvidenceStore::default() }
     }
 
     /// Returns the path of the log folder, which may not exist yet.
@@ -63,12 +66,14 @@ impl LogFolder {
         self.folder.join(format!("{}.log", run_file_stem(test, seed)))
     }
 
-    /// Writes the log of a run to `file`. Also writes `pages`, the HTML pages that the course's
-    /// tester generated, next to the log.
-    pub fn save(&mut self, file: &Path, log: &Log, pages: &[Vec<u8>]) {
+    /// Writes the log of a failed run of `test` to `file`. Also writes the run's evidence, and the
+    /// HTML pages that the course's tester generated, next to the log.
+    pub fn save(&mut self, test: &str, file: &Path, result: &RunResult) {
         let write_result: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
-            log.write_to(file)?;
-            page_files(file).zip(pages).try_for_each(|(file, page)| std::fs::write(file, page))
+            result.log.write_to(file)?;
+            self.evidence.save(test, file, result)?;
+            let mut pages = page_files(file).zip(&result.pages);
+            pages.try_for_each(|(file, page)| std::fs::write(file, page))
         });
         self.has_logs |= write_result.is_ok();
         if let Err(error) = write_result {

@@ -11,6 +11,7 @@ mod course_race;
 pub mod deadline;
 pub mod early_stop;
 pub mod event;
+pub mod evidence;
 pub(crate) mod forecast;
 pub(crate) mod hang_tracker;
 pub mod interim;

@@ -196,6 +196,7 @@ fn run_with_nonce(
                 wall_s: 0.0,
                 log: Log::default(),
                 pages: Vec::new(),
+                evidence: None,
             },
             Duration::ZERO,
         ),

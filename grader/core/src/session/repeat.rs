@@ -347,7 +347,17 @@ mod tests {
         let record = Record::passed(&Request::new("test", 1, String::new()));
         let record = Some(Record { trace_hash: letter.to_string(), ..record });
         let (exit, log) = (String::new(), Log::default());
-        RunResult { clock, ending, cause, record, exit, wall_s: 0.0, log, pages: Vec::new() }
+        RunResult {
+            clock,
+            ending,
+            cause,
+            record,
+            exit,
+            wall_s: 0.0,
+            log,
+            pages: Vec::new(),
+            evidence: None,
+        }
     }
 
     /// Feeds the runs in `letters` to the retry logic. Returns the letter of each final result, or

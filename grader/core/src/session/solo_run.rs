@@ -69,7 +69,17 @@ mod tests {
         let clock = Clock::Real;
         let exit = String::new();
         let log = Log::default();
-        RunResult { clock, ending, cause, record: None, exit, wall_s: 0.0, log, pages: Vec::new() }
+        RunResult {
+            clock,
+            ending,
+            cause,
+            record: None,
+            exit,
+            wall_s: 0.0,
+            log,
+            pages: Vec::new(),
+            evidence: None,
+        }
     }
 
     fn disturbed() -> RunResult {

@@ -4,7 +4,7 @@
 //! It is not known in advance which run will fail, and tracing every run would cost more than the
 //! runs themselves. A few failed runs are therefore repeated with tracing after the session. On the
 //! simulated clock, the same seed reproduces the same run. If the repeated run differs, the report
-//! gets a note instead of a timeline.
+//! gets a note instead of a timeline. For runs on the real clock, see [`super::evidence`].
 
 use std::cell::Cell;
 use std::fs;

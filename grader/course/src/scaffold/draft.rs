@@ -8,6 +8,23 @@ use crate::lab::{Lab, Labs, RAFT, toolkit_dependency};
 use crate::language::Language;
 use crate::settings;
 
+macro_rules! mapreduce_files {
+    ($($path:literal),* $(,)?) => {
+        [$(($path, include_str!(concat!("../../../templates/mapreduce/", $path)))),*]
+    };
+}
+
+/// Paths and templates of the program and the sample inputs with which students run a MapReduce
+/// job by hand.
+const MAPREDUCE_FILES: [(&str, &str); 6] = mapreduce_files![
+    "examples/mr.rs",
+    "data/pg-alice.txt",
+    "data/pg-moby-dick.txt",
+    "data/pg-two-cities.txt",
+    "data/credit-score/1.csv",
+    "data/credit-score/2.csv",
+];
+
 /// A generated file, which is written to a package or to an archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
@@ -97,7 +114,10 @@ impl PackageSpec<'_> {
                 "README.md",
                 self.readme(include_str!("../../../templates/common/README.md")),
             ),
-            File::new(".gitignore", include_str!("../../../templates/common/gitignore")),
+            File::new(
+                ".gitignore",
+                self.render(include_str!("../../../templates/common/gitignore")),
+            ),
             File::new("clippy.toml", include_str!("../../../templates/common/clippy.toml")),
             File::new("src/lib.rs", self.render(include_str!("../../../templates/common/lib.rs"))),
         ];
@@ -105,6 +125,9 @@ impl PackageSpec<'_> {
         files.extend(self.has_tests.then(|| File::new("tests/suites.rs", suites)));
         let own_tests = include_str!("../../../templates/common/own-tests.toml");
         files.extend(self.has_raft().then(|| File::new(settings::FILE_NAME, own_tests)));
+        if self.has_mapreduce() {
+            files.extend(MAPREDUCE_FILES.map(|(path, text)| File::new(path, self.render(text))));
+        }
         for lab in self.labs.with_bases() {
             for (path, text) in lab.starter_files() {
                 // A lab may add a file to the module of another lab. The `mod.rs` of that module
@@ -124,6 +147,10 @@ impl PackageSpec<'_> {
 
     fn has_raft(&self) -> bool {
         self.labs.with_bases().any(|lab| lab.name == RAFT)
+    }
+
+    fn has_mapreduce(&self) -> bool {
+        self.labs.with_bases().any(|lab| lab.name == "mapreduce")
     }
 
     fn readme(&self, template: &str) -> String {
@@ -157,6 +184,7 @@ impl PackageSpec<'_> {
             own_suite => own_suite.map(|lab_crate| &*lab_crate.name),
             own_library => own_suite.map(|lab_crate| lab_crate.name.replace('-', "_")),
             has_raft => self.has_raft(),
+            has_mapreduce => self.has_mapreduce(),
             has_tests => self.has_tests,
             in_rust => self.language.is_none(),
             source => self.language.map(|language| language.raft_file),
@@ -195,6 +223,19 @@ mod tests {
             assert!(manifest["dependencies"].get("contracts").is_some());
             assert!(file_text(&files, "tests/suites.rs").contains("my_lab::submission"));
         }
+    }
+
+    #[test]
+    fn the_mapreduce_readme_names_only_what_works_in_that_lab() {
+        let files = starter_files("mapreduce");
+        let readme = file_text(&files, "README.md");
+        for simulated_only in ["--why", "exactly", "simulated clock", "labrt"] {
+            assert!(!readme.contains(simulated_only), "{simulated_only}");
+        }
+        assert!(readme.contains("cargo run --example mr -- coordinator data/pg-*.txt"));
+        assert!(file_text(&files, "examples/mr.rs").contains("my_lab::submission()"));
+        assert!(file_text(&files, ".gitignore").contains("/mr-tmp"));
+        assert!(starter_files("raft").iter().all(|file| !file.path.starts_with("data/")));
     }
 
     #[test]

@@ -124,7 +124,8 @@ impl Environment<'_> {
                 Some(self.tools().with_rust_builder(|builder| builder.check_style(package))?);
         }
         let session = grading.session();
-        let logs = LogFolder::prepare(None, || logs)?;
+        let mut logs = LogFolder::prepare(None, || logs)?;
+        logs.evidence.keeps_timelines = options.save_timelines;
         let about = grading.session_info(&logs, self.base);
         let folder = logs.folder().to_owned();
         let quiet = &mut ProgressReporter::new(ProgressMode::None);

@@ -7,12 +7,13 @@ use std::path::PathBuf;
 use protocol::Clock;
 use reports::timeline::Risk;
 use reports::{Timeline, Trace, Writer, html};
-use runner::RunResult;
+use runner::{Program, RunResult};
 
 use super::log::LogView;
 use crate::cli::ReplayArgs;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::absolute;
+use crate::session::PlannedTest;
 use crate::terminal::{self, Screen};
 use crate::trace::TraceFile;
 
@@ -49,22 +50,35 @@ impl<'a> TraceViews<'a> {
         Ok(Self { trace, log, html_writer, searches_cause: args.why })
     }
 
-    /// Rejects the real clock if `--why`, `--log` or `--html` was given. These options need the
-    /// order of events, which only the simulated clock provides.
-    pub(super) fn check_clock(&self, clock: Clock) -> Result<()> {
+    /// Rejects `--why` on the real clock, because the search must repeat the run exactly.
+    pub(super) fn check_search(&self, clock: Clock) -> Result<()> {
+        if self.searches_cause && clock == Clock::Real {
+            return Err(Stop::usage(
+                "`--why` needs the simulated clock, because a run on the real clock cannot be \
+                 repeated exactly. Remove `--why`",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Rejects the options that do not work for the `planned` test of `program`. On the real clock,
+    /// only a test that starts processes records its events.
+    pub(super) fn check_clock(&self, planned: &PlannedTest, program: &Program) -> Result<()> {
+        self.check_search(planned.clock)?;
         let flag = match self {
-            Self { searches_cause: true, .. } => "--why",
             Self { log: Some(_), .. } => "--log",
             Self { html_writer: Some(_), .. } => "--html",
             _ => return Ok(()),
         };
-        match clock {
-            Clock::Sim => Ok(()),
-            Clock::Real => Err(Stop::usage(format!(
-                "`{flag}` needs the simulated clock, because the order of events is not recorded \
-                 on the real clock. Use `--vlevel 2` instead to see the submission's own log"
-            ))),
+        if planned.clock == Clock::Sim
+            || program.traces_processes(planned.clock, &planned.allowance)
+        {
+            return Ok(());
         }
+        Err(Stop::usage(format!(
+            "`{flag}` needs the simulated clock, because this test does not record its events on \
+             the real clock. Use `--vlevel 2` instead to see the submission's own log"
+        )))
     }
 
     /// Disables the trace-based outputs with a warning, for a Go lab that cannot write a trace.

@@ -50,7 +50,7 @@ pub trait Coordinator: Send + Sync + 'static {
 /// The paths that a worker needs: the shared folder and the coordinator's socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Workplace {
-    /// The folder that coordinator and workers share.
+    /// The folder that coordinator and workers share. It is also their current directory.
     pub folder: PathBuf,
     /// Path of the Unix-domain socket on which the coordinator listens.
     pub socket: PathBuf,

@@ -61,11 +61,12 @@ pub(super) const ATOMIC_OUTPUT: Test = test(
         job.watch_for(BLOCK_DURATION, |job| {
             sizes.expect_unchanged(job)?;
             if job.output_folder().join(&blocked_file).exists() {
-                return Err(job.failure(format!(
-                    "the output file `{blocked_file}` appeared before its reduce task had \
-                     finished. Write the output to a temporary file, and rename the file when it \
-                     is complete"
-                )));
+                let symptom = format!(
+                    "the output file `{blocked_file}` appeared before its reduce task had finished"
+                );
+                let advice = "No file may have this name until the output is complete. Write the \
+                              output under another name, and rename the file as the last step";
+                return Err(job.unfinished_file_failure(&symptom, advice, &app));
             }
             Ok(())
         })?;
@@ -106,8 +107,9 @@ impl InitialFileSizes {
             if initial_size != current_size {
                 return Err(job.failure(format!(
                     "the output file `{file}` had {initial_size} bytes when it appeared, and \
-                     {current_size} bytes later. Write the output to a temporary file, and rename \
-                     the file when it is complete"
+                     {current_size} bytes later. The file got its final name before its last \
+                     write. Write the output under another name, flush it, and only then rename \
+                     the file"
                 )));
             }
         }

@@ -82,7 +82,7 @@ fn run_crash_test(
             last_worker_start = Instant::now();
         }
         if idle_timer.is_idle_for(timeout) {
-            return Err(job.no_progress_failure(timeout, reissue_after));
+            return Err(job.no_progress_failure(timeout, &app));
         }
         Ok(job.is_job_over()?.then_some(()))
     })?;
@@ -96,15 +96,27 @@ fn run_crash_test(
 impl TestJob<'_> {
     /// Returns the failure for a job that has made no progress for `timeout`. In that time, the
     /// coordinator should have reassigned each lost task to a running worker.
-    fn no_progress_failure(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
-        let message = format!(
-            "the job is stuck: no map or reduce call has started or returned for {} s. If a worker \
-             does not finish a task within {} s, the coordinator must reassign the task to another \
-             worker",
-            timeout.as_secs(),
-            reissue_after.as_secs()
-        );
-        self.timeout_failure(message)
+    fn no_progress_failure(&mut self, timeout: Duration, app: &App) -> Failure {
+        let is_complete = self.compare_output(app).is_ok_and(|result| result.wrong_keys.is_empty());
+        let advice = if is_complete {
+            "The output is complete. Check that `Coordinator::done` returns `Ok(true)` once all \
+             reduce tasks have finished, even if a task ran twice"
+                .to_owned()
+        } else if self.blame_lost_calls() {
+            format!(
+                "A task was never finished. If a worker does not finish a task within {} s, the \
+                 coordinator must reassign the task to another worker",
+                self.reissue_after.as_secs()
+            )
+        } else {
+            "Every call that started has been completed by some worker. Check how the coordinator \
+             records finished tasks, and when it assigns the remaining tasks"
+                .to_owned()
+        };
+        self.timeout_failure(format!(
+            "the job is stuck: no map or reduce call has started or returned for {} s. {advice}",
+            timeout.as_secs()
+        ))
     }
 }
 

@@ -13,6 +13,10 @@ use super::probe::{Phase, ProbeAction};
 use super::process::Process;
 use super::texts::add_numbered_texts;
 
+/// The first detail of every failure of these tests.
+const BEYOND_HANDOUT: &str = "this test requires error handling that the handout does not mention. \
+                              The starter's README.md lists what is required";
+
 pub(super) const BAD_INPUT: Test = test(
     "bad-input",
     "TestBadInputMapReduce",
@@ -26,6 +30,7 @@ pub(super) const BAD_INPUT: Test = test(
         "5. Run a job in which `reduce` returns an error for one key, and expect the job to fail",
     ],
     |ctx| {
+        ctx.set_context(vec![BEYOND_HANDOUT.into()]);
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
         add_numbered_texts(&mut job, 2)?;
@@ -68,6 +73,7 @@ pub(super) const BAD_PLACE: Test = test(
          error and no partly written output file",
     ],
     |ctx| {
+        ctx.set_context(vec![BEYOND_HANDOUT.into()]);
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
         add_numbered_texts(&mut job, 2)?;
@@ -78,7 +84,7 @@ pub(super) const BAD_PLACE: Test = test(
 
         ctx.step(2);
         job.start_coordinator()?;
-        let config = CoordinatorConfig { ready: job.path("second-ready"), ..job.config() };
+        let config = CoordinatorConfig { ready: job.marker_path("second-ready"), ..job.config() };
         expect_startup_error(&mut job, config, "socket")?;
 
         ctx.step(3);
@@ -209,13 +215,11 @@ impl TestJob<'_> {
     /// job.
     fn expect_complete_files(&mut self, app: &App) -> Result<(), Failure> {
         let (actual, expected) = (self.read_output()?, self.expected_output(app)?);
-        match actual.first_incomplete_file(&expected) {
-            None => Ok(()),
-            Some(file) => Err(self.failure(format!(
-                "the output file `{file}` was left incomplete after an error. Write the output to \
-                 a temporary file, and rename the file only after every write and the final flush \
-                 have succeeded"
-            ))),
-        }
+        let Some(file) = actual.first_incomplete_file(&expected) else { return Ok(()) };
+        let symptom = format!("the output file `{file}` is incomplete or wrong after an error");
+        let advice = "A file may get its final name only after every `reduce` call, every write and \
+                      the final `flush` have succeeded. A `BufWriter` that is dropped without \
+                      `flush` ignores write errors";
+        Err(self.unfinished_file_failure(&symptom, advice, app))
     }
 }

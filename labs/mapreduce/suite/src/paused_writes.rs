@@ -304,12 +304,7 @@ mod tests {
 
     #[test]
     fn a_worker_goes_on_when_it_begins_another_map() {
-        let entry = |kind, pid, name: &str| JournalEntry {
-            phase: Phase::Map,
-            kind,
-            pid,
-            name: name.into(),
-        };
+        let entry = |kind, pid, name: &str| JournalEntry::new(Phase::Map, kind, pid, name);
         let mut entries = vec![
             entry(EventKind::Begin, 1, PAUSE_FILE),
             entry(EventKind::Begin, 2, BLOCKED_FILE),

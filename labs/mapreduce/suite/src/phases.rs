@@ -11,6 +11,7 @@ use labrt::time::Duration;
 use protocol::Schedule;
 
 use super::app::App;
+use super::comparison::Comparison;
 use super::job::{JOB_TIMEOUT, LONG_REISSUE_AFTER, TestJob};
 use super::probe::{JournalEntry, Phase, has_ended, started_calls};
 use super::texts::{add_numbered_texts, add_texts};
@@ -30,6 +31,8 @@ const MIN_SPIN_CPU_USAGE: f64 = 0.03;
 /// If on average this many threads are running or waiting for a CPU, the test's two idle workers
 /// hardly ever sleep.
 const MIN_SPINNING_THREADS: f64 = 1.5;
+/// A process counts as busy if it causes more than this fraction of the job's CPU usage.
+const MIN_SPINNER_SHARE: f64 = 0.1;
 /// Number of measurements that must all show too much CPU usage before the test fails.
 const MAX_CPU_MEASUREMENTS: u32 = 2;
 /// Interval between checks for a new sample of the processes' CPU times.
@@ -138,16 +141,17 @@ pub(super) const EARLY_EXIT: Test = test(
 
         ctx.step(5);
         job.finish(&app)?;
-        match output_at_first_exit.difference(&job.read_output()?) {
-            None => Ok(()),
-            Some(difference) => {
-                let message = format!(
-                    "the coordinator or a worker exited before the job's output was complete: \
-                     {difference}"
-                );
-                Err(job.failure(message))
-            }
+        let expected = job.expected_output(&app)?;
+        if output_at_first_exit.matches(&expected) {
+            return Ok(());
         }
+        let mut failure = job.failure(
+            "the coordinator or a worker exited before the job's output was complete. Check that a \
+             worker reports a reduce task only after its output file is complete, and that no \
+             process exits before all reduce tasks are reported",
+        );
+        failure.details.splice(..0, Comparison::new(&output_at_first_exit, &expected).describe());
+        Err(failure)
     },
 );
 
@@ -166,15 +170,19 @@ impl TestJob<'_> {
     /// Fails if the coordinator or any worker has exited. `when` describes the situation for the
     /// failure message.
     fn expect_all_running(&mut self, when: &str) -> Result<(), Failure> {
-        let exited_name =
-            self.processes().find_map(|process| process.poll_exit().map(|_| process.name.clone()));
-        match exited_name {
-            Some(name) => Err(self.failure(format!(
-                "{name} exited {when}. The coordinator and all workers must keep running until the \
-                 job is done"
-            ))),
-            None => Ok(()),
-        }
+        let exited = self.processes().find_map(|process| {
+            Some((process.poll_exit()?.status.success(), process.name.clone()))
+        });
+        let Some((has_succeeded, name)) = exited else { return Ok(()) };
+        // A worker is right to exit if the coordinator has told it that the job is done.
+        let advice = if has_succeeded && !self.coordinator_succeeds_soon() {
+            self.blame_lost_calls();
+            ". A worker that gets no task must wait and ask again, and the coordinator must not \
+             tell a worker to exit before the job is done"
+        } else {
+            ""
+        };
+        Err(self.failure(format!("{name} exited {when}{advice}")))
     }
 
     /// Fails if the processes use too much CPU time while they should be idle. Calls
@@ -220,16 +228,9 @@ impl TestJob<'_> {
                     || (is_measurable && runnable >= MIN_SPINNING_THREADS);
                 self.ctx.set_depends_on_timing(!is_certain);
                 let cpu_usage =
-                    |process: &(u32, String)| after.used(&before, |id| id == process.0).worked;
-                let busiest = processes.iter().max_by(|a, b| cpu_usage(a).total_cmp(&cpu_usage(b)));
-                return Err(self.failure(format!(
-                    "the processes had no work for {} s, but tried to use the CPU for {:.0} % of \
-                     that time. The busiest process was `{}`. Sleep or block while waiting for a \
-                     task, instead of busy-waiting",
-                    BLOCK_DURATION.as_secs(),
-                    100.0 * total_usage.wanted,
-                    busiest.map_or_else(String::new, |(_, name)| name.clone()),
-                )));
+                    |(pid, name): (u32, String)| (name, after.used(&before, |id| id == pid).worked);
+                let usages: Vec<_> = processes.into_iter().map(cpu_usage).collect();
+                return Err(self.spin_failure(total_usage.wanted, &usages));
             }
         }
         self.ctx.warn(
@@ -237,6 +238,32 @@ impl TestJob<'_> {
              not report the CPU time of processes",
         );
         Ok(())
+    }
+
+    /// Returns the failure for idle processes that tried to use `wanted` cores. `usages` has the
+    /// name of each process and the cores that it used, starting with the coordinator.
+    fn spin_failure(&mut self, wanted: f64, usages: &[(String, f64)]) -> Failure {
+        let total: f64 = usages.iter().map(|(_, usage)| usage).sum();
+        let is_busy = |usage: f64| usage > total * MIN_SPINNER_SHARE;
+        // A worker that spins also keeps the coordinator busy with its requests.
+        let advice = if usages.iter().skip(1).any(|(_, usage)| is_busy(*usage)) {
+            "An idle worker spins. Let it sleep or block before it asks for a task again"
+        } else {
+            "The coordinator spins. Let its threads sleep or block while they wait"
+        };
+        let mut failure = self.failure(format!(
+            "the processes had no work for {} s, but tried to use the CPU for {:.0} % of that \
+             time. {advice}, instead of busy-waiting",
+            BLOCK_DURATION.as_secs(),
+            100.0 * wanted,
+        ));
+        failure.details.clear();
+        for (name, usage) in usages.iter().filter(|(_, usage)| is_busy(*usage)) {
+            let action = format!("used {:.0} % of a CPU core without any work", 100.0 * usage);
+            failure.details.push(format!("{name} {action}"));
+            self.activity.record_action(name, action);
+        }
+        failure
     }
 
     /// Waits for a sample of the processes' CPU times that was taken at `at_ns` or later, and calls
@@ -263,17 +290,11 @@ impl TestJob<'_> {
     /// `blocked_file` is still running.
     pub(super) fn expect_no_reduce(&mut self, blocked_file: &str) -> Result<(), Failure> {
         let entries = self.journal();
-        match started_calls(&entries, Phase::Reduce).next() {
-            Some(entry) => {
-                let key = &entry.name;
-                let message = format!(
-                    "a worker called `reduce` for the key `{key}` while the map task for \
-                     `{blocked_file}` was still running. The coordinator must assign reduce tasks \
-                     only after all map tasks have finished"
-                );
-                Err(self.failure(message))
-            }
-            None => Ok(()),
+        if started_calls(&entries, Phase::Reduce).next().is_none() {
+            return Ok(());
         }
+        Err(self.failure(format!(
+            "a worker called `reduce` while the map task for `{blocked_file}` was still running"
+        )))
     }
 }

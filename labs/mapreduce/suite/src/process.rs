@@ -2,18 +2,23 @@
 
 use std::io;
 use std::os::unix::process::ExitStatusExt;
+use std::path::{self, Path};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use labkit::{Context, Failure, FailureKind};
 use labrt::sync::Mutex;
+use labrt::time::Duration;
 use mapreduce_api::process::{KIND, Part};
 use nix::libc::{SIGKILL, SIGSEGV};
 use protocol::trace::stderr::{OVERFLOW_ADVICE, Panic};
 use protocol::{EXIT_NOT_IMPLEMENTED, Role, Unwritten};
 
-use super::stderr_capture::StderrCapture;
+use super::activity::Activity;
+use super::stderr_capture::{StderrCapture, copy_stdout};
+
+const KILLED_BY_TEST: &str = "is killed by the test";
 
 /// A coordinator or worker process. Dropping this value kills the process.
 pub(super) struct Process {
@@ -22,6 +27,8 @@ pub(super) struct Process {
     handle: ProcessHandle,
     stderr: StderrCapture,
     exit: Option<ProcessExit>,
+    activity: Activity,
+    is_coordinator: bool,
 }
 
 /// A cloneable handle through which other threads can kill a process or check whether it has
@@ -69,28 +76,42 @@ pub(super) struct ProcessExit {
     pub(super) status: ExitStatus,
     /// Whether the process died because the test deliberately crashed it.
     pub(super) is_planned_crash: bool,
+    /// When the test noticed the exit, measured from the start of the run.
+    pub(super) at: Duration,
 }
 
 impl Process {
-    /// Spawns the submission's program in the role that `part` specifies.
+    /// Spawns the submission's program in the role that `part` specifies, with `folder` as its
+    /// current directory.
     pub(super) fn start(
         name: String,
         ctx: &Context,
         part: &Part,
         stdin: Stdio,
+        folder: &Path,
+        activity: &Activity,
     ) -> io::Result<Self> {
         let instructions = serde_json::to_string(part)?;
         let role = Role { kind: KIND.into(), vlevel: ctx.verbosity(), instructions };
-        let mut child = Command::new(ctx.program())
+        let mut child = Command::new(path::absolute(ctx.program())?)
+            .current_dir(folder)
             .env_remove(protocol::RUN_MARKER)
             .env(protocol::ROLE_MARKER, serde_json::to_string(&role)?)
             .stdin(stdin)
-            .stdout(Stdio::inherit())
+            .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()?;
-        let pipe = child.stderr.take().expect("it was asked for");
-        let stderr = StderrCapture::new(&name, pipe);
-        Ok(Self { name, handle: ProcessHandle::new(child), stderr, exit: None })
+        activity.record_start(&name, child.id());
+        copy_stdout(&name, child.stdout.take().expect("standard output is piped"), activity);
+        let pipe = child.stderr.take().expect("standard error is piped");
+        Ok(Self {
+            stderr: StderrCapture::new(&name, pipe, activity),
+            name,
+            handle: ProcessHandle::new(child),
+            exit: None,
+            activity: activity.clone(),
+            is_coordinator: matches!(part.role, mapreduce_api::process::Role::Coordinator(_)),
+        })
     }
 
     pub(super) fn id(&self) -> u32 {
@@ -107,8 +128,15 @@ impl Process {
             let status = self.handle.status()?;
             let crash_requested = self.handle.0.crash_requested.load(Ordering::Relaxed);
             let is_planned_crash = crash_requested && status.signal() == Some(SIGKILL);
-            self.exit = Some(ProcessExit { status, is_planned_crash });
+            self.exit = Some(ProcessExit { status, is_planned_crash, at: labrt::world::elapsed() });
             self.stderr.wait_for_eof();
+            let action = match status.code() {
+                Some(0) if self.is_coordinator => "reports that the job is done, and exits".into(),
+                Some(code) => format!("exits with code {code}"),
+                None if is_planned_crash => KILLED_BY_TEST.into(),
+                None => format!("is killed by signal {}", status.signal().unwrap_or_default()),
+            };
+            self.activity.record_action(&self.name, action);
             self.expect_implemented(status);
         }
         self.exit
@@ -127,8 +155,14 @@ impl Process {
         }
     }
 
-    /// Kills the process with SIGKILL, and waits for it to exit.
+    /// Kills the process as a step of the test, and waits for it to exit.
     pub(super) fn kill(&mut self) {
+        self.activity.record_action(&self.name, KILLED_BY_TEST);
+        self.terminate();
+    }
+
+    /// Kills the process with SIGKILL, and waits for it to exit.
+    fn terminate(&mut self) {
         if self.exit.is_none() {
             let mut child = self.handle.0.child.lock();
             let _ = child.kill();
@@ -163,7 +197,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.kill();
+        self.terminate();
     }
 }
 

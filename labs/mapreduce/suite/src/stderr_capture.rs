@@ -1,4 +1,5 @@
-//! Captures the lines that a process prints to standard error, while the process runs.
+//! Captures the lines that a process prints to standard error, while the process runs. Also copies
+//! the lines that it prints to standard output.
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
@@ -9,6 +10,8 @@ use labrt::load::Stopwatch;
 use labrt::thread;
 use labrt::time::Duration;
 use protocol::trace::stderr::Panic;
+
+use super::activity::Activity;
 
 /// Maximum number of recent lines that are stored for each process.
 const MAX_LINES: usize = 20;
@@ -36,15 +39,12 @@ struct CapturedLines {
 
 impl StderrCapture {
     /// Spawns a thread that reads lines from `pipe` until the pipe is closed.
-    pub(super) fn new(name: &str, pipe: impl Read + Send + 'static) -> Self {
+    pub(super) fn new(name: &str, pipe: impl Read + Send + 'static, activity: &Activity) -> Self {
         let lines = Arc::new(Lock::new(CapturedLines::default()));
-        let (name, shared_lines) = (name.to_owned(), Arc::clone(&lines));
+        let (name, activity, shared_lines) =
+            (name.to_owned(), activity.clone(), Arc::clone(&lines));
         thread::spawn(move || {
-            let mut pipe = BufReader::new(pipe);
-            while let Some(line) = read_line(&mut pipe) {
-                eprintln!("{name}: {line}");
-                shared_lines.lock().add(line);
-            }
+            copy_lines(&name, pipe, &activity, |line| shared_lines.lock().add(line));
             shared_lines.lock().is_closed = true;
         });
         Self(lines)
@@ -83,6 +83,24 @@ impl CapturedLines {
         if self.recent.len() > MAX_LINES {
             self.recent.pop_front();
         }
+    }
+}
+
+/// Spawns a thread that copies the standard output of the process `name` until `pipe` is closed.
+pub(super) fn copy_stdout(name: &str, pipe: impl Read + Send + 'static, activity: &Activity) {
+    let (name, activity) = (name.to_owned(), activity.clone());
+    thread::spawn(move || copy_lines(&name, pipe, &activity, drop));
+}
+
+/// Copies each line from `pipe` to the judge's standard error, to `activity` and to `on_line`.
+fn copy_lines(name: &str, pipe: impl Read, activity: &Activity, on_line: impl Fn(String)) {
+    let mut pipe = BufReader::new(pipe);
+    while let Some(line) = read_line(&mut pipe) {
+        // Build the whole line first, because `eprint!` writes each of its parts separately.
+        let text = format!("{name}: {line}\n");
+        eprint!("{text}");
+        activity.record_print(name, &line);
+        on_line(line);
     }
 }
 

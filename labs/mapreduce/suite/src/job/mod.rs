@@ -2,16 +2,20 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `folder` | creates the temporary folders of a job |
+//! | `failure` | creates a failure that describes the job and names the cause |
 //! | `wait` | waits for events in a job, and detects failures while waiting |
 //! | `thread_dump` | reports where the processes are blocked when a wait times out |
 
+mod failure;
+mod folder;
 mod thread_dump;
 mod wait;
 
 use std::fs;
 use std::hash::RandomState;
 use std::os::unix::fs::FileTypeExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 
 use labkit::{Context, Failure, Limit};
@@ -20,15 +24,16 @@ use labrt::time::Duration;
 use mapreduce_api::process::hold::{Hold, Stop};
 use mapreduce_api::process::look::DumpFolder;
 use mapreduce_api::process::{CoordinatorConfig, Part, Place, Role};
-use tempfile::TempDir;
 
+use super::activity::{Activity, TEST_ACTOR};
 use super::app::App;
 use super::peer::socket_pair;
 use super::probe::{
     AppKind, Gates, IdleTimer, Journal, JournalEntry, KeyedApp, Probe, ProbeAction, ProbePlan,
 };
 use super::process::Process;
-use super::server;
+use super::{server, trace};
+use folder::JobFolders;
 
 /// Number of reduce tasks in each job, as specified by the course.
 pub(super) const REDUCES: u32 = 10;
@@ -48,22 +53,19 @@ pub(super) const SHORT_TIMEOUT: Limit = Limit::new(
     "maximum seconds to wait for an event that should be immediate, such as a worker's exit",
 );
 
-/// Maximum length in bytes of the path of the system's temporary folder. With the job's folder name
-/// and the socket name appended, the path must still fit Linux's limit of 107 bytes for the path of
-/// a Unix-domain socket.
-const MAX_TEMP_PATH_BYTES: usize = 90;
-
-/// The temporary folder and the processes of one test. Dropping this value kills the processes and
-/// removes the folder.
+/// The temporary folder and the processes of one test. Dropping this value kills the processes.
 pub(super) struct TestJob<'a> {
-    // The process fields must be declared before `folder`. Fields are dropped in order, so the
-    // processes are killed before the folder is removed.
+    // The process fields must be declared before `folders`. Fields are dropped in order, so the
+    // processes are killed before a folder is removed.
     pub(super) coordinator: Option<Process>,
     pub(super) workers: Vec<Process>,
     pub(super) ctx: &'a Context,
     pub(super) reissue_after: Duration,
     inputs: Vec<(String, String)>,
+    /// The application of the most recently started worker.
+    app: Option<App>,
     journal: Journal,
+    pub(super) activity: Activity,
     gates: Gates,
     /// The secret keys for the hash codes that the test's map and reduce functions append to their
     /// output.
@@ -75,7 +77,7 @@ pub(super) struct TestJob<'a> {
     pub(super) hold: Option<Hold>,
     /// The folder through which the judge requests and receives thread dumps from the processes.
     dump_folder: DumpFolder,
-    folder: TempDir,
+    folders: JobFolders,
     /// Measures the time since the test first saw that all workers had exited while the coordinator
     /// was still running.
     no_workers_since: Option<Stopwatch>,
@@ -86,7 +88,7 @@ impl<'a> TestJob<'a> {
         // The waits of a job do not count lost time. The few checks that a delay can still fail
         // declare that themselves.
         ctx.set_depends_on_timing(false);
-        let folder = create_short_temp_folder().map_err(|error| {
+        let folders = JobFolders::create().map_err(|error| {
             ctx.failure(format!("cannot create a temporary folder for the test: {error}"))
         })?;
         let job = Self {
@@ -95,24 +97,33 @@ impl<'a> TestJob<'a> {
             ctx,
             reissue_after: DEFAULT_REISSUE_AFTER,
             inputs: Vec::new(),
+            app: None,
             journal: Journal::default(),
+            activity: Activity::default(),
             gates: Gates::default(),
             hash_keys: RandomState::new(),
             workers_started: 0,
             hold: None,
-            dump_folder: DumpFolder { folder: folder.path().to_owned() },
-            folder,
+            dump_folder: DumpFolder { folder: folders.markers.path().to_owned() },
+            folders,
             no_workers_since: None,
         };
         for subfolder in ["in", "out"] {
             job.check_io(fs::create_dir(job.path(subfolder)))?;
         }
+        let (activity, journal) = (job.activity.clone(), job.journal.clone());
+        ctx.add_trace_source(move || trace::job_events(&activity, &journal.calls()));
         Ok(job)
     }
 
     /// Returns the path of `name` inside the test's temporary folder.
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.folders.files.join(name)
+    }
+
+    /// Returns the path of a file through which a process signals the judge.
+    pub(super) fn marker_path(&self, name: &str) -> PathBuf {
+        self.folders.markers.path().join(name)
     }
 
     /// Returns the folder that the coordinator and the workers share, which receives the output
@@ -183,6 +194,7 @@ impl<'a> TestJob<'a> {
 
     /// Opens the named gate, which unblocks the calls that wait for this gate.
     pub(super) fn open_gate(&self, gate: &str) {
+        self.activity.record_action(TEST_ACTOR, format!("unblocks the calls for {gate}"));
         self.gates.open(gate);
     }
 
@@ -194,7 +206,8 @@ impl<'a> TestJob<'a> {
     /// The worker pauses during its first write to that file.
     pub(super) fn pause_writes(&mut self, after: &str, plans: &[&[Stop]]) -> Hold {
         let plans = plans.iter().map(|plan| plan.to_vec()).collect();
-        let hold = Hold { folder: self.folder.path().to_owned(), after: after.into(), plans };
+        let hold =
+            Hold { folder: self.folders.markers.path().to_owned(), after: after.into(), plans };
         self.hold.insert(hold).clone()
     }
 
@@ -206,7 +219,7 @@ impl<'a> TestJob<'a> {
             folder: self.output_folder(),
             socket: self.socket(),
             reissue_after: self.reissue_after,
-            ready: self.path("ready"),
+            ready: self.marker_path("ready"),
         }
     }
 
@@ -222,11 +235,12 @@ impl<'a> TestJob<'a> {
     /// Spawns a worker process and returns it, without adding the process to this job. If
     /// `disk_bytes` is set, no file that the worker writes can grow beyond that size.
     pub(super) fn spawn_worker(
-        &self,
+        &mut self,
         name: &str,
         app: &App,
         disk_bytes: Option<u64>,
     ) -> Result<Process, Failure> {
+        self.app = Some(app.clone());
         let (folder, socket) = (self.output_folder(), self.socket());
         let credit = matches!(app, App::Credit);
         let hold = self.hold.clone();
@@ -242,13 +256,14 @@ impl<'a> TestJob<'a> {
 
     fn spawn_process(&self, name: &str, role: Role, stdin: Stdio) -> Result<Process, Failure> {
         let part = Part { look: self.dump_folder.clone(), role };
-        self.check_io(Process::start(name.into(), self.ctx, &part, stdin))
+        let folder = self.output_folder();
+        self.check_io(Process::start(name.into(), self.ctx, &part, stdin, &folder, &self.activity))
     }
 
     /// Starts the job's coordinator, and waits until the coordinator is ready for workers to
     /// connect.
     pub(super) fn start_coordinator(&mut self) -> Result<(), Failure> {
-        let ready_file = self.path("ready");
+        let ready_file = self.marker_path("ready");
         // Remove the ready marker that a previous coordinator may have created.
         let _ = fs::remove_file(&ready_file);
         self.coordinator = Some(self.spawn_coordinator("coordinator", self.config())?);
@@ -302,16 +317,4 @@ impl<'a> TestJob<'a> {
         }
         Ok(())
     }
-}
-
-/// Creates a temporary folder whose path is short enough for a Unix-domain socket inside the
-/// folder.
-fn create_short_temp_folder() -> std::io::Result<TempDir> {
-    let default_temp = std::env::temp_dir();
-    let folder = if default_temp.as_os_str().len() > MAX_TEMP_PATH_BYTES {
-        Path::new("/tmp")
-    } else {
-        &default_temp
-    };
-    tempfile::Builder::new().prefix("mr-").tempdir_in(folder)
 }

@@ -35,6 +35,7 @@ impl TestJob<'_> {
     ) -> Failure {
         self.ctx.set_depends_on_timing(self.may_have_reissued_under_load());
         let dumps = self.collect_thread_dumps(extra_process);
+        self.blame_lost_calls();
         let mut failure = self.failure(message);
         // Remove the line "is still running" for each process that has a thread dump, because the
         // dump already shows that the process is running.

@@ -8,12 +8,11 @@ use labrt::time::Duration;
 
 use super::{JOB_TIMEOUT, REDUCES, SHORT_TIMEOUT, TestJob};
 use crate::app::App;
+use crate::comparison::Comparison;
 use crate::output::JobOutput;
-use crate::probe::{describe_unfinished_calls, has_running_call};
+use crate::probe::has_running_call;
 use crate::process::Process;
 
-/// Maximum number of unfinished map or reduce calls that a failure lists.
-const MAX_SHOWN_CALLS: usize = 5;
 /// Interval between checks of the output files while the job is running.
 const OUTPUT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Interval between checks of the processes while the test waits.
@@ -132,7 +131,7 @@ impl TestJob<'_> {
         self.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             if complete_since.is_none() && last_check.has_exceeded(OUTPUT_POLL_INTERVAL) {
                 last_check = Stopwatch::start();
-                let is_complete = job.read_output()?.difference(&expected).is_none();
+                let is_complete = job.read_output()?.matches(&expected);
                 complete_since = is_complete.then_some(last_check);
             }
             let has_no_recent_calls = idle_timer.is_idle_for(SHORT_TIMEOUT.time() / 2);
@@ -183,12 +182,12 @@ impl TestJob<'_> {
     /// Fails if the job's output differs from the expected output of `app`.
     pub(crate) fn expect_output(&mut self, app: &App) -> Result<(), Failure> {
         let expected = self.expected_output(app)?;
-        match self.read_output()?.difference(&expected) {
-            None => Ok(()),
-            Some(difference) => Err(self.failure(format!(
-                "the job's output differs from the output of a sequential run: {difference}"
-            ))),
+        let actual = self.read_output()?;
+        if actual.matches(&expected) {
+            return Ok(());
         }
+        let symptom = "the job's output differs from the output of a sequential run";
+        Err(self.output_failure(symptom, Some(&Comparison::new(&actual, &expected))))
     }
 
     /// Computes the output that `app` must produce for the job's input files.
@@ -201,19 +200,6 @@ impl TestJob<'_> {
     pub(crate) fn read_output(&self) -> Result<JobOutput, Failure> {
         JobOutput::read(&self.output_folder(), REDUCES)
             .map_err(|failure| self.ctx.failure(failure.message))
-    }
-
-    /// Returns a failure with `message`. The details describe each process and the unfinished
-    /// calls. All paths are made relative to the test's temporary folder.
-    pub(crate) fn failure(&mut self, message: impl Into<String>) -> Failure {
-        let mut details: Vec<String> = self.processes().map(Process::describe).collect();
-        details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
-        let message = message.into();
-        details.retain(|detail| *detail != message);
-        let folder = format!("{}/", self.folder.path().display());
-        let strip_folder = |text: String| text.replace(&folder, "");
-        let details = details.into_iter().map(strip_folder).collect();
-        Failure { details, ..self.ctx.failure(strip_folder(message)) }
     }
 
     /// Fails if a process has exited unsuccessfully. Two cases are allowed: a crash that the test
@@ -241,7 +227,7 @@ impl TestJob<'_> {
     /// Returns whether the coordinator has exited successfully or does so within
     /// `COORDINATOR_EXIT_GRACE`. The grace period is needed because a coordinator may close its
     /// socket shortly before it exits.
-    fn coordinator_succeeds_soon(&mut self) -> bool {
+    pub(crate) fn coordinator_succeeds_soon(&mut self) -> bool {
         let start = Stopwatch::start();
         loop {
             match self.coordinator.as_mut().and_then(Process::poll_exit) {

@@ -10,7 +10,7 @@ use labrt::thread::sleep;
 use labrt::time::Duration;
 use rand::RngExt;
 
-use super::journal::{self, EventKind, Journal, Phase};
+use super::journal::{self, EventKind, Journal, JournalEntry, Phase};
 use crate::process::ProcessHandle;
 
 /// Interval at which a blocked call checks the condition that it waits for.
@@ -116,6 +116,7 @@ impl ProbeAction {
                 }
             }
             Self::ReturnError { name } if name == call.name => {
+                call.record(EventKind::Error);
                 return Err(CallError::AppError(format!(
                     "the test's application deliberately returns an error for `{name}`"
                 )));
@@ -139,18 +140,22 @@ impl CallContext<'_> {
         Ok(())
     }
 
-    /// Records the end of the call. If the worker process has exited, returns an error instead,
-    /// because the worker never receives the result.
-    pub(super) fn end(&self) -> Result<(), CallError> {
+    /// Records the end of a call that has emitted `pair_count` pairs. If the worker process has
+    /// exited, returns an error instead, because the worker never receives the result.
+    pub(super) fn end(&self, pair_count: usize) -> Result<(), CallError> {
         if self.process.status().is_some() {
             return Err(CallError::ProcessExited);
         }
-        self.record(EventKind::End);
+        self.journal.record(JournalEntry { pair_count, ..self.entry(EventKind::End) });
         Ok(())
     }
 
     fn record(&self, kind: EventKind) {
-        self.journal.record(self.phase, kind, self.process.id(), self.name);
+        self.journal.record(self.entry(kind));
+    }
+
+    fn entry(&self, kind: EventKind) -> JournalEntry {
+        JournalEntry::new(self.phase, kind, self.process.id(), self.name)
     }
 
     /// Returns how many calls have started for this call's file or key in this phase, including
@@ -163,7 +168,7 @@ impl CallContext<'_> {
     fn rendezvous(&self) {
         let has_met = self.wait_until(RENDEZVOUS_TIMEOUT, || {
             let entries = self.journal.read();
-            let is_timeout = |entry: &journal::JournalEntry| {
+            let is_timeout = |entry: &JournalEntry| {
                 entry.phase == self.phase && entry.kind == EventKind::RendezvousTimeout
             };
             journal::worker_pids(&entries, self.phase).len() > 1 || entries.iter().any(is_timeout)

@@ -8,8 +8,13 @@ use labkit::bookkeeping::Lock;
 use labrt::load::Stopwatch;
 use labrt::time::Duration;
 
+use super::calls::{self, Call};
+
+/// Maximum number of reduce calls with wrong values that a journal stores.
+const MAX_WRONG_VALUES: usize = 20;
+
 /// The map phase or the reduce phase of a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
     Map,
     Reduce,
@@ -24,6 +29,8 @@ pub(crate) enum EventKind {
     RendezvousTimeout,
     /// The call is about to return its result.
     End,
+    /// The call is about to return an error, as the test has planned.
+    Error,
 }
 
 /// A recorded event of a map or reduce call.
@@ -35,26 +42,67 @@ pub(crate) struct JournalEntry {
     pub(crate) pid: u32,
     /// For a map call, the name of the input file without its folder. For a reduce call, the key.
     pub(crate) name: String,
+    /// Time since the start of the run.
+    pub(crate) at: Duration,
+    /// For the end of a map call, the number of emitted pairs. Otherwise 0.
+    pub(crate) pair_count: usize,
+}
+
+impl JournalEntry {
+    /// Creates an event for a call that the process `pid` made. The journal sets the time.
+    pub(crate) fn new(phase: Phase, kind: EventKind, pid: u32, name: &str) -> Self {
+        Self { phase, kind, pid, name: name.to_owned(), at: Duration::ZERO, pair_count: 0 }
+    }
+}
+
+/// The arguments of a reduce call whose values are not the values that the map calls emit.
+#[derive(Clone, Debug)]
+pub(crate) struct WrongValues {
+    pub(crate) key: String,
+    pub(crate) values: Vec<String>,
 }
 
 /// A shared log of the call events of a test's jobs.
 #[derive(Clone, Default)]
-pub(crate) struct Journal(Arc<Lock<Vec<JournalEntry>>>);
+pub(crate) struct Journal {
+    entries: Arc<Lock<Vec<JournalEntry>>>,
+    wrong_values: Arc<Lock<Vec<WrongValues>>>,
+}
 
 impl Journal {
-    /// Appends an event for a call that the process `pid` made.
-    pub(super) fn record(&self, phase: Phase, kind: EventKind, pid: u32, name: &str) {
-        self.0.lock().push(JournalEntry { phase, kind, pid, name: name.to_owned() });
+    /// Appends `entry` with the current time.
+    pub(super) fn record(&self, entry: JournalEntry) {
+        // Read the clock under the lock, so that the entries are sorted by time.
+        let mut entries = self.entries.lock();
+        entries.push(JournalEntry { at: labrt::world::elapsed(), ..entry });
+    }
+
+    /// Stores the arguments of a reduce call that got wrong values, unless enough are stored.
+    pub(super) fn record_wrong_values(&self, key: &str, values: &[String]) {
+        let mut stored = self.wrong_values.lock();
+        if stored.len() < MAX_WRONG_VALUES {
+            stored.push(WrongValues { key: key.to_owned(), values: values.to_vec() });
+        }
+    }
+
+    /// Returns the arguments of the first reduce calls that got wrong values.
+    pub(crate) fn wrong_values(&self) -> Vec<WrongValues> {
+        self.wrong_values.lock().clone()
+    }
+
+    /// Returns all calls so far, in the order in which they began.
+    pub(crate) fn calls(&self) -> Vec<Call> {
+        calls::from_entries(&self.read())
     }
 
     /// Returns a copy of all events recorded so far.
     pub(crate) fn read(&self) -> Vec<JournalEntry> {
-        self.0.lock().clone()
+        self.entries.lock().clone()
     }
 
     /// Returns the number of recorded events.
     pub(super) fn len(&self) -> usize {
-        self.0.lock().len()
+        self.entries.lock().len()
     }
 }
 
@@ -166,7 +214,7 @@ pub(crate) fn count_overlapping_calls(entries: &[JournalEntry], phase: Phase) ->
                     running_calls.remove(index);
                 }
             }
-            EventKind::RendezvousTimeout => {}
+            EventKind::RendezvousTimeout | EventKind::Error => {}
         }
     }
     count
@@ -186,11 +234,9 @@ mod tests {
     /// Builds map-phase journal entries from `(kind, pid, name)` tuples. The kind is `B` for the
     /// beginning of a call and `E` for the end.
     fn map_entries(events: &[(char, u32, &str)]) -> Vec<JournalEntry> {
-        let entry = |&(kind, pid, name): &(char, u32, &str)| JournalEntry {
-            phase: Phase::Map,
-            kind: if kind == 'B' { EventKind::Begin } else { EventKind::End },
-            pid,
-            name: name.into(),
+        let entry = |&(kind, pid, name): &(char, u32, &str)| {
+            let kind = if kind == 'B' { EventKind::Begin } else { EventKind::End };
+            JournalEntry::new(Phase::Map, kind, pid, name)
         };
         events.iter().map(entry).collect()
     }
@@ -206,7 +252,7 @@ mod tests {
     fn a_new_event_restarts_the_idle_timer() {
         let journal = Journal::default();
         let mut timer = IdleTimer::start(&journal);
-        journal.record(Phase::Map, EventKind::Begin, 1, "a");
+        journal.record(JournalEntry::new(Phase::Map, EventKind::Begin, 1, "a"));
         assert!(!timer.is_idle_for(Duration::ZERO));
         labrt::thread::sleep(Duration::from_millis(1));
         assert!(timer.is_idle_for(Duration::ZERO));

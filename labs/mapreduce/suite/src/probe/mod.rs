@@ -9,23 +9,27 @@
 //! | [`keyed`] | implements the applications that probes run |
 //! | [`action`] | implements the actions that a probe performs during a call |
 //! | [`journal`] | records the events of a job's calls in order |
+//! | [`calls`] | combines these events into whole calls |
 
 mod action;
+mod calls;
 mod journal;
 mod keyed;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
 use mapreduce_api::{Application, Error, Listed};
 
+use super::comparison::shorten;
 use super::process::ProcessHandle;
 use action::CallContext;
 
 pub(super) use action::{CallError, Gates, ProbeAction};
+pub(super) use calls::Call;
 pub(super) use journal::{
-    EventKind, IdleTimer, Journal, JournalEntry, Phase, count_overlapping_calls,
+    EventKind, IdleTimer, Journal, JournalEntry, Phase, WrongValues, count_overlapping_calls,
     describe_unfinished_calls, first_repeated_call, has_ended, has_running_call, started_calls,
     worker_pids,
 };
@@ -52,8 +56,16 @@ struct ProbeState {
     plan: ProbePlan,
     /// The path and the contents of each input file.
     inputs: Vec<(String, String)>,
-    /// All keys that the map function emits for the input files.
-    keys: BTreeSet<String>,
+    /// All keys that the map function emits for the input files, with the totals of their values.
+    keys: BTreeMap<String, ValueTotals>,
+}
+
+/// The number and the total length of a key's values. Comparing these totals is a cheap way to
+/// notice most lost, repeated or damaged values.
+#[derive(Default, PartialEq, Eq)]
+struct ValueTotals {
+    count: usize,
+    bytes: usize,
 }
 
 impl Probe {
@@ -62,10 +74,12 @@ impl Probe {
     /// # Errors
     /// Returns an error if the application's map function fails on an input file.
     pub(super) fn new(plan: ProbePlan, inputs: Vec<(String, String)>) -> Result<Self, Error> {
-        let mut keys = BTreeSet::new();
+        let mut keys = BTreeMap::<String, ValueTotals>::new();
         for (file, text) in &inputs {
-            plan.app.map(file, text, &mut |key, _| {
-                keys.insert(key.to_owned());
+            plan.app.map(file, text, &mut |key, value| {
+                let totals = keys.entry(key.to_owned()).or_default();
+                totals.count += 1;
+                totals.bytes += value.len();
             })?;
         }
         Ok(Self(Arc::new(ProbeState { plan, inputs, keys })))
@@ -101,11 +115,12 @@ impl Probe {
         plan.app
             .map(file, contents, &mut |key, value| pairs.push((key.to_owned(), value.to_owned())))
             .map_err(|error| CallError::AppError(error.to_string()))?;
-        let second_half = pairs.split_off(pairs.len() / 2);
+        let pair_count = pairs.len();
+        let second_half = pairs.split_off(pair_count / 2);
         emit(pairs);
         plan.map_actions.iter().try_for_each(|action| action.perform(&call))?;
         emit(second_half);
-        call.end()
+        call.end(pair_count)
     }
 
     /// Runs a reduce call for the worker `process`. Performs the plan's reduce actions, and then
@@ -117,19 +132,24 @@ impl Probe {
         values: &[String],
     ) -> Result<String, CallError> {
         let ProbeState { plan, keys, .. } = &*self.0;
-        if !keys.contains(key) {
-            return Err(CallError::Violation(
-                "`reduce` was called with a key that no map call emitted. Check how the worker \
-                 writes and reads the intermediate files"
-                    .into(),
-            ));
+        let Some(totals) = keys.get(key) else {
+            return Err(CallError::Violation(format!(
+                "`reduce` was called with a key that no map call emitted: `{}`. Check how the \
+                 worker writes and reads the intermediate files, and that a file is flushed before \
+                 it gets its final name",
+                shorten(key)
+            )));
+        };
+        let bytes = values.iter().map(String::len).sum();
+        if *totals != (ValueTotals { count: values.len(), bytes }) {
+            plan.journal.record_wrong_values(key, values);
         }
         let call = CallContext { journal: &plan.journal, process, phase: Phase::Reduce, name: key };
         call.begin()?;
         plan.reduce_actions.iter().try_for_each(|action| action.perform(&call))?;
         let value = plan.app.reduce(key, &mut Listed::new(values));
         let value = value.map_err(|error| CallError::AppError(error.to_string()))?;
-        call.end()?;
+        call.end(0)?;
         Ok(value)
     }
 }

@@ -1,0 +1,155 @@
+//! Finds mistakes in the lines of a job's output files.
+
+use mapreduce_api::output_file;
+
+use super::{Diagnosis, Observations, PRIVATE_FILES_ADVICE};
+use crate::comparison::{Comparison, WrongKey, shorten};
+use crate::output::NO_NEWLINE_MARK;
+use crate::probe::Phase;
+
+const FORMAT_ADVICE: &str = "Write each line as the key, one space, the value and a newline";
+
+/// Finds a line that has the right key and the right value, but the wrong punctuation.
+pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
+    fn value<'a>(line: &'a str, key: &str) -> Option<&'a str> {
+        Some(line.split_once(key)?.1.trim_matches(|c: char| !c.is_alphanumeric()))
+    }
+    comparison.wrong_keys.iter().find_map(|WrongKey { key, expected, actual }| {
+        let line = &actual.iter().find(|line| line.text != expected.text)?.text;
+        // A further digit makes a different number, which is not a matter of format.
+        let has_suffix = (line.strip_prefix(&expected.text))
+            .is_some_and(|suffix| !suffix.starts_with(|c: char| c.is_ascii_digit()));
+        if !has_suffix && value(line, key) != value(&expected.text, key) {
+            return None;
+        }
+        let colon_note = if line.starts_with(&format!("{key}:")) {
+            ". Do not write a colon after the key, although the handout's example for `credit` has \
+             one"
+        } else {
+            ""
+        };
+        Some(Diagnosis::new(format!("A line has the wrong format. {FORMAT_ADVICE}{colon_note}")))
+    })
+}
+
+/// Finds a key whose line is in the output file of another reduce task.
+pub(super) fn wrong_file(comparison: &Comparison) -> Option<Diagnosis> {
+    comparison.wrong_keys.iter().find_map(|WrongKey { key, expected, actual }| {
+        // A line that starts in the middle of a longer key can look like a line of a shorter key.
+        // Such a fragment is the only line of its kind, and the shorter key's own line is correct.
+        let is_fragment = actual.contains(expected) && comparison.wrong_keys.len() <= 2;
+        let line = actual.iter().find(|line| line.task != expected.task && !is_fragment)?;
+        let cause = "A key is in the wrong output file. Check that map tasks choose the reduce task \
+                     with `bucket(key, reduces)`, and that reduce task Y reads only its own \
+                     intermediate files and writes `mr-out-Y`";
+        let (found, correct) = (output_file(line.task), output_file(expected.task));
+        let evidence = format!("the key `{key}` is in `{found}`, but belongs in `{correct}`");
+        Some(Diagnosis::new(cause).with_evidence(evidence))
+    })
+}
+
+/// Finds reduce tasks that all skip their last key, or all skip their first key.
+pub(super) fn dropped_key(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
+    let reduced_keys = observed.reduced_keys();
+    let (mut is_last, mut is_first, mut example) = (true, true, None);
+    let tasks = comparison.keys_by_task.iter();
+    for (task, keys) in tasks.filter(|(task, _)| comparison.existing_files.contains(task)) {
+        let mut wrong = comparison.wrong_keys.iter().filter(|wrong| wrong.expected.task == *task);
+        let (Some(WrongKey { key, .. }), None) = (wrong.next(), wrong.next()) else { return None };
+        if !observed.sees_calls() || reduced_keys.contains(&**key) {
+            return None;
+        }
+        is_last &= keys.last() == Some(key);
+        is_first &= keys.first() == Some(key);
+        example.get_or_insert((task, key));
+    }
+    let (task, key) = example.filter(|_| is_last || is_first)?;
+    let position = if is_last { "last" } else { "first" };
+    let cause = format!(
+        "Each reduce task dropped its {position} key: `reduce` was never called for that key. \
+         Check that the loop over the sorted pairs also handles the {position} group"
+    );
+    let evidence = format!("`{key}` is the {position} key of reduce task {task} in sorted order");
+    Some(Diagnosis::new(cause).with_evidence(evidence))
+}
+
+/// Finds an output file that does not exist.
+pub(super) fn missing_file(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
+    let mut tasks = comparison.keys_by_task.keys();
+    let task = *tasks.find(|task| !comparison.existing_files.contains(task))?;
+    let cause = "An output file is missing. Check that reduce task Y writes `mr-out-Y` in the job's \
+                 folder, with Y counted from 0, and that the job is done only after the file has \
+                 this name";
+    let mut diagnosis =
+        Diagnosis::new(cause).with_evidence(format!("`{}` does not exist", output_file(task)));
+    // Omit the intermediate files `mr-X-Y`, which would hide the files of interest.
+    let is_intermediate = |name: &str| {
+        name.strip_prefix("mr-").is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+    };
+    diagnosis.evidence.extend(observed.describe_files(|name| !is_intermediate(name)));
+    Some(diagnosis)
+}
+
+/// Finds a key that has several lines.
+pub(super) fn repeated_key(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
+    let WrongKey { key, expected, actual } =
+        comparison.wrong_keys.iter().find(|wrong| wrong.actual.len() > 1)?;
+    let was_split = observed.wrong_values.iter().any(|call| call.key == *key)
+        || (!observed.sees_calls() && !actual.contains(expected));
+    let advice = if observed.was_reassigned(Phase::Reduce, key) && !was_split {
+        format!("Its reduce task ran on two workers. {PRIVATE_FILES_ADVICE}")
+    } else {
+        "Group the pairs from all intermediate files by key, call `reduce` once for each key, and \
+         write its result once"
+            .to_owned()
+    };
+    let calls = observed.calls_for(Phase::Reduce, key).map(|(index, _)| index).take(2);
+    let diagnosis = Diagnosis::new(format!("A key has several output lines. {advice}"));
+    Some(diagnosis.with_evidence(format!("`{key}` has {} lines", actual.len())).blaming(calls))
+}
+
+/// Finds a key whose line is missing or cut off, and tells on which side of `reduce` it was lost.
+pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
+    if comparison.wrong_keys.len() == comparison.key_count()
+        && let Some(line) = comparison.unknown_lines.first()
+    {
+        let cause =
+            format!("The output lines do not start with the expected keys. {FORMAT_ADVICE}");
+        return Some(
+            Diagnosis::new(cause).with_evidence(format!("a line is `{}`", shorten(&line.text))),
+        );
+    }
+    let is_lost = |wrong: &&WrongKey| {
+        wrong.actual.iter().all(|line| line.text.ends_with(NO_NEWLINE_MARK))
+            && observed.sees_calls()
+    };
+    let key = &comparison.wrong_keys.iter().find(is_lost)?.key;
+    let Some((index, call)) = observed.calls_for(Phase::Reduce, key).last() else {
+        let cause = "A key was dropped: `map` emitted it, but `reduce` was never called for it. \
+                     Check that every pair reaches an intermediate file, that those files are \
+                     flushed, and that a reduce task reads and groups all of their pairs";
+        let evidence = format!("no worker called `reduce` for the key `{key}`");
+        return Some(Diagnosis::new(cause).with_evidence(evidence));
+    };
+    let advice = if observed.was_reassigned(Phase::Reduce, key) {
+        format!("The reduce task ran on two workers. {PRIVATE_FILES_ADVICE}")
+    } else {
+        "Check that the worker writes every result, and flushes the file before it renames the \
+         file and reports the task"
+            .to_owned()
+    };
+    let cause = format!("A result of `reduce` did not reach the output file. {advice}");
+    let evidence = format!("{} called `reduce` for the key `{key}`", observed.worker_name(call));
+    Some(Diagnosis::new(cause).with_evidence(evidence).blaming([index]))
+}
+
+/// Explains a wrong number from the `credit` application, whose calls the test does not see.
+pub(super) fn wrong_result(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
+    let has_line = |wrong: &WrongKey| !wrong.actual.is_empty();
+    (!observed.sees_calls() && comparison.wrong_keys.iter().any(has_line)).then(|| {
+        Diagnosis::new(
+            "If the test `wc` passes, check that your `credit` application counts exactly the \
+             rows with the year 2023 and a score above 400",
+        )
+    })
+}

@@ -1,0 +1,179 @@
+//! Converts the recorded activity and calls of a job to the events of a trace.
+//!
+//! A worker calls `reduce` once for each key, which can be thousands of times. Consecutive reduce
+//! calls of one worker therefore become one span.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use labrt::time::Duration;
+use mapreduce_api::bucket;
+use protocol::trace::log::{Level, Target};
+use protocol::trace::{Line, TraceEvent};
+
+use super::activity::{Activity, TEST_ACTOR};
+use super::job::REDUCES;
+use super::probe::{Call, Phase};
+
+/// A reduce call that takes at least this long gets a span of its own. A pause of this length
+/// between two calls also starts a new span.
+const LONG_WAIT: Duration = Duration::from_millis(250);
+/// Maximum number of spans in a job's trace, not counting the blamed calls.
+const MAX_SPANS: usize = 400;
+
+/// The ID of the next span. IDs must be unique within a run, which may have several jobs.
+static NEXT_SPAN_ID: AtomicU64 = AtomicU64::new(1);
+
+/// One call, or several consecutive reduce calls of one worker.
+struct Span<'a> {
+    first: &'a Call,
+    last: &'a Call,
+    call_count: usize,
+    is_blamed: bool,
+    /// The reduce task to which all keys of the span belong, or `None` if there is no such task.
+    task: Option<u32>,
+}
+
+/// Returns the trace events of a job, in no particular order.
+pub(super) fn job_events(activity: &Activity, calls: &[Call]) -> Vec<Line<String>> {
+    let names = activity.process_names();
+    let line = |at: Duration, actor: &str, event: TraceEvent, data: u64, text: String| Line {
+        ns: at.as_nanos() as u64,
+        thread: names.values().position(|name| name == actor).map_or(0, |index| index as u32 + 1),
+        label: actor.to_owned(),
+        code: event.kind().code,
+        kind: event.kind().name.to_owned(),
+        object: if event == TraceEvent::Log { Level::Info.number().into() } else { 0 },
+        data,
+        text,
+    };
+    let mut lines = Vec::new();
+    for event in activity.events() {
+        let (kind, text) = if event.is_print {
+            (TraceEvent::Log, format!("{} {}", Target("print"), event.text))
+        } else {
+            (TraceEvent::Action, event.text)
+        };
+        lines.push(line(event.at, &event.actor, kind, 0, text));
+    }
+    let blamed = activity.blamed_calls();
+    let mut spans = merge_calls(calls, &blamed, true);
+    if spans.len() > MAX_SPANS {
+        // The workers probably assign keys to other tasks than `bucket` does.
+        spans = merge_calls(calls, &blamed, false);
+    }
+    if let Some(first_omitted) = spans.get(MAX_SPANS) {
+        let text = "omits the later calls from this log, because there are too many".to_owned();
+        lines.push(line(first_omitted.first.began, TEST_ACTOR, TraceEvent::Action, 0, text));
+    }
+    for (_, span) in
+        spans.iter().enumerate().filter(|(index, span)| *index < MAX_SPANS || span.is_blamed)
+    {
+        let id = NEXT_SPAN_ID.fetch_add(1, Ordering::Relaxed);
+        let actor = names.get(&span.first.pid).map_or("worker", String::as_str);
+        lines.push(line(span.first.began, actor, TraceEvent::Call, id, span.call_text()));
+        if span.is_blamed {
+            lines.push(line(span.first.began, actor, TraceEvent::BlameCall, id, String::new()));
+        }
+        if let Some(at) = span.last.returned.or(span.last.failed) {
+            lines.push(line(at, actor, TraceEvent::CallReturn, id, span.return_text()));
+        }
+    }
+    lines
+}
+
+/// Groups `calls` into spans. If `splits_tasks` is set, a span has the keys of only one task.
+fn merge_calls<'a>(calls: &'a [Call], blamed: &[usize], splits_tasks: bool) -> Vec<Span<'a>> {
+    let mut spans = Vec::<Span<'a>>::new();
+    // The index of the span that each worker's next call may extend.
+    let mut open_spans = BTreeMap::<u32, usize>::new();
+    for (index, call) in calls.iter().enumerate() {
+        let is_blamed = blamed.contains(&index);
+        let is_quick = call.returned.is_some_and(|at| at.saturating_sub(call.began) < LONG_WAIT);
+        let is_mergeable = call.phase == Phase::Reduce && is_quick && !is_blamed;
+        let task = Some(bucket(&call.name, REDUCES));
+        let continues = |span: &usize| {
+            let Span { last, task: span_task, .. } = spans[*span];
+            let pause = call.began.saturating_sub(last.returned.unwrap_or_default());
+            is_mergeable && pause < LONG_WAIT && (span_task == task || !splits_tasks)
+        };
+        let position = if let Some(position) = open_spans.remove(&call.pid).filter(continues) {
+            let span = &mut spans[position];
+            (span.last, span.call_count) = (call, span.call_count + 1);
+            span.task = span.task.filter(|_| span.task == task);
+            position
+        } else {
+            spans.push(Span { first: call, last: call, call_count: 1, is_blamed, task });
+            spans.len() - 1
+        };
+        if is_mergeable {
+            open_spans.insert(call.pid, position);
+        }
+    }
+    spans
+}
+
+impl Span<'_> {
+    fn call_text(&self) -> String {
+        let (first, last) = (&self.first.name, &self.last.name);
+        match (self.first.phase, self.call_count) {
+            (Phase::Map, _) => format!("map({first})"),
+            (Phase::Reduce, 1) => format!("reduce({first:?})"),
+            (Phase::Reduce, _) => format!("reduce({first:?} … {last:?})"),
+        }
+    }
+
+    fn return_text(&self) -> String {
+        let count = |number: usize, noun: &str| {
+            format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+        };
+        match (self.first.phase, self.task) {
+            _ if self.last.failed.is_some() => "an error".into(),
+            (Phase::Map, _) => count(self.first.pair_count, "pair"),
+            (Phase::Reduce, Some(task)) => {
+                format!("{} of task {task}", count(self.call_count, "key"))
+            }
+            (Phase::Reduce, None) => count(self.call_count, "key"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn texts(activity: &Activity, calls: &[Call]) -> Vec<String> {
+        let lines = job_events(activity, calls).into_iter();
+        lines.map(|line| format!("{} {}", line.kind, line.text).trim().to_owned()).collect()
+    }
+
+    #[test]
+    fn the_quick_reduce_calls_of_one_task_are_one_span() {
+        let calls = [
+            Call::example(Phase::Reduce, 1, "alpha", 0, Some(1)),
+            Call::example(Phase::Reduce, 1, "sierra", 1, Some(2)),
+            Call::example(Phase::Reduce, 1, "uniform", 2, None),
+        ];
+        let activity = Activity::default();
+        activity.blame([2]);
+        assert_eq!(
+            texts(&activity, &calls),
+            [
+                r#"call reduce("alpha" … "sierra")"#,
+                &format!("call return 2 keys of task {}", bucket("alpha", REDUCES)),
+                r#"call reduce("uniform")"#,
+                "blame call",
+            ]
+        );
+    }
+
+    #[test]
+    fn keys_of_mixed_tasks_do_not_flood_the_trace() {
+        let call = |ms: u64| Call::example(Phase::Reduce, 1, &format!("k{ms}"), ms, Some(ms + 1));
+        let calls: Vec<Call> = (0..5000).map(call).collect();
+        assert_eq!(
+            texts(&Activity::default(), &calls),
+            [r#"call reduce("k0" … "k4999")"#, "call return 5000 keys"]
+        );
+    }
+}
