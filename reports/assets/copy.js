@@ -3,7 +3,7 @@
   for (const button of document.querySelectorAll(".copy")) {
     button.hidden = false;
     button.addEventListener("click", async () => {
-      const code = button.parentElement.querySelector(".replay");
+      const code = button.parentElement.querySelector("code");
       try {
         await navigator.clipboard.writeText(code.textContent);
         button.textContent = "Copied";

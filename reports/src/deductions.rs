@@ -69,6 +69,14 @@ fn format_cost(score: Score) -> String {
 }
 
 impl TestReport {
+    /// Describes what this test has earned or cost, for example `0 of 2 points`. Returns `None` if
+    /// the session awards no points, or if the test does not affect them.
+    pub(crate) fn describe_score(&self) -> Option<String> {
+        let score = self.score.map(Score::rounded).filter(|score| score.of > 0.0);
+        let earned = score.map(|Score { points, of }| format!("{points} of {of} points"));
+        earned.or_else(|| self.describe_deduction().map(|cost| format!("a violation {cost}")))
+    }
+
     /// Returns whether a run had a safety violation that costs points, unless the course has turned
     /// that rule off.
     pub(crate) fn has_costly_violation(&self) -> bool {

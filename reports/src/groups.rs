@@ -252,8 +252,10 @@ impl Group {
 /// run count and the seeds.
 fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
     let hash = outcome.record.as_ref().map(|record| record.trace_hash.clone());
+    let focus = outcome.record.as_ref().and_then(|record| record.log_focus.as_ref());
     FailureGroup {
         output: output_tail(&outcome.output),
+        log_filter: focus.map(crate::replay::log_filter),
         log: outcome.log.as_deref().map(Path::to_string_lossy).map(Into::into),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
         ..FailureGroup::from_failure(failure.clone(), outcome.replay.clone())
@@ -275,6 +277,7 @@ impl FailureGroup {
             runs: 1,
             seeds: Vec::new(),
             replay,
+            log_filter: None,
             output: Vec::new(),
             log: None,
             trace_hash: None,

@@ -202,7 +202,9 @@ fn render_failure(
     text += &code_block(&lines, "text");
     if let Some(replay) = plain_text::replay_command(suite, failure) {
         let note = crate::replay::options_note(&replay);
-        text += &code_block(&[replay], "console");
+        let log_command = crate::views::narrowed_log_command(failure, &replay);
+        let commands: Vec<String> = [replay].into_iter().chain(log_command).collect();
+        text += &code_block(&commands, "console");
         text.extend(note.map(|note| format!("\n{note}\n")));
     }
     text

@@ -133,6 +133,8 @@ fn append_failure(
     lines.extend(note.map(|note| format!("          {note}")));
     let shrink = line.as_deref().and_then(replay::shrink_command);
     lines.extend(shrink.map(|line| format!("  shrink  {line}")));
+    let log_command = line.and_then(|line| crate::views::narrowed_log_command(failure, &line));
+    lines.extend(log_command.map(|line| format!("  log     {line}")));
     let details = failure.details.iter().take(MAX_DETAIL_LINES);
     lines.extend(details.map(|line| format!("  | {line}")));
     lines.extend(output_lines(failure).map(|line| format!("  {line}")));

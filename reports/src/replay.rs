@@ -13,6 +13,7 @@ use std::iter::Peekable;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::slice::Iter;
 
+use protocol::LogFocus;
 use protocol::mark::Mark;
 
 use crate::terminal::text::plain;
@@ -89,6 +90,22 @@ pub fn within(line: &str, folder: &std::path::Path) -> String {
         words.drain(index..index + 2);
     }
     self::line(words)
+}
+
+/// Returns the options that narrow the log of a replay to `focus`. The times are rounded outwards
+/// to milliseconds.
+pub(crate) fn log_filter(focus: &LogFocus) -> String {
+    const MILLISECOND_NS: u64 = 1_000_000;
+    let seconds = |ms: u64| format!("{}.{:03}", ms / 1000, ms % 1000);
+    let mut words = Vec::new();
+    if !focus.key.is_empty() {
+        words.extend(["--key".to_owned(), focus.key.clone()]);
+    }
+    if focus.to_ns > 0 {
+        words.extend(["--from".to_owned(), seconds(focus.from_ns / MILLISECOND_NS)]);
+        words.extend(["--to".to_owned(), seconds(focus.to_ns.div_ceil(MILLISECOND_NS))]);
+    }
+    line(words)
 }
 
 /// Returns the note to print below the command `line`, or `None` if `line` has no `--was` option.

@@ -111,6 +111,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let record = Record {
         watched: tally.watched.iter().map(watched_property).collect(),
         history: tally.history.clone(),
+        log_focus: tally.log_focus.clone(),
         situations: tally.situations.clone(),
         leads: context.map(Context::leads).unwrap_or_default(),
         virtual_s,

@@ -129,6 +129,26 @@ pub trait Contract: Sized + 'static {
         let _ = method;
         if json == "null" { "()".to_owned() } else { json.replace('"', "") }
     }
+
+    /// Formats a call for the log of a test without a cluster. `object` is the name of the called
+    /// object. The default is the call's `Debug` text, followed by that name.
+    ///
+    /// Write nothing to leave the call out of the log.
+    ///
+    /// # Errors
+    /// Passes on the errors of the formatter.
+    fn format_call(object: &str, call: &Self::Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{call:?} on {object}")
+    }
+
+    /// Formats an answer for the log of a test without a cluster. The default is the answer's
+    /// `Debug` text.
+    ///
+    /// # Errors
+    /// Passes on the errors of the formatter.
+    fn format_answer(answer: &Self::Answer, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{answer:?}")
+    }
 }
 
 /// One server of a solution of the contract `C`, from the server's start until its crash. Many

@@ -9,6 +9,7 @@ use labrt::time::Duration;
 use labrt::waits::Thread;
 use protocol::node::{Call, Value};
 
+use crate::call_log::{LoggedCall, log_action};
 use crate::{Contract, decode, encoding};
 
 /// Interface to the host of an object. The host is either the test's own process or a node.
@@ -58,6 +59,8 @@ pub trait Process: Send + Sync {
 pub struct Instance<C> {
     process: Arc<dyn Process>,
     owner: Option<Arc<ProcessGuard>>,
+    /// The object's name in the log, or `None` if this handle does not log its calls.
+    logged_name: Option<Arc<str>>,
     contract: PhantomData<fn() -> C>,
 }
 
@@ -73,7 +76,18 @@ impl Drop for ProcessGuard {
 impl<C: Contract> Instance<C> {
     pub(crate) fn new(process: Arc<dyn Process>) -> Self {
         let owner = Some(Arc::new(ProcessGuard(Arc::clone(&process))));
-        Self { process, owner, contract: PhantomData }
+        Self { process, owner, logged_name: None, contract: PhantomData }
+    }
+
+    /// Makes this handle write each call to the trace. `name` identifies the object there.
+    pub(crate) fn logged_as(self, name: Arc<str>) -> Self {
+        Self { logged_name: Some(name), ..self }
+    }
+
+    /// Returns the text of `call` for the log, or `None` if this handle does not log its calls.
+    fn call_text(&self, call: &C::Call) -> Option<impl fmt::Display> {
+        let name = self.logged_name.as_ref()?;
+        Some(fmt::from_fn(move |f| C::format_call(name, call, f)))
     }
 
     /// Returns a clone that does not keep the object's process alive. Give such a clone to a thread
@@ -114,15 +128,29 @@ impl<C: Contract> Instance<C> {
     /// # });
     /// ```
     pub fn tell(&self, call: &C::Call) {
+        if let Some(text) = self.call_text(call) {
+            log_action(format_args!("calls {text} without waiting for the result"));
+        }
         self.process.tell(Call::Object(encoding::encode_test_value(call).into()));
     }
 
     fn call_and_decode(&self, call: &C::Call, timeout: Option<Duration>) -> Option<C::Answer> {
-        let value =
-            self.process.call(Call::Object(encoding::encode_test_value(call).into()), timeout)?;
+        let logged =
+            self.call_text(call).and_then(|text| LoggedCall::begin(format_args!("{text}")));
+        let request = Call::Object(encoding::encode_test_value(call).into());
+        let Some(value) = self.process.call(request, timeout) else {
+            if let Some(text) = self.call_text(call) {
+                log_action(format_args!("stops waiting for {text}"));
+            }
+            return None;
+        };
         let Value::Answer(answer) = &value else { self.unexpected(&value) };
         let reason = || encoding::decode_error_message::<C::Answer>("an answer");
-        Some(decode(answer).unwrap_or_else(|| self.contract_violated(&reason())))
+        let answer = decode(answer).unwrap_or_else(|| self.contract_violated(&reason()));
+        if let Some(logged) = logged {
+            logged.end(format_args!("{}", fmt::from_fn(|f| C::format_answer(&answer, f))));
+        }
+        Some(answer)
     }
 
     /// Ends the run with a failure of the submission, because `answer` is not a valid response to
@@ -175,6 +203,9 @@ impl<C: Contract> Instance<C> {
 
     /// Resumes the thread that [`pause_at`](Self::pause_at) has paused.
     pub fn resume(&self) {
+        if let Some(name) = &self.logged_name {
+            log_action(format_args!("resumes the paused thread of {name}"));
+        }
         self.process.call(Call::Resume, None);
     }
 
@@ -195,8 +226,12 @@ impl<C: Contract> Instance<C> {
 
 impl<C> Clone for Instance<C> {
     fn clone(&self) -> Self {
-        let (process, owner) = (Arc::clone(&self.process), self.owner.clone());
-        Self { process, owner, contract: PhantomData }
+        Self {
+            process: Arc::clone(&self.process),
+            owner: self.owner.clone(),
+            logged_name: self.logged_name.clone(),
+            contract: PhantomData,
+        }
     }
 }
 

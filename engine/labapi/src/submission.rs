@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use labrt::thread;
 
+use crate::call_log::{log_action, log_event, logged_peer};
 use crate::host::{self, Factory, Host, Launch};
 use crate::json::{self, Codec};
-use crate::{Contract, Env, Error, Instance, Object, Process, decode, encoding};
+use crate::{Contract, Env, Error, Events, Instance, Object, Process, decode, encoding};
 
 /// A function that starts an object in a node, which is a separate process.
 #[doc(hidden)]
@@ -153,6 +154,9 @@ impl Submission {
     /// `name` identifies the object in logs and failure messages. Only tests of a single object
     /// need this method, because a `labkit::Cluster` starts its servers itself.
     ///
+    /// The log and the timeline of the run show the object's calls, answers and events, and the
+    /// RPCs that it sends to its peers.
+    ///
     /// ```
     /// # use labapi::doctest::{Counter, run, submission};
     /// # use labapi::Env;
@@ -167,12 +171,26 @@ impl Submission {
         init: &C::Init,
         env: Env<C::Event>,
     ) -> Option<Instance<C>> {
-        self.start_as(0, name, init, env)
+        if size_of::<C::Init>() == 0 {
+            log_action(format_args!("creates {name}"));
+        } else {
+            log_action(format_args!("creates {name} from {init:?}"));
+        }
+        let Env { peers, storage, events } = env;
+        let shared_name: Arc<str> = name.into();
+        let peers = peers.into_iter().map(|peer| logged_peer(&shared_name, peer)).collect();
+        let emitter = Arc::clone(&shared_name);
+        let events = Events::new(move |event| {
+            log_event(&emitter, &event);
+            events.emit(event);
+        });
+        let instance = self.start_as(0, name, init, Env { peers, storage, events })?;
+        Some(instance.logged_as(shared_name))
     }
 
     /// Creates an object like [`start`](Self::start), as member number `me` of a cluster. `me` is a
     /// server's index in `env.peers`, or a client's number. A solution written in another language
-    /// receives this number.
+    /// receives this number. Nothing is logged, because the cluster logs what its members do.
     #[doc(hidden)]
     pub fn start_as<C: Contract>(
         &self,

@@ -14,7 +14,7 @@ use labrpc::Network;
 use labrt::diagnosis::{dismiss_clues, has_branched};
 use labrt::waits::{self, Thread, explained};
 use protocol::trace::TraceEvent;
-use protocol::{Lead, Locks};
+use protocol::{Lead, Locks, LogFocus};
 
 use crate::Failure;
 use crate::bookkeeping::Lock;
@@ -50,6 +50,8 @@ pub struct Tally {
     /// Coverage IDs of the states that the cluster reached. `grader explore` uses them to search
     /// for new states.
     pub situations: Vec<u32>,
+    /// The part of the log that shows the cause of the failure, if the test knows that part.
+    pub log_focus: Option<LogFocus>,
 }
 
 /// The number of times that a run checked one property, or the reason why the run could not check
@@ -350,6 +352,13 @@ impl Context {
     #[doc(hidden)]
     pub fn add_lead(&self, lead: Lead) {
         self.with_state(|state| state.leads.insert(lead));
+    }
+
+    /// Sets the part of the log that shows the cause of the failure that the test is about to
+    /// return. The report prints the command that shows this part.
+    #[doc(hidden)]
+    pub fn set_log_focus(&self, focus: LogFocus) {
+        self.with_state(|state| state.tally.log_focus = Some(focus));
     }
 
     /// Sets the `lines` that appear first in the details of a later failure, replacing any earlier

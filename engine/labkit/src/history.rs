@@ -38,6 +38,7 @@ use std::fmt;
 
 use labrt::{trace, world};
 use linearizability::{CheckResult, History, Unit};
+use protocol::LogFocus;
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
@@ -262,6 +263,9 @@ impl<M: Model> Recorder<M> {
         }
         ctx.record_check(PropertyCheck::new(PROPERTY_NAME, 1, None));
         let CheckResult::Violated(violation) = verdict else { return Ok(()) };
+        if let Some((key, times)) = self.0.lock().key_and_times(&violation.operations) {
+            ctx.set_log_focus(LogFocus::new(key, *times.start(), *times.end()));
+        }
         for op_index in violation.operations {
             trace::remark(TraceEvent::Blame, 0, op_index as u64, format_args!(""));
         }

@@ -121,6 +121,23 @@ impl<M: Model> History<M> {
         self.operations[operation].is_void = true;
     }
 
+    /// Returns the key of the first of `operations`, and the time from the earliest call to the
+    /// latest return. Returns `None` if `operations` is empty.
+    #[doc(hidden)]
+    pub fn key_and_times(
+        &self,
+        operations: &[usize],
+    ) -> Option<(&str, std::ops::RangeInclusive<u64>)> {
+        let operations = || operations.iter().filter_map(|index| self.operations.get(*index));
+        let last_time = |operation: &Operation<M>| match &operation.returned {
+            Some((returned, _)) => returned.timestamp,
+            None => operation.invoked.timestamp,
+        };
+        let start = operations().map(|operation| operation.invoked.timestamp).min()?;
+        let end = operations().map(last_time).max()?;
+        Some((M::key(&operations().next()?.call), start..=end))
+    }
+
     /// Returns the number of operations.
     pub fn len(&self) -> usize {
         self.operations.len()

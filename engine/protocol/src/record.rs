@@ -109,6 +109,7 @@ pub struct LogFocus {
     /// clock.
     pub from_ns: u64,
     /// The time at which the last of these operations returned, in nanoseconds on the run's clock.
+    /// The value 0 means that the focus covers the whole run.
     pub to_ns: u64,
 }
 
@@ -116,6 +117,11 @@ impl LogFocus {
     /// Creates a focus on the events of `key` between `from_ns` and `to_ns`.
     pub fn new(key: impl Into<String>, from_ns: u64, to_ns: u64) -> Self {
         Self { key: key.into(), from_ns, to_ns }
+    }
+
+    /// Creates a focus on the events of `key` during the whole run.
+    pub fn on_key(key: impl Into<String>) -> Self {
+        Self::new(key, 0, 0)
     }
 }
 

@@ -4,6 +4,7 @@ mod code_origin;
 mod debug;
 mod env_switches;
 mod log;
+mod log_filter;
 mod recorded_failure;
 mod summary;
 mod views;

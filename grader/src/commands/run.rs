@@ -47,6 +47,7 @@ const HEADING_ROWS: usize = 3;
 pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
     let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
+    base.has_remote_readers = outputs.has_public_log();
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let mut notes = Vec::new();
     let source = machine::check()

@@ -72,14 +72,16 @@ const finder = () => {
 // What a reader can leave out. A submission may have any number of topics.
 const timelineFilter = (line, filter, onChange) => {
   const MOST_TOPICS = 30;
-  const servers = Array.from({ length: line.lanes }, (_, i) => check("server", i, true, `${i}`));
+  const laneLabel = (i) => (line.raw.has_actors && line.laneName(i)) || `${i}`;
+  const servers = Array.from({ length: line.lanes }, (_, i) =>
+    check("server", i, true, laneLabel(i)));
   const logTopics = line.topics.slice(0, MOST_TOPICS);
   const box = el(
     "details",
     { className: "tl-filter" },
     el("summary", { textContent: "Filter the events" }),
     checks("Show", TOPICS.map(({ name, isOn }, i) => check("topic", i, isOn, name))),
-    checks("Servers and clients", servers),
+    checks(line.raw.has_actors ? "Rows" : "Servers and clients", servers),
     checks("Log topics", logTopics.map((name, i) => check("logTopic", i, true, name))),
     el("div", {}, levels(), check("lost", "", false, "only lost messages"), finder()),
   );
@@ -107,8 +109,8 @@ const timelineKey = () =>
         "Each server has one row, and time runs from left to right. The letters show the " +
         "server's role: F is follower, C is candidate (dashed border), and L is leader (thick " +
         "border). A cross-hatched area means that the server has crashed. A hatched area means " +
-        "that the server is disconnected or partitioned. In labs other than Raft, the events are " +
-        "evenly spaced, and there are no Raft roles or Raft logs.",
+        "that the server is disconnected or partitioned. In a cluster without Raft, the events " +
+        "are evenly spaced, and there are no Raft roles or Raft logs.",
     }),
     el("p", {
       textContent:
@@ -120,7 +122,8 @@ const timelineKey = () =>
       textContent:
         "In a client's row, each bar is one operation, from its call to its return. The red bars " +
         "are the operations that together show the violation. A dashed bar is an operation whose " +
-        "outcome is unknown.",
+        "outcome is unknown. In a test without a cluster, the rows show the calls of threads or " +
+        "processes. If there are many threads, they share rows.",
     }),
     el("p", {
       textContent:

@@ -128,8 +128,8 @@ class Timeline {
     }
     this.longest = longest;
     this.server = Int16Array.from(events.server);
-    // Without a cluster there is one lane for everything.
-    if (raw.servers === 0) this.server.fill(0);
+    // A run without servers or actors has one lane for everything.
+    if (raw.servers === 0 && !raw.has_actors) this.server.fill(0);
     this.peer = Int16Array.from(events.peer);
     this.kind = Uint8Array.from(events.kind);
     this.fate = Uint8Array.from(events.fate);
@@ -144,6 +144,13 @@ class Timeline {
     this.selected = null;
     this.seen = new Uint8Array(count);
     this.sift(filter);
+  }
+
+  // Returns the name of a lane, or an empty string if several actors share the lane.
+  laneName(lane) {
+    if (this.raw.has_actors) return this.raw.names?.[lane] ?? "";
+    if (lane < this.servers) return `server ${lane}`;
+    return `client ${this.clients[lane - this.servers] ?? lane}`;
   }
 
   words(i) { return this.texts[this.text[i]]; }

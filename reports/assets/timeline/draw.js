@@ -16,7 +16,8 @@ const STEP_GAP = 70;
 const layout = (line, width) => {
   const hasNetwork = line.raw.network.length > 0;
   const top = BAND + (hasNetwork ? BAND : 0) + (line.raw.risk ? RISK_BAND : 0) + 4;
-  const lane = line.raw.is_in_lines ? THIN_LANE : LANE;
+  const isThin = line.raw.is_in_lines || (line.raw.has_actors && !line.raw.names);
+  const lane = isThin ? THIN_LANE : LANE;
   const lanes = Math.max(1, line.lanes) * lane;
   return {
     width,
@@ -268,7 +269,8 @@ class Painter {
     if (line.server[i] < 0) return;
     const x = this.x(line.at[i]);
     if (x < GUTTER - 6 || x > place.width + 6) return;
-    const y = place.y(line.server[i]);
+    // In a thin lane, move the mark up so that it stays inside the lane.
+    const y = place.y(line.server[i]) - (LANE - place.lane) / 2;
     const big = isChosen ? 3 : 0;
     ctx.lineWidth = 1.5 + big;
     if (kind === Kind.apply) {
@@ -472,7 +474,7 @@ class Painter {
     ctx.fillStyle = ink("ink");
     for (let server = 0; server < line.servers; server += 1)
       ctx.fillText(`S${server}`, 6, place.y(server));
-    for (const [i, client] of line.clients.entries())
+    for (const [i, client] of (line.raw.has_actors ? [] : line.clients).entries())
       ctx.fillText(`C${client}`, 3, place.y(line.servers + i), GUTTER - 6);
     ctx.font = "12px system-ui, sans-serif";
     for (const [lane, name] of (line.raw.names ?? []).entries()) {

@@ -33,6 +33,6 @@ const operationWords = ({ line, place, view }, moment, y) => {
     && it.from_us - reach <= moment && moment <= it.until + reach);
   if (found === undefined) return null;
   const end = found.to_us === null ? "outcome unknown" : line.when(found.to_us);
-  const what = `client ${found.client}: ${found.text}`;
+  const what = lanePrefix(line, found.lane) + found.text;
   return { when: `${line.when(found.from_us)} – ${end}`, what };
 };

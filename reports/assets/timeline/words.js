@@ -1,10 +1,12 @@
 // What is said of a timeline and of its events.
 const seconds = (us) => `${(us / 1e6).toFixed(6)} s`;
 
+const lanePrefix = (line, lane) => (line.laneName(lane) === "" ? "" : `${line.laneName(lane)}: `);
+
 const eventWords = (line, i) => {
   const server = line.server[i];
-  const kind = server < line.servers ? "server" : "client";
-  const who = server < 0 || line.servers === 0 ? "" : `${kind} ${server}: `;
+  const hasLane = server >= 0 && (line.servers > 0 || line.raw.has_actors);
+  const who = hasLane ? lanePrefix(line, server) : "";
   return { when: seconds(line.real(line.at[i])), what: `${who}${line.words(i)}` };
 };
 
@@ -27,7 +29,7 @@ const story = (line) => {
     number === 0 ? [] : [`${number} ${number === 1 ? one : more}`];
   const parts = [
     many(raw.servers, "server"),
-    many(line.clients.length, "client"),
+    raw.has_actors ? many(line.operations.length, "call") : many(line.clients.length, "client"),
     many(raw.roles.filter((span) => span.role === "candidate").length, "election"),
     many(raw.absences.filter((span) => span.why === "crashed").length, "crash", "crashes"),
   ].flat();

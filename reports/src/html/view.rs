@@ -15,7 +15,7 @@ use crate::model::{
     TestReport, Warning,
 };
 use crate::plain_text::sanitize_line;
-use crate::score;
+use crate::sandbox::Sandbox;
 use crate::terminal::iterations::describe_iteration_time;
 use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs, run_statistics};
@@ -23,6 +23,7 @@ use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
 use crate::unobserved::reason_text;
 use crate::verdict::TestVerdict;
+use crate::{replay, score, views};
 
 /// Maximum number of lines of a failure's details that are shown. The limit is needed because a
 /// report that another program wrote may contain any number of lines.
@@ -87,6 +88,8 @@ struct TestView<'a> {
     course_name: String,
     description: String,
     points: String,
+    /// What the test has earned or cost, if the session awards points.
+    score: Option<String>,
     verdict: Badge,
     /// The test's result as text, for example `47 of 50 runs passed`.
     outcome: String,
@@ -138,6 +141,8 @@ struct FailureView<'a> {
     seeds: Vec<String>,
     log: Option<String>,
     replay: String,
+    /// Further commands that help to debug the failure, each after the heading that explains it.
+    commands: Vec<(&'static str, String)>,
     /// The encoded timeline of the failed run, which the page's scripts draw.
     timeline: Option<&'a str>,
     /// The reason why the timeline is not shown, if the failure has a timeline file that was not
@@ -301,7 +306,9 @@ fn header_remarks(report: &Report) -> Vec<Remark> {
         }
     }
     if let Some(sandbox) = &report.sandbox {
-        add(!sandbox.is_whole(), sandbox.words());
+        // A remark below already reports that the servers shared a process.
+        let isolation = sandbox.isolation.filter(|_| sandbox.shared_process().is_none());
+        add(!sandbox.is_whole(), Sandbox { isolation, ..sandbox.clone() }.words());
     }
     for explanation in score::story(report).into_iter().skip(1) {
         add(false, explanation);
@@ -375,7 +382,7 @@ fn suite_view<'a>(
         tests: suite
             .tests
             .iter()
-            .map(|test_report| test_view(test_report, suite, is_simulated, timelines))
+            .map(|test_report| test_view(test_report, suite, report, timelines))
             .collect(),
     }
 }
@@ -383,9 +390,15 @@ fn suite_view<'a>(
 fn test_view<'a>(
     test: &'a TestReport,
     suite: &SuiteReport,
-    is_simulated: bool,
+    report: &Report,
     timelines: &'a Timelines,
 ) -> TestView<'a> {
+    let is_simulated = suite.clock.unwrap_or(report.clock) == Clock::Sim;
+    let has_trace = views::has_trace(report, suite, test);
+    let to_view = |(i, group)| FailureView {
+        commands: debugging_commands(group, test, has_trace),
+        ..failure_view(i + 1, group, test, timelines)
+    };
     let strip = RunStrip::from_test(test);
     let failures = test.failures.iter().filter(|_| !test.is_unbuilt()).enumerate();
     let is_first = is_listed_first(test);
@@ -397,6 +410,7 @@ fn test_view<'a>(
         course_name: sanitize_line(&test.course_name),
         description: sanitize_line(&test.description),
         points: test.worth().to_string(),
+        score: test.describe_score(),
         verdict: Badge { word: test.words(), ..verdict_badge(test.verdict) },
         outcome: outcome_text(test, suite.evidence),
         rate: test.measured_rate().map(RateView::from),
@@ -406,7 +420,7 @@ fn test_view<'a>(
         strip,
         properties: test.properties.iter().map(property_row).collect(),
         warnings: test.warnings.iter().map(warning_text).collect(),
-        failures: failures.map(|(i, group)| failure_view(i + 1, group, test, timelines)).collect(),
+        failures: failures.map(to_view).collect(),
         unlisted: (test.unlisted_failures > 0).then(|| {
             let runs = plural(test.unlisted_failures, "run");
             format!(
@@ -527,6 +541,23 @@ fn warning_text(Warning { message, runs, replay }: &Warning) -> String {
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }
 
+/// Returns the commands that the terminal report recommends for `failure`, besides its replay.
+fn debugging_commands(
+    failure: &FailureGroup,
+    test: &TestReport,
+    has_trace: bool,
+) -> Vec<(&'static str, String)> {
+    let with_options = |options: &str| plain(&format!("{} {options}", failure.replay));
+    let has_trace = has_trace && !failure.replay.is_empty();
+    let log =
+        has_trace.then(|| ("Show the events of this run", with_options(&failure.log_options())));
+    let why = (has_trace && views::is_rare(test, failure))
+        .then(|| ("Find the moment at which the failure became likely", with_options("--why")));
+    let shrink = replay::shrink_command(&failure.replay)
+        .map(|command| ("Find a smaller scenario with this failure", plain(&command)));
+    [log, why, shrink].into_iter().flatten().collect()
+}
+
 fn failure_view<'a>(
     number: usize,
     group: &'a FailureGroup,
@@ -566,6 +597,7 @@ fn failure_view<'a>(
         seeds: group.seeds.iter().map(ToString::to_string).collect(),
         log: group.log.as_deref().map(sanitize_line),
         replay: plain(&group.replay),
+        commands: Vec::new(),
         timeline,
         no_timeline,
         other_run: compared_run_view(group.other_run.as_ref(), timelines),

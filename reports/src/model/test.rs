@@ -372,6 +372,11 @@ pub struct FailureGroup {
     /// The command that replays the first run with this failure. If the lab does not build, the
     /// command is empty and `step` is "building the lab".
     pub replay: String,
+    /// Options for `grader replay --log` that show only the operations behind the first run with
+    /// this failure, such as `--key x --from 1.2 --to 1.5`. `None` if no such part of the log is
+    /// known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_filter: Option<String>,
     /// The last few lines of output, including log messages, from the first run with this failure.
     /// Long lines are truncated.
     #[serde(default)]
@@ -396,6 +401,11 @@ impl FailureGroup {
     /// Returns the kind of failure as text, for example `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
+    }
+
+    /// Returns the replay options that print the most useful log of this failure.
+    pub(crate) fn log_options(&self) -> String {
+        self.log_filter.as_ref().map_or_else(|| "--log".into(), |filter| format!("--log {filter}"))
     }
 
     /// Returns the code to look at for the violated property, unless the message has its own hint.

@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use protocol::clue::LOOK_AT;
-use protocol::{Clock, FailureKind};
 
 use super::brevity::Brevity;
 use super::findings::{self, LABEL_WIDTH};
@@ -13,8 +12,8 @@ use super::unwritten::hit_unimplemented_code;
 use super::{Page, summary::Layout};
 use crate::groups::Key;
 use crate::model::{FailureGroup, Report, TestReport};
-use crate::replay;
 use crate::units::{count, plural};
+use crate::{replay, views};
 
 /// Indentation of the lines below a test's name, in columns.
 const INDENT: usize = 2;
@@ -42,16 +41,10 @@ pub(super) struct FailureCause<'a> {
 pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
     let mut causes: Vec<(Option<Key>, FailureCause<'_>)> = Vec::new();
     for suite in &report.suites {
-        let is_simulated = suite.has_runs() && suite.clock.unwrap_or(report.clock) == Clock::Sim;
         for test in
             suite.tests.iter().filter(|test| !hit_unimplemented_code(test) && !test.is_unbuilt())
         {
-            let uses_race_detector = |failure: &FailureGroup| {
-                failure.kind == FailureKind::DataRace || failure.replay.contains(" --race")
-            };
-            let has_trace = is_simulated
-                && test.real_clock_failures == 0
-                && !test.failures.iter().any(uses_race_detector);
+            let has_trace = views::has_trace(report, suite, test);
             let new_cause = |failure, runs| FailureCause {
                 test,
                 failure,
@@ -114,18 +107,17 @@ pub(super) fn print_causes(
             page.labelled_verbatim(INDENT, "output", TextStyle::Plain, failure.log.as_deref());
         }
         print_commands(page, failure, layout.folder);
-        if cause.has_trace && !std::mem::replace(&mut has_printed_views, true) {
-            print_replay_options(
-                page,
-                report,
-                failure,
-                layout,
-                &[("log", "--log"), ("picture", "--html run.html")],
-            );
+        let is_first_trace = cause.has_trace && !std::mem::replace(&mut has_printed_views, true);
+        // The command for the log differs between failures only if it has a filter.
+        if is_first_trace || (cause.has_trace && failure.log_filter.is_some()) {
+            print_replay_option(page, report, failure, layout, ("log", &failure.log_options()));
         }
-        let is_rare = cause.test.passed() >= cause.test.failed && !failure.kind.says_nothing();
+        if is_first_trace {
+            print_replay_option(page, report, failure, layout, ("picture", "--html run.html"));
+        }
+        let is_rare = views::is_rare(cause.test, failure);
         if cause.has_trace && is_rare && !std::mem::replace(&mut has_printed_why, true) {
-            print_replay_options(page, report, failure, layout, &[("why", "--why")]);
+            print_replay_option(page, report, failure, layout, ("why", "--why"));
         }
     }
     let omitted_failures =
@@ -217,13 +209,13 @@ fn print_commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>
     );
 }
 
-/// Prints one replay command for each `(label, flag)` pair in `options`.
-fn print_replay_options(
+/// Prints `label`, and the command that replays `failure` with the additional `option`.
+fn print_replay_option(
     page: &mut Page,
     report: &Report,
     failure: &FailureGroup,
     layout: &Layout<'_>,
-    options: &[(&str, &str)],
+    (label, option): (&str, &str),
 ) {
     let position = report.replayable().position(|(_, other)| std::ptr::eq(other, failure));
     let command = match position.filter(|_| layout.is_latest) {
@@ -231,14 +223,7 @@ fn print_replay_options(
         Some(position) => format!("grader replay --failure {}", position + 1),
         None => "run the replay command with".to_owned(),
     };
-    for (label, option) in options {
-        page.labelled_verbatim(
-            INDENT,
-            label,
-            TextStyle::Command,
-            Some(&format!("{command} {option}")),
-        );
-    }
+    page.labelled_verbatim(INDENT, label, TextStyle::Command, Some(&format!("{command} {option}")));
 }
 
 /// Prints the number of failures that were not described in detail, and then a one-line summary of

@@ -11,7 +11,6 @@ use super::text::{TextStyle, plain, wrap, wrap_at_most};
 use super::unwritten::hit_unimplemented_code;
 use crate::groups::{OUTPUT_LINES, shape};
 use crate::model::{FailureGroup, Report, TestReport, Warning};
-use crate::score::Score;
 use crate::units::{count, plural};
 
 /// Maximum number of distinct failures shown for one test. The JSON report lists the others.
@@ -86,10 +85,7 @@ fn print_omitted_count(page: &mut Page, test: &TestReport) {
 pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
     let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
     let verdict = page.painter.paint(verdict_style(test.verdict), test.words());
-    let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
-    let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
-    let points =
-        points.or_else(|| test.describe_deduction().map(|cost| format!(" (a violation {cost})")));
+    let points = test.describe_score().map(|score| format!(" ({score})"));
     format!("{name}: {verdict}{}", points.unwrap_or_default())
 }
 
@@ -145,6 +141,8 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     page.replay_command(indent, Some(&failure.replay));
     let shrink = crate::replay::shrink_command(&failure.replay);
     page.labelled_verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
+    let log_command = crate::views::narrowed_log_command(failure, &failure.replay);
+    page.labelled_verbatim(indent, "events", TextStyle::Command, log_command.as_deref());
 }
 
 /// Prints the context of a failure: its location and test step, the code to look at, the details,

@@ -371,7 +371,7 @@ fn timeline_kind(event: &EventKind) -> Kind {
             Level::Debug => Kind::LogDebug,
             Level::Trace => Kind::LogTrace,
         },
-        EventKind::Saved(_) | EventKind::Other { .. } => Kind::Other,
+        EventKind::Saved(_) | EventKind::Activity { .. } | EventKind::Other { .. } => Kind::Other,
     }
 }
 

@@ -8,11 +8,13 @@
 //! | module | contents |
 //! | --- | --- |
 //! | this module | the `Timeline` type and its parts |
+//! | `actor_lanes` | the lanes of a test without a cluster |
 //! | `events` | the events, stored in columns |
 //! | `logs` | the changes to the servers' Raft logs |
 //! | `spans` | the time spans of roles, crashes, partitions and network modes |
 //! | [`mod@file`] | the timeline file, and its encoding for an HTML page |
 
+mod actor_lanes;
 mod events;
 pub mod file;
 mod logs;
@@ -82,6 +84,9 @@ pub struct Timeline {
     /// roles or logs, and its events are drawn evenly spaced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sequence: bool,
+    /// Whether the test has no cluster, and its "clients" are lanes for threads or processes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_actors: bool,
     /// The IDs of the clients. The clients' lanes are drawn after the servers' lanes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<u64>,
@@ -207,6 +212,9 @@ pub struct NetworkSpan {
 impl Timeline {
     /// Builds the timeline of a run from its trace.
     pub fn of(trace: &Trace) -> Self {
+        let shared_lanes = actor_lanes::share_lanes(trace);
+        let trace = shared_lanes.as_ref().unwrap_or(trace);
+        let has_actors = !trace.actors.is_empty();
         let last_ns = trace.events.last().map_or(0, |event| event.at_ns);
         let end_ns = trace.end.as_ref().map_or(last_ns, |end| end.at_ns.max(last_ns));
         let left_out = trace.events.len().saturating_sub(EVENT_CAP);
@@ -222,12 +230,14 @@ impl Timeline {
             is_blamed: op.is_blamed,
         };
         let operations: Vec<_> = trace.operations.iter().map(to_span).collect();
-        let lanes = 0..trace.servers + trace.clients;
-        let names: Vec<_> = lanes.map(|lane| sanitize_line(trace.name(lane))).collect();
+        let lanes = (0..trace.servers + trace.clients).map(|lane| trace.name(lane));
+        let actors = trace.actors.iter().map(String::as_str);
+        let names: Vec<_> = lanes.chain(actors).map(sanitize_line).collect();
         // If the trace has no client nodes, take the client IDs from the operations. Such clients
         // are threads of the test, and can have arbitrary IDs.
-        let client_nodes = (trace.servers as u64..).take(trace.clients);
-        let thread_clients = operations.iter().map(|op| op.client).filter(|_| trace.clients == 0);
+        let client_count = trace.clients + trace.actors.len();
+        let client_nodes = (trace.servers as u64..).take(client_count);
+        let thread_clients = operations.iter().map(|op| op.client).filter(|_| client_count == 0);
         Self {
             schema: schema_id(),
             clients: client_nodes.chain(thread_clients.collect::<BTreeSet<_>>()).collect(),
@@ -239,7 +249,8 @@ impl Timeline {
             start_us,
             end_us,
             left_out,
-            is_sequence: trace.has_objects(),
+            has_actors,
+            is_sequence: trace.has_objects() && !has_actors,
             is_cut: trace.is_cut,
             failure: failure.map(|lines| lines.iter().map(|line| sanitize_line(line)).collect()),
             stalled_us: trace.stalled_ns.map(to_micros).filter(|at_us| *at_us >= start_us),

@@ -1,24 +1,27 @@
-//! Renders a trace as text, with one column per server and timestamps on the left.
+//! Renders a trace as text, with timestamps on the left.
 //!
-//! Each column has a vertical line (a lifeline) whose shape and colour show the server's role. The
-//! test's actions and steps span all columns.
+//! Normally each server has a column, with a vertical line (a lifeline) whose shape and colour show
+//! the server's role. If the columns would be too narrow, or the test has no cluster, the events
+//! form one list in which each row names its subject. The test's actions and steps span all columns.
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use unicode_width::UnicodeWidthStr;
 
-use super::cluster::Cluster;
-use super::digest;
-use super::model::{Driven, End, EventKind, Role, Server, Trace};
+use super::model::{End, Server, Trace};
 use super::rows::{self, Placement, Row};
 use super::select::Selection;
-use super::words::{self, format_servers};
+use super::server_states::ServerStates;
+use super::words::format_servers;
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 
-/// Minimum text width of a server's column, in characters. A narrower column could not fit a word.
-const MIN_COLUMN_WIDTH: usize = 8;
+/// Minimum text width of a server's column, in characters. With less room, the log is a list.
+const MIN_COLUMN_WIDTH: usize = 12;
+/// Like [`MIN_COLUMN_WIDTH`], for a cluster with clients. Their requests have long texts.
+const MIN_COLUMN_WIDTH_WITH_CLIENTS: usize = 20;
+/// Maximum width that a list reserves for the subjects of its rows, in characters.
+const MAX_SUBJECT_WIDTH: usize = 26;
 /// Minimum text width of a row that spans all columns, in characters.
 const MIN_SPANNING_WIDTH: usize = 20;
 /// Timestamps are printed with microseconds if the server columns remain wider than this number of
@@ -26,15 +29,12 @@ const MIN_SPANNING_WIDTH: usize = 20;
 const WIDE_COLUMN_WIDTH: usize = 20;
 /// Width of a server's lifeline character plus the following space.
 const LIFELINE_WIDTH: usize = 2;
-/// Minimum column width at which a space is left after the column's text.
-const MIN_WIDTH_FOR_GAP: usize = 11;
 /// Maximum number of characters shown for one event. The trace file contains the full text.
 const MAX_EVENT_CHARS: usize = 2000;
 /// The column headings are repeated at the next test step after this many lines of output.
 const HEADING_INTERVAL: usize = 30;
 
-/// Writes the events of `trace` that match `selection` to `out`. If the window is too narrow for
-/// all server columns, the lines exceed its width.
+/// Writes the events of `trace` that match `selection` to `out`.
 ///
 /// # Errors
 /// Returns an error if writing to `out` fails.
@@ -44,53 +44,19 @@ pub fn write(
     options: Options,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let rows = rows::build_rows(&digest::group_events(trace, selection));
-    let mut writer = ColumnWriter::new(trace, selection, options, out);
+    let rows = rows::selected_rows(trace, selection);
+    let mut writer = ColumnWriter::new(trace, selection, &rows, options, out);
     writer.write_legend(trace)?;
     if selection.from_ns > 0 {
-        writer.advance_to(trace.events.partition_point(|event| event.at_ns < selection.from_ns));
+        writer
+            .states
+            .advance_to(trace.events.partition_point(|event| event.at_ns < selection.from_ns));
     }
     writer.write_heading()?;
     for row in &rows {
         writer.write_row(row)?;
     }
     writer.write_outcome(trace)
-}
-
-/// The known state of a server at one point in the trace.
-#[derive(Clone, Copy, Debug)]
-struct ServerState {
-    is_running: bool,
-    is_connected: bool,
-    role: Option<Role>,
-}
-
-impl ServerState {
-    fn lifeline(self) -> (TextStyle, &'static str) {
-        match self.role {
-            _ if !self.is_running => (TextStyle::Dim, "·"),
-            Some(role @ Role::Leader { .. }) => {
-                (words::role_style(role), if self.is_connected { "┃" } else { "┇" })
-            }
-            Some(role @ Role::Candidate { .. }) => (words::role_style(role), "?"),
-            _ => (TextStyle::Dim, if self.is_connected { "│" } else { "┊" }),
-        }
-    }
-
-    /// Returns the style and text of the heading for the server called `name`, for example
-    /// `server 0: leader, t3, cut off`.
-    fn heading(self, name: &str) -> (TextStyle, String) {
-        let (style, role) = match self.role {
-            _ if !self.is_running => (TextStyle::Dim, ": down".to_owned()),
-            None => (TextStyle::Bold, String::new()),
-            Some(role) => {
-                let (word, term) = (words::role_name(role), role.term());
-                (words::role_style(role), format!(": {word}, t{term}"))
-            }
-        };
-        let cut_off = if self.is_running && !self.is_connected { ", cut off" } else { "" };
-        (style, format!("{name}{role}{cut_off}"))
-    }
 }
 
 struct ColumnWriter<'a> {
@@ -107,15 +73,10 @@ struct ColumnWriter<'a> {
     decimals: usize,
     /// Width of the text in each server's column, in characters.
     text_width: usize,
-    /// Number of spaces after the text in each server's column.
-    gap: usize,
-    cluster: Cluster,
-    /// The last known role of each server since that server last started.
-    roles: Vec<Option<Role>>,
-    /// The lab-specific roles of each server, such as `backup`.
-    named_roles: BTreeMap<Server, &'a str>,
-    /// Number of trace events that have been applied to the tracked server states.
-    applied_events: usize,
+    /// Width of the column that names each row's server, client or actor. `None` if each server has
+    /// a column of its own.
+    subject_width: Option<usize>,
+    states: ServerStates<'a>,
     /// The timestamp of the previous row. Empty if the previous row spanned all columns.
     last_timestamp: String,
     /// Number of lines written since the column headings were last printed.
@@ -127,6 +88,7 @@ impl<'a> ColumnWriter<'a> {
     fn new(
         trace: &'a Trace,
         selection: &Selection,
+        rows: &[Row],
         options: Options,
         out: &'a mut dyn Write,
     ) -> Self {
@@ -142,23 +104,30 @@ impl<'a> ColumnWriter<'a> {
             let available = options.width.saturating_sub(digits + 1 + decimals + 1);
             (available / columns.len().max(1)).saturating_sub(LIFELINE_WIDTH)
         };
-        let decimals = if column_width(6) > WIDE_COLUMN_WIDTH { 6 } else { 3 };
-        let column = column_width(decimals).max(MIN_COLUMN_WIDTH);
-        let gap = usize::from(column >= MIN_WIDTH_FOR_GAP);
+        let min_width =
+            if first_client.is_some() { MIN_COLUMN_WIDTH_WITH_CLIENTS } else { MIN_COLUMN_WIDTH };
+        let is_list = !trace.actors.is_empty()
+            || selection.follows_operations()
+            || selection.group.is_some()
+            || (columns.len() > 1 && column_width(3) < min_width);
+        let decimals = if is_list || column_width(6) > WIDE_COLUMN_WIDTH { 6 } else { 3 };
+        let subject_widths = rows.iter().filter_map(|row| match &row.placement {
+            Placement::Columns(lanes) => Some(subject(trace, lanes).width()),
+            _ => None,
+        });
+        let subject_width =
+            is_list.then(|| subject_widths.max().unwrap_or(0).min(MAX_SUBJECT_WIDTH));
         Self {
             trace,
             painter: Painter { color: options.color },
             width: options.width,
             time_width: digits + 1 + decimals,
             decimals,
-            text_width: column - gap,
-            gap,
-            cluster: Cluster::default(),
-            roles: vec![None; trace.servers],
-            named_roles: BTreeMap::new(),
+            text_width: column_width(decimals).max(MIN_COLUMN_WIDTH) - 1,
+            subject_width,
+            states: ServerStates::new(trace),
             columns,
             first_client,
-            applied_events: 0,
             last_timestamp: String::new(),
             lines_since_heading: 0,
             out,
@@ -166,10 +135,13 @@ impl<'a> ColumnWriter<'a> {
     }
 
     fn write_legend(&mut self, trace: &Trace) -> io::Result<()> {
-        if self.columns.is_empty() {
+        if self.columns.is_empty() && trace.actors.is_empty() {
             return Ok(());
         }
-        let legend = if trace.has_objects() {
+        let legend = if !trace.actors.is_empty() {
+            "Each line names a thread or a process. A call has one line for its start and one for its \
+             return, or only the second if nothing happened in between."
+        } else if trace.has_objects() {
             "│ running, ┊ cut off from the network, · down; → sends an RPC; [I] = printed or \
              logged by the submission (info level)"
         } else {
@@ -177,11 +149,13 @@ impl<'a> ColumnWriter<'a> {
              → sends an RPC; t3 = term 3; 4 (t2) = log index 4 with term 2; [I] = printed or \
              logged by the submission (info level)"
         };
-        let named_lanes = trace.lanes.iter().filter(|(_, lane)| !lane.name.is_empty());
-        let lane_labels: Vec<_> =
-            named_lanes.map(|(server, lane)| format!("{server}: {}", lane.name)).collect();
+        let describe_group = |(name, servers): (&str, Vec<Server>)| {
+            let noun = if servers.len() == 1 { "server" } else { "servers" };
+            format!("{noun} {}: {name}", format_servers(&servers))
+        };
+        let lane_labels: Vec<_> = trace.named_groups().into_iter().map(describe_group).collect();
         let width = self.width.max(MIN_SPANNING_WIDTH);
-        let names = (!lane_labels.is_empty()).then(|| wrap(&plain(&lane_labels.join(", ")), width));
+        let names = (!lane_labels.is_empty()).then(|| wrap(&plain(&lane_labels.join("; ")), width));
         for line in wrap(legend, width).into_iter().chain(names.into_iter().flatten()) {
             let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;
@@ -191,15 +165,21 @@ impl<'a> ColumnWriter<'a> {
 
     /// Writes the column headings, which show each server's name and current role.
     fn write_heading(&mut self) -> io::Result<()> {
+        if self.subject_width.is_some() {
+            return Ok(());
+        }
         self.lines_since_heading = 0;
         let cells: Vec<(TextStyle, Vec<String>)> = self
             .columns
             .iter()
             .map(|server| {
-                let (style, text) = match self.applied_events {
+                let (style, text) = match self.states.applied_events {
                     _ if Some(*server) == self.first_client => (TextStyle::Bold, "clients".into()),
-                    0 => (TextStyle::Bold, self.server_label(*server)),
-                    _ => self.server_state(*server).heading(&self.server_label(*server)),
+                    0 => (TextStyle::Bold, self.states.server_label(*server)),
+                    _ => self
+                        .states
+                        .server_state(*server)
+                        .heading(&self.states.server_label(*server)),
                 };
                 (style, wrap(&text, self.text_width))
             })
@@ -213,7 +193,7 @@ impl<'a> ColumnWriter<'a> {
                 line.push_cell(
                     *style,
                     lines.get(i).map_or("", String::as_str),
-                    self.text_width + self.gap,
+                    self.text_width + 1,
                 );
             }
             writeln!(self.out, "{}", line.text)?;
@@ -221,21 +201,13 @@ impl<'a> ColumnWriter<'a> {
         Ok(())
     }
 
-    /// Returns the label of a server's column, such as `server 1` or `server 1 (backup)`. The
-    /// parentheses contain the server's lab-specific role, or its display name if it has no such
-    /// role.
-    fn server_label(&self, server: Server) -> String {
-        let roles = self.named_roles.get(&server).copied().filter(|roles| !roles.is_empty());
-        match roles.unwrap_or(self.trace.name(server)) {
-            "" => format!("server {server}"),
-            name => format!("server {server} ({})", plain(name)),
-        }
-    }
-
     fn write_row(&mut self, row: &Row) -> io::Result<()> {
-        self.advance_to(row.event_count);
+        self.states.advance_to(row.event_count);
         let Row { at_ns, placement: place, style, text, .. } = row;
         match place {
+            Placement::Columns(lanes) if self.subject_width.is_some() => {
+                self.write_in_list(*at_ns, lanes, *style, text)
+            }
             Placement::Columns(servers) => {
                 let (clients, servers): (Vec<Server>, Vec<Server>) = servers
                     .iter()
@@ -259,9 +231,11 @@ impl<'a> ColumnWriter<'a> {
                     self.write_in_columns(*at_ns, &visible, *style, text)
                 }
             }
-            Placement::TestAction => {
-                self.write_spanning(*at_ns, *style, &format!("{text}{}", self.describe_cluster()))
-            }
+            Placement::TestAction => self.write_spanning(
+                *at_ns,
+                *style,
+                &format!("{text}{}", self.states.describe_cluster()),
+            ),
             Placement::Spanning => self.write_spanning(*at_ns, *style, text),
             Placement::Quiet => self.write_note(text),
             Placement::Step => {
@@ -273,79 +247,6 @@ impl<'a> ColumnWriter<'a> {
                 }
             }
         }
-    }
-
-    /// Updates the tracked server states to reflect the first `event_count` events of the trace.
-    fn advance_to(&mut self, event_count: usize) {
-        let new_events = self.applied_events.min(event_count)..event_count;
-        for event in &self.trace.events[new_events] {
-            let (server, role) = match (&event.what, event.server) {
-                (EventKind::Driven(driven), _) => {
-                    self.cluster.apply_action(driven);
-                    let Driven::Start(server) = driven else { continue };
-                    (*server, None)
-                }
-                (EventKind::Role(role), Some(server)) => (server, Some(*role)),
-                (EventKind::Answer(answer), Some(server)) => {
-                    let known_term = self.server_state(server).role.map_or(0, Role::term);
-                    let Some(role) = answer.role_in_later_term(known_term) else { continue };
-                    (server, Some(role))
-                }
-                (EventKind::NamedRoles(roles), Some(server)) => {
-                    self.named_roles.insert(server, roles);
-                    continue;
-                }
-                _ => continue,
-            };
-            if let Some(slot) = self.roles.get_mut(server) {
-                *slot = role;
-            }
-        }
-        self.applied_events = self.applied_events.max(event_count);
-    }
-
-    fn server_state(&self, server: Server) -> ServerState {
-        ServerState {
-            is_running: self.cluster.is_running(server),
-            is_connected: self.cluster.is_connected(server),
-            role: self.roles.get(server).copied().flatten(),
-        }
-    }
-
-    /// Describes the state of the cluster, for example ` (connected: 0 2; cut off: 1; down: 3 4)`.
-    /// Returns an empty string if no server is running.
-    fn describe_cluster(&self) -> String {
-        let count = self.roles.len();
-        let select = |predicate: fn(ServerState) -> bool| -> Vec<Server> {
-            (0..count).filter(|server| predicate(self.server_state(*server))).collect()
-        };
-        let groups = [
-            ("connected", select(|state| state.is_running && state.is_connected)),
-            ("cut off", select(|state| state.is_running && !state.is_connected)),
-            ("down", select(|state| !state.is_running)),
-        ];
-        if groups[2].1.len() == count {
-            return String::new();
-        }
-        let mut texts: Vec<String> = groups
-            .iter()
-            .filter(|(_, servers)| !servers.is_empty())
-            .map(|(label, servers)| match servers.len() {
-                len if len == count => format!("all {label}"),
-                _ => format!("{label}: {}", format_servers(servers)),
-            })
-            .collect();
-        if self.cluster.has_cuts() {
-            texts.push(match self.cluster.partition_groups(count) {
-                Some(groups) => {
-                    let groups: Vec<String> =
-                        groups.iter().map(|group| format_servers(group)).collect();
-                    format!("partitioned: {}", groups.join(" | "))
-                }
-                None => "some network links are cut".to_owned(),
-            });
-        }
-        format!(" ({})", texts.join("; "))
     }
 
     /// Writes `text` into the column of each server in `servers`. The other columns show only their
@@ -362,11 +263,43 @@ impl<'a> ColumnWriter<'a> {
             let time = if i == 0 { self.format_time_if_new(at_ns) } else { String::new() };
             line.push_cell(TextStyle::Dim, &time, self.time_width + 1);
             for column in &self.columns {
-                let (lifeline_style, glyph) = self.server_state(*column).lifeline();
+                let (lifeline_style, glyph) = self.states.server_state(*column).lifeline();
                 line.push_cell(lifeline_style, glyph, LIFELINE_WIDTH);
                 let fragment = if servers.contains(column) { fragment.as_str() } else { "" };
-                line.push_cell(style, fragment, self.text_width + self.gap);
+                line.push_cell(style, fragment, self.text_width + 1);
             }
+            self.write_line(&line)?;
+        }
+        Ok(())
+    }
+
+    /// Writes a row of the list, in which `text` follows the name of the `lanes`.
+    fn write_in_list(
+        &mut self,
+        at_ns: u64,
+        lanes: &[Server],
+        style: TextStyle,
+        text: &str,
+    ) -> io::Result<()> {
+        let subject_width = self.subject_width.unwrap_or_default();
+        let lifeline = match lanes {
+            [server] if *server < self.trace.servers => {
+                self.states.server_state(*server).lifeline()
+            }
+            _ => (TextStyle::Dim, ""),
+        };
+        let lifeline_width = if self.trace.servers > 0 { LIFELINE_WIDTH } else { 0 };
+        let indent = self.time_width + 1 + lifeline_width + subject_width + 2;
+        let width = self.width.saturating_sub(indent).max(MIN_SPANNING_WIDTH);
+        let subjects = wrap(&plain(&subject(self.trace, lanes)), subject_width.max(1));
+        let fragments = wrap(&clip_text(text), width);
+        for i in 0..fragments.len().max(subjects.len()) {
+            let mut line = LineBuilder::new(self.painter);
+            let time = if i == 0 { self.format_time_if_new(at_ns) } else { String::new() };
+            line.push_cell(TextStyle::Dim, &time, self.time_width + 1);
+            line.push_cell(lifeline.0, if i == 0 { lifeline.1 } else { "" }, lifeline_width);
+            line.push_cell(TextStyle::Bold, subjects.get(i).map_or("", |s| s), subject_width + 2);
+            line.push_cell(style, fragments.get(i).map_or("", |s| s), 0);
             self.write_line(&line)?;
         }
         Ok(())
@@ -445,6 +378,31 @@ impl<'a> ColumnWriter<'a> {
         self.lines_since_heading += 1;
         writeln!(self.out, "{}", line.text)
     }
+}
+
+/// Returns the name of the actor, clients or servers with the IDs `lanes`. The name of a server
+/// includes the last word of its group's name, as in `servers 3 4 (100)`.
+fn subject(trace: &Trace, lanes: &[Server]) -> String {
+    if let Some(actor) = trace.actors.get(lanes[0]) {
+        return actor.clone();
+    }
+    let is_client = |lane: &Server| trace.clients > 0 && *lane >= trace.servers;
+    let mut lanes = lanes.to_vec();
+    lanes.sort_unstable();
+    let (clients, servers): (Vec<Server>, Vec<Server>) = lanes.into_iter().partition(is_client);
+    let name = |noun: &str, ids: &[Server]| {
+        let plural = if ids.len() > 1 { "s" } else { "" };
+        format!("{noun}{plural} {}", format_servers(ids))
+    };
+    let groups = servers.chunk_by(|a, b| trace.group_name(*a) == trace.group_name(*b));
+    let mut names: Vec<String> = groups
+        .map(|group| match trace.group_name(group[0]).rsplit(' ').next() {
+            Some("") | None => name("server", group),
+            Some(tag) => format!("{} ({tag})", name("server", group)),
+        })
+        .collect();
+    names.extend((!clients.is_empty()).then(|| name("client", &clients)));
+    names.join(", ")
 }
 
 /// Truncates `text` if it is very long, and sanitizes it so that it contains no line breaks.

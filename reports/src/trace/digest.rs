@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Request, Server, Trace};
+use super::narrow::remaining_events;
 use super::select::Selection;
 
 /// A group of trace events that is displayed as one entry.
@@ -76,6 +77,7 @@ pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Ve
     let mut digest = Digest {
         events: &trace.events,
         selection,
+        remaining: remaining_events(trace, selection),
         is_merged: vec![false; trace.events.len()],
         entries: Vec::new(),
         pending_step: None,
@@ -83,8 +85,8 @@ pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Ve
         idle: BTreeMap::new(),
         idle_in_step: Vec::new(),
     };
-    for (index, event) in trace.events.iter().enumerate() {
-        if !digest.is_merged[index] && selection.includes(event) {
+    for index in 0..trace.events.len() {
+        if !digest.is_merged[index] && digest.is_selected(index) {
             digest.process_event(index);
         }
     }
@@ -94,6 +96,9 @@ pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Ve
 struct Digest<'a> {
     events: &'a [Event],
     selection: &'a Selection,
+    /// For each event, whether it remains after narrowing to a key, a client or a group. `None` if
+    /// the trace is not narrowed.
+    remaining: Option<Vec<bool>>,
     /// For each event, whether the event has already been merged into an earlier entry.
     is_merged: Vec<bool>,
     entries: Vec<Entry<'a>>,
@@ -109,6 +114,11 @@ struct Digest<'a> {
 }
 
 impl<'a> Digest<'a> {
+    fn is_selected(&self, index: usize) -> bool {
+        self.remaining.as_ref().is_none_or(|remaining| remaining[index])
+            && self.selection.includes(&self.events[index])
+    }
+
     fn process_event(&mut self, index: usize) {
         let event = &self.events[index];
         match &event.what {
@@ -213,7 +223,10 @@ impl<'a> Digest<'a> {
                 to.sort_by_key(|(server, _)| *server);
                 DigestEntry::Request { from, message: &request.message, to }
             }
-            (EventKind::Applied { index, command }, Some(applier)) => {
+            // A series of applies hides its commands, which matter to whoever follows an operation.
+            (EventKind::Applied { index, command }, Some(applier))
+                if !self.selection.follows_operations() =>
+            {
                 let mut commands = vec![command.as_str()];
                 last = self.gather(first_index, |server, kind| match kind {
                     // A message to the applier may commit the next entry. That entry must not be
@@ -251,7 +264,7 @@ impl<'a> Digest<'a> {
         let later_events = self.events.iter().enumerate().skip(index + 1);
         for (event_index, event) in later_events.take_while(|(_, event)| event.at_ns <= until_ns) {
             let is_count_only = self.selection.is_only_counted(event);
-            if self.is_merged[event_index] || is_count_only || !self.selection.includes(event) {
+            if self.is_merged[event_index] || is_count_only || !self.is_selected(event_index) {
                 continue;
             }
             match classify(event.server, &event.what) {

@@ -2,7 +2,7 @@
 //! more compact than the view with one column per server.
 
 use super::rows::{self, Placement, Row};
-use super::{Selection, Trace, digest, words};
+use super::{Selection, Trace, words};
 
 /// One line in the list view of a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,6 +23,9 @@ pub fn items(trace: &Trace, selection: &Selection) -> Vec<Item> {
         let is_fault = place == Placement::TestAction;
         let subject = match place {
             Placement::Quiet => return None,
+            Placement::Columns(actors) if !trace.actors.is_empty() => {
+                format!("{}:", trace.actors[actors[0]])
+            }
             Placement::Columns(lanes) if trace.clients > 0 && lanes[0] >= trace.servers => {
                 format!("client {}", words::format_servers(&lanes))
             }
@@ -34,7 +37,7 @@ pub fn items(trace: &Trace, selection: &Selection) -> Vec<Item> {
         };
         Some(Item { at_ns, text: format!("{subject} {text}"), is_fault })
     };
-    let rows = rows::build_rows(&digest::group_events(trace, selection));
+    let rows = rows::selected_rows(trace, selection);
     let mut items: Vec<Item> = rows.into_iter().filter_map(to_item).collect();
     items.sort_by_key(|item| item.at_ns);
     items

@@ -26,7 +26,10 @@ pub struct Trace {
     /// The replica group and display name of each server and client for which the trace specifies
     /// them.
     pub lanes: BTreeMap<Server, Lane>,
-    /// The clients' operations, in the order in which they were called.
+    /// The names of the *actors*, which are the threads or processes of a test without a cluster.
+    /// If there are actors, [`Event::server`] is an index into this list.
+    pub actors: Vec<String>,
+    /// The operations of the clients or the calls of the actors, in the order in which they began.
     pub operations: Vec<Operation>,
     /// The events of the run, in chronological order.
     pub events: Vec<Event>,
@@ -61,6 +64,27 @@ impl Trace {
     /// specifies no group for the server.
     pub fn group(&self, server: Server) -> usize {
         self.lanes.get(&server).map_or(0, |lane| lane.group)
+    }
+
+    /// Returns the name of the replica group that `server` belongs to, such as `shardkv 100`.
+    /// Returns an empty string if the group has no name.
+    pub(crate) fn group_name(&self, server: Server) -> &str {
+        let name = self.name(server);
+        name.rsplit_once(" #").map_or(name, |(group, _)| group)
+    }
+
+    /// Returns the names of the replica groups, each with the IDs of its servers.
+    #[doc(hidden)]
+    pub fn named_groups(&self) -> Vec<(&str, Vec<Server>)> {
+        let mut groups: Vec<(&str, Vec<Server>)> = Vec::new();
+        for server in (0..self.servers).filter(|server| !self.name(*server).is_empty()) {
+            let name = self.group_name(server);
+            match groups.iter_mut().find(|(other, _)| *other == name) {
+                Some((_, servers)) => servers.push(server),
+                None => groups.push((name, vec![server])),
+            }
+        }
+        groups
     }
 
     /// Returns the display name of `server`, or an empty string if the server has only an ID.
@@ -159,6 +183,13 @@ pub enum EventKind {
         level: Level,
         /// The log message, in the format `target: message field=value`.
         text: String,
+    },
+    /// An actor starts or finishes a call, or does something else. See [`Trace::actors`].
+    Activity {
+        /// What the actor does, for example `calls deposit(1, 50)`.
+        text: String,
+        /// Whether the event belongs to a call that is evidence of the failure.
+        is_blamed: bool,
     },
     /// Any other event, such as a custom event that the submission added to the trace.
     Other {

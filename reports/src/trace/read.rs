@@ -14,6 +14,7 @@ use protocol::harmless;
 use protocol::probe::ThreadStep;
 use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEvent};
 
+use super::actors::ActorTracker;
 use super::cluster::Cluster;
 use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Lane, Level, Message,
@@ -108,11 +109,12 @@ impl Trace {
                 break;
             }
         }
+        builder.actors.finish(&mut builder.trace);
         Ok(builder.trace)
     }
 }
 
-type Line = protocol::trace::Line<String>;
+pub(super) type Line = protocol::trace::Line<String>;
 
 /// Parses one trace line and sanitizes its strings. Returns `None` for an internal event of the
 /// `labrt` runtime.
@@ -135,6 +137,7 @@ const MAX_SERVERS: u32 = 1000;
 #[derive(Default)]
 struct TraceBuilder {
     trace: Trace,
+    actors: ActorTracker,
     cluster: Cluster,
     roles: RoleTracker,
     pings: PingDetector,
@@ -160,6 +163,7 @@ impl TraceBuilder {
         if self.interpret_line(line).is_none() {
             let (kind, text) = (line.kind.clone(), line.text.clone());
             self.push(line.ns, server_from_label(&line.label), EventKind::Other { kind, text });
+            self.actors.attribute_last(line, &self.trace.events);
         }
     }
 
@@ -206,7 +210,12 @@ impl TraceBuilder {
             TraceEvent::Log => {
                 let (level, text) = (Level::of(line.object)?, text.to_owned());
                 self.push(line.ns, server_from_label(&line.label), EventKind::Log { level, text });
+                self.actors.attribute_last(line, &self.trace.events);
             }
+            TraceEvent::Call
+            | TraceEvent::CallReturn
+            | TraceEvent::Action
+            | TraceEvent::BlameCall => self.actors.record(event, line, &mut self.trace.events),
             TraceEvent::Told => {
                 let (kind, text) = (String::new(), text.to_owned());
                 self.push(line.ns, line_server(line), EventKind::Other { kind, text });

@@ -1,8 +1,9 @@
 //! Converts grouped trace entries to rows of text. If several servers do the same thing at about
 //! the same time, their entries are merged into one row.
 
-use super::digest::{DigestEntry, Entry};
-use super::model::{Event, EventKind, Message, Server};
+use super::digest::{self, DigestEntry, Entry};
+use super::model::{Event, EventKind, Message, Server, Trace};
+use super::select::Selection;
 use super::words::{self, Label};
 use crate::terminal::text::TextStyle;
 
@@ -44,8 +45,14 @@ const MERGE_WINDOW_NS: u64 = 1_000_000;
 /// can log very many entries at the same simulated time.
 const MAX_SEARCHED_ENTRIES: usize = 500;
 
-/// Converts `entries` to rows, and merges identical entries from different servers.
-pub(super) fn build_rows(entries: &[Entry<'_>]) -> Vec<Row> {
+/// Returns the rows for the events of `trace` that match `selection`.
+pub(super) fn selected_rows(trace: &Trace, selection: &Selection) -> Vec<Row> {
+    // Merging moves entries up, which would hide the order in which threads have interleaved.
+    build_rows(&digest::group_events(trace, selection), trace.actors.is_empty())
+}
+
+/// Converts `entries` to rows. If `merges` is true, merges identical entries of different servers.
+fn build_rows(entries: &[Entry<'_>], merges: bool) -> Vec<Row> {
     let labels: Vec<Label> = entries.iter().map(words::entry_label).collect();
     let mut is_merged = vec![false; entries.len()];
     let mut rows = Vec::new();
@@ -62,7 +69,11 @@ pub(super) fn build_rows(entries: &[Entry<'_>]) -> Vec<Row> {
             text,
         };
         if let Some(server) = server {
-            let matching = find_matching_entries(entries, &labels, &is_merged, i);
+            let matching = if merges {
+                find_matching_entries(entries, &labels, &is_merged, i)
+            } else {
+                Vec::new()
+            };
             row.event_count =
                 matching.last().map_or(row.event_count, |last| entries[*last].event_count);
             let others = matching.iter().filter_map(|&other| labels[other].server);
@@ -152,7 +163,7 @@ mod tests {
             Placement::Columns(columns) => columns,
             _ => Vec::new(),
         };
-        build_rows(&entries).into_iter().map(columns).collect()
+        build_rows(&entries, true).into_iter().map(columns).collect()
     }
 
     #[test]

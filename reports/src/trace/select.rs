@@ -10,6 +10,13 @@ use super::model::{Arrival, Event, EventKind, Level, Message, Server};
 pub struct Selection {
     /// The servers whose columns are shown. `None` shows all servers.
     pub servers: Option<BTreeSet<Server>>,
+    /// The key whose operations, RPCs and commands are shown. `None` shows all keys.
+    pub key: Option<String>,
+    /// The client whose operations, RPCs and commands are shown. `None` shows all clients.
+    pub client: Option<Server>,
+    /// The servers of a group. Their events are shown, together with the requests that they receive
+    /// from outside. `None` shows all groups.
+    pub group: Option<BTreeSet<Server>>,
     /// The minimum severity of the submission's log messages that are shown.
     pub level: Level,
     /// The log targets whose messages are shown, including their sub-targets (`raft` includes
@@ -32,7 +39,7 @@ pub struct Selection {
 pub enum Topic {
     /// Events about roles, terms and votes.
     Elections,
-    /// All RPC requests and replies.
+    /// All RPC requests and replies, and the calls of a test without a cluster.
     Rpcs,
     /// Events about commands being accepted, agreed on and applied.
     Applies,
@@ -60,6 +67,11 @@ impl Selection {
     /// Returns `true` if the column of `server` is shown.
     pub fn has_server(&self, server: Server) -> bool {
         self.servers.as_ref().is_none_or(|servers| servers.contains(&server))
+    }
+
+    /// Returns `true` if the log follows one key or one client.
+    pub(super) fn follows_operations(&self) -> bool {
+        self.key.is_some() || self.client.is_some()
     }
 
     /// Returns `true` if `event` passes the filter. Such an event is displayed, unless it is [only
@@ -111,6 +123,7 @@ impl Selection {
                     || is_selected(Topic::Elections) && vote
                     || is_selected(Topic::Faults) && is_lost_or_late(answer.arrival)
             }
+            EventKind::Activity { .. } => is_selected(Topic::Rpcs),
             EventKind::CallEnd(_) => is_selected(Topic::Rpcs) || is_selected(Topic::Faults),
             EventKind::Accepted { .. }
             | EventKind::Applied { .. }

@@ -82,6 +82,8 @@ fn event_label(event: &Event) -> Label {
         EventKind::Saved(text) => (TextStyle::Dim, format!("saves {text}")),
         EventKind::Agreed(text) => (TextStyle::Good, text.clone()),
         EventKind::Log { level, text } => format_log_message(*level, text),
+        EventKind::Activity { text, is_blamed: true } => (TextStyle::Bad, format!("✗ {text}")),
+        EventKind::Activity { text, .. } => (TextStyle::Plain, text.clone()),
         EventKind::Other { kind, text } if kind.is_empty() => (TextStyle::Plain, text.clone()),
         EventKind::Other { kind, text } => (TextStyle::Plain, format!("{kind}: {text}")),
     };

@@ -4,21 +4,40 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use reports::trace::model::Level;
 use reports::trace::select::Topic;
 
 /// The options that print the log of a replay and filter its events.
 #[derive(Clone, Debug, Default, Args)]
 pub struct LogArgs {
-    /// Show the events of the run, with one column per server
+    /// Show the events of the run, such as its calls, messages and faults
     ///
-    /// Use `--log=FILE` to write the log to a file. The log needs the simulated clock.
+    /// Use `--log=FILE` to write the log to a file. The log needs the simulated clock, except in
+    /// the MapReduce lab.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "-")]
     pub log: Option<PathBuf>,
     /// Show only these servers, such as `0,2`
     #[arg(long = "server", value_name = "N", requires = "log", value_delimiter = ',')]
     pub servers: Vec<usize>,
+    /// Show only the operations, RPCs and commands that mention this key
+    ///
+    /// The log still shows faults, new leaders and restored snapshots. In a test without a cluster,
+    /// KEY can be any whole words of a line, such as `account 3` or `worker 2`.
+    #[arg(long, value_name = "KEY", requires = "log", allow_hyphen_values = true)]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    pub key: Option<String>,
+    /// Show only the operations, RPCs and commands of this client
+    ///
+    /// Use the number that the log shows. Clients are numbered after the servers.
+    #[arg(long, value_name = "N", requires = "log")]
+    pub client: Option<usize>,
+    /// Show only this group of servers and its RPCs, such as `100`
+    ///
+    /// The first lines of the log list the groups. One word of a group's name is enough.
+    #[arg(long, value_name = "NAME", requires = "log")]
+    pub group: Option<String>,
     /// Most detailed log level to show [default: debug]
     ///
     /// This applies to the messages that the submission itself logs.

@@ -60,6 +60,8 @@ pub struct BaseConfig {
     pub start_date: StartDate,
     /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
+    /// Whether the output goes to the log of a GitHub job, whose readers work on other machines.
+    pub has_remote_readers: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
     pub hidden_tests: scoring::TestPatterns,
     /// The working directory at the time the command started.
@@ -107,6 +109,7 @@ impl BaseConfig {
             detail,
             start_date,
             for_debugger: false,
+            has_remote_readers: false,
             working_dir: folder,
             toolkit_override,
             toolkit: OnceLock::new(),

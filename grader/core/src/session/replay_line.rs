@@ -2,7 +2,8 @@
 //! shell.
 //!
 //! The command is built only here and is stored in the report. Each report format shows it either
-//! in full or without this machine's paths ([`reports::replay`]).
+//! in full or without this machine's paths ([`reports::replay`]). In CI, the stored command already
+//! lacks those paths, so that no format can show them.
 //!
 //! The command includes the settings of the run, even if a value came from a settings file. A
 //! replay therefore needs the settings file only for the build. Most flags are omitted if they have
@@ -33,6 +34,8 @@ pub struct RunOrigin {
     toolkit: Option<PathBuf>,
     /// The settings file that the build depends on, if any.
     config: Option<PathBuf>,
+    /// Whether commands leave out this machine's paths, because they are run on another machine.
+    is_portable: bool,
     /// Whether the sandbox was turned off.
     is_sandbox_off: bool,
     /// The start date of the simulated clock, if that clock has a date.
@@ -50,6 +53,7 @@ impl RunOrigin {
             source: source.clone(),
             toolkit,
             config: config.map(Path::to_owned),
+            is_portable: base.has_remote_readers || protocol::is_ci(),
             is_sandbox_off: base.sandbox.mode() == Mode::Off,
             date: source.has_date().then_some(base.start_date),
             exploration_isolation: harness
@@ -72,6 +76,12 @@ impl RunOrigin {
         words
     }
 
+    /// Joins `words` into a command line for the readers of this session.
+    fn line(&self, words: Vec<OsString>) -> String {
+        let line = replay::line(words);
+        if self.is_portable { replay::elsewhere(&line) } else { line }
+    }
+
     /// Returns the command that repeats the source code check `test`. Returns an empty string if
     /// the submission is not a Rust package.
     pub(crate) fn source_check_command(&self, test: &str) -> String {
@@ -81,7 +91,7 @@ impl RunOrigin {
         let (suite, _) = test.split_once('/').unwrap_or((test, ""));
         let mut words = self.base_words("run");
         words.extend(["--suite", suite, "--test", test].map(OsString::from));
-        replay::line(words)
+        self.line(words)
     }
 }
 
@@ -132,7 +142,7 @@ impl ReplayLine<'_> {
                 words.splice(2..2, lab.map(OsString::from));
             }
         }
-        replay::line(words)
+        self.origin.line(words)
     }
 
     fn words(&self) -> Vec<OsString> {
@@ -190,7 +200,7 @@ impl ReplayLine<'_> {
 
 impl fmt::Display for ReplayLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&replay::line(self.words()))
+        f.write_str(&self.origin.line(self.words()))
     }
 }
 
@@ -222,6 +232,7 @@ mod tests {
             source,
             toolkit: None,
             config: None,
+            is_portable: false,
             is_sandbox_off: false,
             exploration_isolation: None,
             date: None,

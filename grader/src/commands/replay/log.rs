@@ -1,18 +1,15 @@
-//! Implements `grader replay --log`, which prints the events of a run in columns.
+//! Implements `grader replay --log`, which prints the events of a run.
 
 use reports::trace::{Selection, Trace, columns};
 use reports::units::count;
 use reports::{Writer, terminal::Options};
 
+use super::log_filter::select_events;
 use super::window::{ExcerptCandidates, TimeWindow};
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
 use crate::session::logs::page_files;
 use crate::terminal::{self, Screen};
-
-/// Tolerance in nanoseconds for `--from` and `--to`. The log rounds times to microseconds, so a
-/// time that the user copies from it can be off by this amount.
-const ROUNDING_NS: u64 = 500;
 
 /// Maximum number of log lines that are printed to standard output by default. A longer log is
 /// reduced to the part around the failure.
@@ -62,7 +59,7 @@ impl<'a> LogView<'a> {
     /// Writes the events of `trace` to the log's destination. On standard output, a long log is by
     /// default reduced to the part around the failure.
     pub(super) fn show(self, trace: &Trace) -> Result<()> {
-        self.check_servers(trace.servers)?;
+        let selection = select_events(self.args, trace)?;
         let to_screen = self.writer.is_stdout();
         let width = match self.args.width {
             Some(width) => width,
@@ -73,7 +70,7 @@ impl<'a> LogView<'a> {
         // if colors are disabled for the terminal.
         let color = to_screen || terminal::always_colors();
         let options = Options { width, color };
-        let text = render(trace, &self.selection(), options);
+        let text = render(trace, &selection, options);
         if !to_screen {
             return exit::unless_closed(self.writer.write(text.as_bytes()));
         }
@@ -82,7 +79,8 @@ impl<'a> LogView<'a> {
         let may_cut = lines > line_limit(trace) && !has_times && !self.args.all;
         let ExcerptCandidates { windows, description: place } =
             ExcerptCandidates::from_trace(trace);
-        let excerpt = may_cut.then(|| self.render_excerpt(trace, &windows, options)).flatten();
+        let excerpt =
+            may_cut.then(|| render_excerpt(trace, &selection, &windows, options)).flatten();
         let Some((window, part)) = excerpt else {
             return Screen::Stdout.print(&text);
         };
@@ -94,55 +92,26 @@ impl<'a> LogView<'a> {
         );
         Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))
     }
+}
 
-    /// Renders the log for the widest of `windows` that fits into the line limit, or for the
-    /// narrowest window if none fits. Returns that window and its text.
-    fn render_excerpt(
-        &self,
-        trace: &Trace,
-        windows: &[TimeWindow],
-        options: Options,
-    ) -> Option<(TimeWindow, String)> {
-        let mut excerpt = None;
-        for &window in windows {
-            let TimeWindow { from_ns, to_ns } = window;
-            let selection = Selection { from_ns, to_ns: Some(to_ns), ..self.selection() };
-            let (_, text) = excerpt.insert((window, render(trace, &selection, options)));
-            if text.lines().count() <= line_limit(trace) {
-                break;
-            }
-        }
-        excerpt
-    }
-
-    fn check_servers(&self, servers: usize) -> Result<()> {
-        let Some(unknown) = self.args.servers.iter().find(|server| **server >= servers) else {
-            return Ok(());
-        };
-        Err(Stop::usage(match servers {
-            0 => format!(
-                "cannot use `--server {unknown}`, because this test has no cluster of servers. \
-                 Remove `--server`"
-            ),
-            _ => format!(
-                "cannot use `--server {unknown}`, because this test has only the servers 0 to {}",
-                servers - 1
-            ),
-        }))
-    }
-
-    fn selection(&self) -> Selection {
-        let LogArgs { servers, level, targets, from, to, only, all, .. } = self.args;
-        Selection {
-            servers: (!servers.is_empty()).then(|| servers.iter().copied().collect()),
-            level: level.unwrap_or_default(),
-            targets: targets.clone(),
-            from_ns: from.unwrap_or(0).saturating_sub(ROUNDING_NS),
-            to_ns: to.map(|to| to.saturating_add(ROUNDING_NS)),
-            topics: (!only.is_empty()).then(|| only.iter().copied().collect()),
-            all: *all,
+/// Renders the log for the widest of `windows` that fits into the line limit, or for the
+/// narrowest window if none fits. Returns that window and its text.
+fn render_excerpt(
+    trace: &Trace,
+    selection: &Selection,
+    windows: &[TimeWindow],
+    options: Options,
+) -> Option<(TimeWindow, String)> {
+    let mut excerpt = None;
+    for &window in windows {
+        let TimeWindow { from_ns, to_ns } = window;
+        let selection = Selection { from_ns, to_ns: Some(to_ns), ..selection.clone() };
+        let (_, text) = excerpt.insert((window, render(trace, &selection, options)));
+        if text.lines().count() <= line_limit(trace) {
+            break;
         }
     }
+    excerpt
 }
 
 fn line_limit(trace: &Trace) -> usize {

@@ -71,6 +71,12 @@ pub(super) fn find_failure(
              machine. Using the package in the current folder instead"
         ));
     }
+    if !recorded.submission.is_given() {
+        // A replay command from CI has no paths. Later in the same job, the submission is still in
+        // the folder that the report names.
+        let folder = report.submission.path.as_deref().map(Path::new);
+        recorded.submission.submission = folder.filter(|path| path.is_dir()).map(Path::to_owned);
+    }
     recorded.submission.go.race = race;
     recorded.date = args.date.or(recorded.date);
     recorded.world = apply_overrides(&args.world, recorded.world);

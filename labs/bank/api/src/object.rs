@@ -2,6 +2,7 @@
 //! module.
 
 use std::borrow::Cow;
+use std::fmt;
 use std::sync::Arc;
 
 use labapi::{Contract, Object, Submission};
@@ -22,6 +23,33 @@ impl Contract for Accounts {
 
     fn thread(call: &Call) -> Option<Cow<'static, str>> {
         Some(call.to_string().into())
+    }
+
+    /// Writes the word "account" before each account ID, so that `--key 'account 1'` can tell an ID
+    /// from an amount.
+    fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match call {
+            Call::Create(id) => write!(f, "create_account(account {id})"),
+            Call::Deposit(id, amount) => write!(f, "deposit(account {id}, {amount})"),
+            Call::Withdraw(id, amount) => write!(f, "withdraw(account {id}, {amount})"),
+            Call::Transfer(from, to, amount, allow_overdraw) => {
+                write!(f, "transfer(account {from}, account {to}, {amount}, {allow_overdraw})")
+            }
+            Call::DepositAndCompare(id, amount, threshold) => {
+                write!(f, "deposit_and_compare(account {id}, {amount}, {threshold})")
+            }
+            Call::Balance(id) => write!(f, "balance(account {id})"),
+        }
+    }
+
+    /// Writes the result as the solution's method returned it, for example `Ok(true)`.
+    fn format_answer(answer: &Self::Answer, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match answer {
+            Ok(Answer::Done) => f.write_str("Ok(())"),
+            Ok(Answer::Was(flag)) => write!(f, "Ok({flag})"),
+            Ok(Answer::Is(balance)) => write!(f, "Ok({balance})"),
+            Err(error) => write!(f, "Err({error:?})"),
+        }
     }
 }
 

@@ -1,6 +1,10 @@
 //! Helpers that check the result of a bank operation.
 
+use std::fmt;
+
+use bank_api::object::Accounts;
 use bank_api::{Answer, BankError, Call};
+use labapi::Contract;
 use labkit::Failure;
 use labkit::expect::check;
 
@@ -45,10 +49,5 @@ pub(super) fn check_result(
 
 /// Formats `result` as the student's function returned it, for example `Ok(true)`.
 fn format_result(result: &Result<Answer, BankError>) -> String {
-    match result {
-        Ok(Answer::Done) => "Ok(())".to_owned(),
-        Ok(Answer::Was(flag)) => format!("Ok({flag})"),
-        Ok(Answer::Is(balance)) => format!("Ok({balance})"),
-        Err(error) => format!("Err({error:?})"),
-    }
+    fmt::from_fn(|f| Accounts::format_answer(result, f)).to_string()
 }

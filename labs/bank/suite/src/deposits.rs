@@ -5,6 +5,7 @@ use labkit::expect::{check, equal};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
+use protocol::clue::LOOK_AT;
 use rand::RngExt;
 
 use super::DEFAULT_TEST;
@@ -76,6 +77,7 @@ impl Operation {
 fn checked_balance(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
     let balance = recorded.balance(id)?;
     check(balance >= 0, || {
+        recorded.focus_log_on(id);
         format!(
             "account {id} has the negative balance {balance}, but a withdrawal must never overdraw \
              an account. Check the balance and subtract the amount under one lock"
@@ -101,6 +103,10 @@ pub(super) const DEPOSIT_AND_COMPARE: Test = Test {
 
 /// The amount of each deposit in the deposit-and-compare test.
 const DEPOSIT_AMOUNT: Amount = 100;
+
+/// The code to look at if the wrong number of calls has reached the threshold.
+const COMPARISON_HINT: &str = "`deposit_and_compare`. It must add the amount and compare the new \
+    balance while holding one lock, and return `true` if that balance is at least the threshold";
 
 fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
     let (accounts, deposits) = by_clock((10, 100), (16, 40));
@@ -128,7 +134,12 @@ fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
             "number of `deposit_and_compare` calls on account {id} that returned `false` \
              ({deposits} deposits of {DEPOSIT_AMOUNT} each, threshold {threshold})"
         );
-        equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT)?;
+        equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT).map_err(|mut failure| {
+            recorded.focus_log_on(id);
+            failure.message += LOOK_AT;
+            failure.message += COMPARISON_HINT;
+            failure
+        })?;
     }
     ctx.step(3);
     recorded.check_balances()

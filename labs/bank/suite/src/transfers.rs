@@ -3,8 +3,10 @@
 use bank_api::{AccountId, Answer, Call};
 use labkit::expect::check;
 use labkit::{Context, Failure, Test};
+use protocol::clue::LOOK_AT;
 
 use super::DEFAULT_TEST;
+use super::ledger::BALANCE_HINT;
 use super::races::run_race_test;
 use super::recorded_bank::RecordedBank;
 use super::scale::{by_clock, run_jobs};
@@ -48,7 +50,7 @@ fn run_few_transfers(ctx: &Context) -> Result<(), Failure> {
     check((first, second) == (60, 140), || {
         format!(
             "after all transfers, accounts 0 and 1 must have the balances 60 and 140, but their \
-             balances are {first} and {second}"
+             balances are {first} and {second}{LOOK_AT}{BALANCE_HINT}"
         )
     })
 }

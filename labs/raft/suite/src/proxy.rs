@@ -29,7 +29,7 @@ pub(crate) fn create_server(submission: &Submission, config: Config) -> Option<R
     // Ignore send errors, because the receiver of the apply channel may have been dropped.
     let events = Events::new(move |message| _ = apply.send(message));
     let env = Env { peers, storage: persister, events };
-    let server = submission.start::<Server>(&ServerName(me).to_string(), &me, env)?;
+    let server = submission.start_as::<Server>(0, &ServerName(me).to_string(), &me, env)?;
     // Use a borrowed handle for inspection, so that it does not keep the node process alive.
     let internals = server.has_feature(OPEN).then(|| Arc::new(Proxy::new(server.borrowed())) as _);
     let server = Arc::new(Proxy::new(server));
@@ -43,7 +43,8 @@ pub(crate) fn create_compacting_server(
     init: (ServerId, Compaction),
     env: Env<Event>,
 ) -> Option<(RaftInstance, Inspector)> {
-    let server = submission.start::<Compacting>(&ServerName(init.0).to_string(), &init, env)?;
+    let server =
+        submission.start_as::<Compacting>(0, &ServerName(init.0).to_string(), &init, env)?;
     let borrowed = server.borrowed();
     let inspector = move || match borrowed.call(&Call::Inspect) {
         Answer::Inspected(state) => state,
@@ -64,7 +65,12 @@ pub(crate) fn build_with_state(
         return Some(build(state));
     }
     let name = ServerName(state.me).to_string();
-    Some(Box::new(Proxy::new(submission.start::<Internals>(&name, &state, Env::default())?)))
+    Some(Box::new(Proxy::new(submission.start_as::<Internals>(
+        0,
+        &name,
+        &state,
+        Env::default(),
+    )?)))
 }
 
 /// Forwards the methods of the Raft traits to a server in a node process.

@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_types, reason = "a host's own lock is no point of choice")]
 
 use std::borrow::Cow;
+use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -40,6 +41,27 @@ impl Contract for Weather {
 
     fn thread(call: &Call) -> Option<Cow<'static, str>> {
         matches!(call, Call::Run | Call::Report(_)).then(|| "caller".into())
+    }
+
+    /// Writes each call as the operation that the aggregator sees. Calls that only inspect the
+    /// aggregator are left out.
+    fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match call {
+            Call::Run => f.write_str("aggregator(…)"),
+            Call::Report(_) => f.write_str("out.recv()"),
+            Call::Quit => f.write_str("quit.send(())"),
+            Call::Threads | Call::LockedAt | Call::Function => Ok(()),
+        }
+    }
+
+    fn format_answer(answer: &Answer, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match answer {
+            Answer::Report(Some(WeatherReport { value, batch, .. })) => {
+                write!(f, "the report of batch {batch} with the average {value:.3}")
+            }
+            Answer::Report(None) => f.write_str("no report"),
+            _ => Ok(()),
+        }
     }
 }
 

@@ -133,6 +133,7 @@ impl<'a> Aggregation<'a> {
                     received_at,
                     self.latency_probe.slack(),
                 ),
+                received_at,
             )?;
             self.last_report_at = received_at;
         }
@@ -164,7 +165,7 @@ impl<'a> Aggregation<'a> {
         if report.batch > 0 {
             expected.optional.append(&mut expected.required);
         }
-        self.check_report(report, &expected)
+        self.check_report(report, &expected, end)
     }
 
     /// Expects `total` reports with consecutive batch numbers. Each report must arrive within two
@@ -220,11 +221,12 @@ impl<'a> Aggregation<'a> {
     }
 
     /// Checks that `report` belongs to the next batch, that every station was called for that
-    /// batch, and that the reported value matches `expected`.
+    /// batch, and that the reported value matches `expected`. The batch ended at `end`.
     fn check_report(
         &mut self,
         report: WeatherReport,
         expected: &ExpectedAverage,
+        end: Moment,
     ) -> Result<(), Failure> {
         let batch = self.report_count;
         if report.batch != batch {
@@ -247,10 +249,13 @@ impl<'a> Aggregation<'a> {
             let may_be_delay = world::clock() == labrt::Clock::Real
                 && self.stations.possible_averages(batch).accepts(value);
             self.ctx.set_depends_on_timing(may_be_delay);
-            return Err(self.ctx.failure(format!(
+            let answers = self.stations.answers_until(batch, end);
+            let failure = self.ctx.failure(format!(
                 "the aggregator reported the wrong average {value:.3} for batch {batch}. The \
-                 expected value is {expected}"
-            )));
+                 expected value is {expected}{}",
+                answers.explain(value)
+            ));
+            return Err(Failure { details: answers.details(), ..failure });
         }
         self.report_count += 1;
         Ok(())

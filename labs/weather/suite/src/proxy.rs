@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use labapi::call_log::LoggedCall;
 use labapi::{Env, Instance, decode, encode};
 use labkit::Context;
 use labrpc::{Carrier, ClientEnd, RpcError};
@@ -9,6 +10,9 @@ use labrt::time::Duration;
 use labrt::waits::Thread;
 use weather_api::object::{Answer, Call, Weather};
 use weather_api::{AggregatorHost, Function, GetWeatherData, Solution, WeatherReport};
+
+/// The aggregator's name in logs and thread names.
+const AGGREGATOR: &str = "aggregator";
 
 /// Creates an aggregator of the submission, without running it yet.
 pub(crate) fn create_aggregator(
@@ -18,20 +22,33 @@ pub(crate) fn create_aggregator(
     period: Duration,
     get_weather_data: GetWeatherData,
 ) -> Arc<dyn AggregatorHost> {
-    let peers = vec![ClientEnd::over("stations", Arc::new(StationEndpoint(get_weather_data)))];
+    let stations = StationEndpoint { caller: AGGREGATOR.into(), get_weather_data };
+    let peers = vec![ClientEnd::over("stations", Arc::new(stations))];
     let env = Env { peers, ..Env::default() };
-    let aggregator = ctx.submission().start("aggregator", &(solution, station_count, period), env);
+    let aggregator = ctx.submission().start(AGGREGATOR, &(solution, station_count, period), env);
     Arc::new(AggregatorProxy(aggregator.expect("the suite needs both")))
 }
 
 /// The RPC endpoint through which the aggregator calls the weather stations. It is the aggregator's
 /// only peer.
-struct StationEndpoint(GetWeatherData);
+struct StationEndpoint {
+    caller: Arc<str>,
+    get_weather_data: GetWeatherData,
+}
 
 impl Carrier for StationEndpoint {
     fn carry(&self, _method: &str, request: Vec<u8>) -> labrpc::Answer {
         let (station, batch) = decode(&request).ok_or(RpcError::Failed)?;
-        Ok(encode(&(self.0)(station, batch)))
+        // The request consists of raw bytes, so only this code can log its values.
+        let logged = LoggedCall::begin_for(
+            &self.caller,
+            format_args!("get_weather_data(station {station}, batch {batch})"),
+        );
+        let report = (self.get_weather_data)(station, batch);
+        if let Some(logged) = logged {
+            logged.end(format_args!("{}", report.value));
+        }
+        Ok(encode(&report))
     }
 }
 

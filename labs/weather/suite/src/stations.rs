@@ -11,6 +11,7 @@ use weather_api::{GetWeatherData, WeatherReport};
 
 use super::expected::ExpectedAverage;
 use super::moment::{Moment, format_duration};
+use super::wrong_average::{BatchAnswers, StationAnswer};
 
 /// Exclusive upper bound of the temperatures. All temperatures are whole numbers.
 const TEMPERATURE_BOUND: u32 = 100;
@@ -139,6 +140,26 @@ impl Stations {
     pub(super) fn first_call_time(&self, batch: usize) -> Option<Moment> {
         let calls = self.calls.lock();
         calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
+    }
+
+    /// Sorts the answers that arrived until `end` by their relation to `batch`. A batch starts with
+    /// its first call.
+    pub(super) fn answers_until(&self, batch: usize, end: Moment) -> BatchAnswers {
+        let start_of = |batch| self.first_call_time(batch).unwrap_or(end).elapsed;
+        let mut answers = BatchAnswers { station_count: self.station_count, ..Default::default() };
+        let starts: Vec<_> = (0..=batch).map(start_of).collect();
+        for call in self.calls.lock().iter().filter(|call| call.batch <= batch) {
+            let Some((value, answered_at)) = call.answer else { continue };
+            let list = match answered_at.elapsed {
+                time if time > end.elapsed => continue,
+                _ if call.batch == batch => &mut answers.in_time,
+                time if time >= starts[batch] => &mut answers.late,
+                time if time < starts[call.batch + 1] => &mut answers.earlier,
+                _ => continue,
+            };
+            list.push(StationAnswer { station: call.id, batch: call.batch, value });
+        }
+        answers
     }
 
     /// Returns the temperatures for the average of `batch`, if any subset of its answers may have

@@ -27,7 +27,10 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
     ("Shrink a failing scenario", &["no-shrink", "shrink-for", "shrink-runs"]),
     (
         "Filter the output of --log",
-        &["server", "from", "to", "only", "level", "target", "all", "width"],
+        &[
+            "key", "client", "group", "server", "from", "to", "only", "level", "target", "all",
+            "width",
+        ],
     ),
     (
         "Write reports",

@@ -1,0 +1,101 @@
+//! Writes the calls and events of an object to the trace, for a test that has no cluster. A cluster
+//! writes those of its servers itself.
+//!
+//! Nothing here allocates memory. Otherwise a traced run would get other memory addresses than an
+//! ordinary run, and a solution that orders its locks by address would behave differently.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use labrpc::{Answer, Carrier, ClientEnd, describe};
+use labrt::{thread, trace};
+use protocol::trace::TraceEvent;
+
+static NEXT_CALL_ID: AtomicU64 = AtomicU64::new(0);
+
+/// A call whose start has been written to the trace.
+#[derive(Debug)]
+pub struct LoggedCall {
+    id: u64,
+}
+
+impl LoggedCall {
+    /// Logs that the current thread starts `call`. Returns `None` if the run writes no trace.
+    pub fn begin(call: fmt::Arguments<'_>) -> Option<Self> {
+        trace::is_full().then(|| {
+            let id = NEXT_CALL_ID.fetch_add(1, Ordering::Relaxed);
+            trace::remark(TraceEvent::Call, 0, id, call);
+            Self { id }
+        })
+    }
+
+    /// Like [`begin`](Self::begin), for a call that the test carries out on behalf of `object`.
+    pub fn begin_for(object: &Arc<str>, call: fmt::Arguments<'_>) -> Option<Self> {
+        trace::is_full().then(|| thread::with_server(Arc::clone(object), || Self::begin(call)))?
+    }
+
+    /// Logs that the call returns `result`.
+    pub fn end(self, result: fmt::Arguments<'_>) {
+        trace::remark(TraceEvent::CallReturn, 0, self.id, result);
+    }
+}
+
+/// Logs an action of the current thread. `action` starts with a verb.
+pub(crate) fn log_action(action: fmt::Arguments<'_>) {
+    trace::remark(TraceEvent::Action, 0, 0, action);
+}
+
+/// Logs that `object` emits `event`.
+pub(crate) fn log_event(object: &Arc<str>, event: &dyn fmt::Debug) {
+    if trace::is_full() {
+        thread::with_server(Arc::clone(object), || log_action(format_args!("emits {event:?}")));
+    }
+}
+
+/// Wraps `peer`, so that the RPCs that `object` sends to that peer are logged.
+pub(crate) fn logged_peer(object: &Arc<str>, peer: ClientEnd) -> ClientEnd {
+    let name = peer.name().to_owned();
+    ClientEnd::over(name, Arc::new(LoggedPeer { object: Arc::clone(object), peer }))
+}
+
+struct LoggedPeer {
+    object: Arc<str>,
+    peer: ClientEnd,
+}
+
+impl LoggedPeer {
+    /// Logs the start of an RPC. A request of raw bytes is skipped, because its values are unknown.
+    fn begin(&self, method: &str, request: &[u8]) -> Option<LoggedCall> {
+        let (arguments, peer) = (json_text(request)?, self.peer.name());
+        LoggedCall::begin_for(&self.object, format_args!("{method}({arguments}) on {peer}"))
+    }
+}
+
+impl Carrier for LoggedPeer {
+    fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
+        let logged = self.begin(method, &request);
+        let answer = self.peer.exchange(method, request);
+        match (logged, &answer) {
+            (None, _) => {}
+            (Some(logged), Ok(reply)) => {
+                logged.end(format_args!("{}", json_text(reply).unwrap_or_default()));
+            }
+            (Some(logged), Err(error)) => logged.end(format_args!("an error ({error})")),
+        }
+        answer
+    }
+
+    fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
+        if let Some(logged) = self.begin(method, &request) {
+            logged.end(format_args!(""));
+        }
+        self.peer.post(method, request);
+        None
+    }
+}
+
+/// Returns the JSON copy that is attached to `message`, if there is one.
+fn json_text(message: &[u8]) -> Option<&str> {
+    str::from_utf8(describe::split(message).1?).ok()
+}

@@ -1,0 +1,148 @@
+//! Explains a wrong average. The test computes what common mistakes would report for the same
+//! answers, and names a mistake only if its result equals the reported value.
+
+use protocol::clue::LOOK_AT;
+
+/// Two averages count as equal if they differ by less than this value.
+const TOLERANCE: f64 = 1e-6;
+/// Maximum number of answers that are listed in one line of a failure's details.
+const MAX_LISTED_ANSWERS: usize = 12;
+
+/// The temperature that one station returned for one batch.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StationAnswer {
+    pub(super) station: usize,
+    pub(super) batch: usize,
+    pub(super) value: f64,
+}
+
+/// The answers that an aggregator had received when it reported a batch.
+#[derive(Debug, Default)]
+pub(super) struct BatchAnswers {
+    /// The number of stations that the aggregator queries.
+    pub(super) station_count: usize,
+    /// The answers for this batch that arrived during this batch.
+    pub(super) in_time: Vec<StationAnswer>,
+    /// The answers for earlier batches that arrived during this batch.
+    pub(super) late: Vec<StationAnswer>,
+    /// The answers for earlier batches that arrived during their own batches.
+    pub(super) earlier: Vec<StationAnswer>,
+}
+
+impl BatchAnswers {
+    /// Returns the text to append to the failure's message. The text is empty if no common mistake
+    /// gives the `reported` value.
+    pub(super) fn explain(&self, reported: f64) -> String {
+        let Self { station_count, in_time, late, earlier } = self;
+        let total = sum(in_time);
+        let count = in_time.len() as f64;
+        let average_with =
+            |others: &[StationAnswer]| (total + sum(others)) / (count + others.len() as f64);
+        let is_reported = |value: f64| (value - reported).abs() < TOLERANCE;
+        // With many answers, some answer has almost any value, so a match would prove little.
+        let lacks_one_answer = in_time.len() <= MAX_LISTED_ANSWERS
+            && in_time.iter().any(|answer| is_reported((total - answer.value) / (count - 1.0)));
+        let (fact, code) = if !late.is_empty() && is_reported(average_with(late)) {
+            (
+                "also counts the late answers for earlier batches that arrived during this batch",
+                "the code that receives an answer. It must ignore the answer unless its `batch` is \
+                 the current batch",
+            )
+        } else if count > 0.0 && total > 0.0 && is_reported(total / *station_count as f64) {
+            (
+                "is the sum divided by the number of all stations",
+                "the division. Divide by the number of answers that arrived in time",
+            )
+        } else if !earlier.is_empty() && is_reported(average_with(earlier)) {
+            (
+                "also counts the answers of all earlier batches",
+                "the start of a batch. It must reset both the sum and the count",
+            )
+        } else if count > 0.0
+            && total + sum(earlier) > total
+            && is_reported((total + sum(earlier)) / count)
+        {
+            (
+                "has the temperatures of all earlier batches in its sum",
+                "the start of a batch. It must reset the sum",
+            )
+        } else if !earlier.is_empty()
+            && total > 0.0
+            && is_reported(total / (count + earlier.len() as f64))
+        {
+            (
+                "has the answers of all earlier batches in its count",
+                "the start of a batch. It must reset the count",
+            )
+        } else if lacks_one_answer {
+            (
+                "leaves out one answer that arrived in time",
+                "the code that receives an answer. Every answer for the current batch must be \
+                 added, even if two answers arrive at the same time",
+            )
+        } else {
+            return String::new();
+        };
+        format!(". The reported value {fact}{LOOK_AT}{code}")
+    }
+
+    /// Returns the lines that list the answers, for the failure's details.
+    pub(super) fn details(&self) -> Vec<String> {
+        let in_time = list(&self.in_time, |StationAnswer { station, value, .. }| {
+            format!("{value} from station {station}")
+        });
+        let late = list(&self.late, |StationAnswer { station, batch, value }| {
+            format!("{value} from station {station} for batch {batch}")
+        });
+        let mut lines = vec![format!("answers that arrived in time: {in_time}")];
+        if !self.late.is_empty() {
+            lines.push(format!("late answers that must be ignored: {late}"));
+        }
+        lines
+    }
+}
+
+fn sum(answers: &[StationAnswer]) -> f64 {
+    answers.iter().map(|answer| answer.value).sum()
+}
+
+fn list(answers: &[StationAnswer], describe: fn(StationAnswer) -> String) -> String {
+    let listed: Vec<_> = answers.iter().copied().take(MAX_LISTED_ANSWERS).map(describe).collect();
+    match answers.len() - listed.len() {
+        _ if listed.is_empty() => "none".to_owned(),
+        0 => listed.join(", "),
+        more => format!("{}, and {more} more", listed.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mistake_is_named_only_if_it_gives_the_reported_value() {
+        let answers = |batch, values: &[f64]| {
+            let answer = |(station, &value)| StationAnswer { station, batch, value };
+            values.iter().enumerate().map(answer).collect()
+        };
+        let answers = BatchAnswers {
+            station_count: 10,
+            in_time: answers(1, &[10.0, 20.0, 61.0]),
+            late: answers(0, &[99.0]),
+            earlier: answers(0, &[3.0, 4.0]),
+        };
+        for (reported, fact) in [
+            (190.0 / 4.0, "late answers"),
+            (9.1, "number of all stations"),
+            (98.0 / 5.0, "also counts the answers of all earlier batches"),
+            (98.0 / 3.0, "in its sum"),
+            (91.0 / 5.0, "in its count"),
+            (15.0, "leaves out one answer"),
+        ] {
+            let explanation = answers.explain(reported);
+            assert!(explanation.contains(fact), "{reported}: {explanation}");
+        }
+        assert_eq!(answers.explain(12.345), "");
+        assert_eq!(answers.explain(f64::NAN), "");
+    }
+}

@@ -1,0 +1,64 @@
+//! Assigns the calls and events of a test without a cluster to the lanes of a timeline.
+//!
+//! If there are few actors, each actor gets a lane. Otherwise the actors share lanes, and the text
+//! of each call and event names its actor.
+
+use crate::trace::Trace;
+use crate::trace::model::{Event, EventKind, Operation};
+
+/// Maximum number of actors that get a lane each.
+const MAX_NAMED_LANES: usize = 16;
+/// Maximum number of shared lanes. Further simultaneous calls are drawn over each other in the last
+/// lane.
+const MAX_SHARED_LANES: usize = 24;
+
+/// Returns a copy of `trace` in which `actors` are the names of the lanes, and events and
+/// operations refer to these lanes. Returns `None` if `trace` can be drawn as it is.
+pub(super) fn share_lanes(trace: &Trace) -> Option<Trace> {
+    if trace.actors.len() <= MAX_NAMED_LANES {
+        return None;
+    }
+    let lanes = assign_lanes(trace);
+    let to_shared_operation = |operation: &Operation| Operation {
+        client: lanes[operation.client],
+        text: format!("{}: {}", trace.actors[operation.client], operation.text),
+        ..operation.clone()
+    };
+    let to_shared_event = |event: &Event| {
+        let mut event = event.clone();
+        if let (Some(actor), EventKind::Activity { text, .. }) = (event.server, &mut event.what) {
+            *text = format!("{}: {text}", trace.actors[actor]);
+        }
+        Event { server: event.server.map(|actor| lanes[actor]), ..event }
+    };
+    Some(Trace {
+        actors: vec![String::new(); lanes.iter().max().map_or(0, |last| last + 1)],
+        operations: trace.operations.iter().map(to_shared_operation).collect(),
+        events: trace.events.iter().map(to_shared_event).collect(),
+        is_cut: trace.is_cut,
+        end: trace.end.clone(),
+        ..Trace::default()
+    })
+}
+
+/// Returns the lane of each actor. An actor takes the first free lane, and keeps it from its first
+/// event until its last event.
+fn assign_lanes(trace: &Trace) -> Vec<usize> {
+    let mut last_events = vec![0; trace.actors.len()];
+    for (index, event) in trace.events.iter().enumerate() {
+        event.server.into_iter().for_each(|actor| last_events[actor] = index);
+    }
+    for operation in trace.operations.iter().filter(|operation| operation.to_ns.is_none()) {
+        last_events[operation.client] = usize::MAX;
+    }
+    let mut lanes = vec![None; trace.actors.len()];
+    let mut busy_until = [None; MAX_SHARED_LANES];
+    for (index, event) in trace.events.iter().enumerate() {
+        let Some(actor) = event.server.filter(|actor| lanes[*actor].is_none()) else { continue };
+        let free_lane = busy_until.iter().position(|until| *until < Some(index));
+        let lane = free_lane.unwrap_or(MAX_SHARED_LANES - 1);
+        busy_until[lane] = busy_until[lane].max(Some(last_events[actor]));
+        lanes[actor] = Some(lane);
+    }
+    lanes.into_iter().map(Option::unwrap_or_default).collect()
+}

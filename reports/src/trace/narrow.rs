@@ -1,0 +1,225 @@
+//! Narrows a trace to the events that concern one key, one client or one group of servers.
+//!
+//! The submission chooses the types of its messages and commands, so a key can only be recognized
+//! in their texts. The log also keeps the events that explain what happened to the chosen
+//! operations: faults, new leaders and snapshots in the groups that handled them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::trace::TraceEvent;
+
+use super::model::{
+    Answer, Driven, Event, EventKind, Message, Reply, Request, Role, Server, Trace,
+};
+use super::select::Selection;
+
+/// Returns for each event of `trace` whether it remains after narrowing. Returns `None` if
+/// `selection` names no key, client or group.
+pub(super) fn remaining_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
+    let mut remains = matching_events(trace, selection)?;
+    add_context(trace, &mut remains);
+    Some(remains)
+}
+
+impl Trace {
+    /// Returns `true` if any event concerns the key, the client and the group of `selection`.
+    #[doc(hidden)]
+    pub fn has_match(&self, selection: &Selection) -> bool {
+        matching_events(self, selection).is_none_or(|matches| matches.contains(&true))
+    }
+}
+
+/// Returns for each event whether it concerns all of the selected key, client and group.
+fn matching_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
+    let filters = [
+        selection.key.as_ref().map(|key| events_of_key(trace, key)),
+        selection.client.map(|client| events_of_client(trace, client)),
+        selection.group.as_ref().map(|servers| events_of_group(trace, servers)),
+    ];
+    filters
+        .into_iter()
+        .flatten()
+        .map(|matches| complete_calls(trace, matches))
+        .reduce(|first, second| first.into_iter().zip(second).map(|(a, b)| a && b).collect())
+}
+
+fn events_of_key(trace: &Trace, key: &str) -> Vec<bool> {
+    let is_match = |event: &Event| {
+        let actor = event.server.and_then(|actor| trace.actors.get(actor));
+        actor.is_some_and(|actor| actor == key)
+            || free_text(&event.what).is_some_and(|text| mentions_key(text, key))
+    };
+    trace.events.iter().map(is_match).collect()
+}
+
+/// Returns the text of an event that may contain a key.
+fn free_text(event: &EventKind) -> Option<&str> {
+    match event {
+        EventKind::Request(Request { message: Message::Other { method: text }, .. })
+        | EventKind::Answer(Answer { reply: Reply::Text(text), .. })
+        | EventKind::Accepted { command: text, .. }
+        | EventKind::Applied { command: text, .. }
+        | EventKind::Log { text, .. }
+        | EventKind::Activity { text, .. }
+        | EventKind::Other { text, .. } => Some(text),
+        _ => None,
+    }
+}
+
+/// Returns `true` if `text` contains `key` as a whole word or phrase. Numbers occur everywhere, so a
+/// numeric key counts only in a place where a key is written, such as `"7"`, `get(7)` or `key=7`.
+fn mentions_key(text: &str, key: &str) -> bool {
+    let is_numeric = key.bytes().all(|byte| byte.is_ascii_digit());
+    let is_word_part = |c: char| c.is_alphanumeric() || c == '_';
+    text.match_indices(key).any(|(start, _)| {
+        let (before, after) = (&text[..start], &text[start + key.len()..]);
+        if before.ends_with(is_word_part) || after.starts_with(is_word_part) {
+            return false;
+        }
+        let is_quoted = before.ends_with('"') && after.trim_start_matches('\\').starts_with('"');
+        let is_first_argument = before.ends_with('(') && after.starts_with([',', ')']);
+        let is_map_key = before.ends_with(['{', ' ']) && after.starts_with(":\"");
+        let field = before.trim_end_matches([':', '=', ' ']).as_bytes();
+        let is_key_field =
+            field.last_chunk::<3>().is_some_and(|end| end.eq_ignore_ascii_case(b"key"));
+        !is_numeric || is_quoted || is_first_argument || is_map_key || is_key_field
+    })
+}
+
+/// Marks the events of `client`, and the log entries for its operations. A command counts as the
+/// client's if a server accepts it during an operation, and it contains that operation's strings.
+fn events_of_client(trace: &Trace, client: Server) -> Vec<bool> {
+    let mut strings: Vec<&str> = Vec::new();
+    let mut commands = BTreeSet::new();
+    let mut matches = Vec::with_capacity(trace.events.len());
+    for event in &trace.events {
+        let is_own = event.server == Some(client);
+        let is_own_command = match &event.what {
+            EventKind::Other { text, .. } if is_own && is_named(event, TraceEvent::Invoke) => {
+                strings = text.split('"').skip(1).step_by(2).collect();
+                false
+            }
+            EventKind::Other { .. } if is_own && is_named(event, TraceEvent::Return) => {
+                strings.clear();
+                false
+            }
+            EventKind::Accepted { index, command, .. } => {
+                let is_match = !strings.is_empty()
+                    && strings.iter().all(|string| mentions_key(command, string));
+                commands.extend(is_match.then_some((index, command)));
+                is_match
+            }
+            EventKind::Applied { index, command } => commands.contains(&(index, command)),
+            _ => false,
+        };
+        matches.push(is_own || is_own_command);
+    }
+    matches
+}
+
+fn events_of_group(trace: &Trace, servers: &BTreeSet<Server>) -> Vec<bool> {
+    let is_match = |event: &Event| {
+        event.server.is_some_and(|server| servers.contains(&server))
+            || matches!(&event.what, EventKind::Request(request) if servers.contains(&request.to))
+    };
+    trace.events.iter().map(is_match).collect()
+}
+
+/// Extends `matches` to whole RPCs, and to the client operations during which these RPCs were sent.
+fn complete_calls(trace: &Trace, mut matches: Vec<bool>) -> Vec<bool> {
+    let matching = trace.events.iter().zip(&matches).filter(|(_, is_match)| **is_match);
+    let rpcs: BTreeSet<u32> = matching.filter_map(|(event, _)| rpc_id(event)).collect();
+    // The index of the event that started each client's current operation.
+    let mut starts: BTreeMap<Option<Server>, usize> = BTreeMap::new();
+    for (index, event) in trace.events.iter().enumerate() {
+        let start = starts.get(&event.server).copied();
+        if is_named(event, TraceEvent::Invoke) {
+            starts.insert(event.server, index);
+        } else if is_named(event, TraceEvent::Return) {
+            starts.remove(&event.server);
+            matches[index] |= start.is_some_and(|start| matches[start]);
+        } else if rpc_id(event).is_some_and(|id| rpcs.contains(&id)) {
+            matches[index] = true;
+            if let (Some(start), EventKind::Request(_)) = (start, &event.what) {
+                matches[start] = true;
+            }
+        }
+    }
+    matches
+}
+
+fn rpc_id(event: &Event) -> Option<u32> {
+    match &event.what {
+        EventKind::Request(request) => Some(request.call),
+        EventKind::Answer(answer) => Some(answer.call),
+        EventKind::CallEnd(end) => Some(end.call),
+        _ => None,
+    }
+}
+
+fn is_named(event: &Event, name: TraceEvent) -> bool {
+    matches!(&event.what, EventKind::Other { kind, .. } if kind == name.kind().name)
+}
+
+/// Adds the test's steps to `matches`, and the major events of each group that has a match.
+fn add_context(trace: &Trace, matches: &mut [bool]) {
+    let group_of = |server: Server| (server < trace.servers).then(|| trace.group(server));
+    let matching = trace.events.iter().zip(&*matches).filter(|(_, is_match)| **is_match);
+    let groups: BTreeSet<usize> =
+        matching.filter_map(|(event, _)| group_of(event.server?)).collect();
+    let is_involved = |server| group_of(server).is_some_and(|group| groups.contains(&group));
+    for (event, is_match) in trace.events.iter().zip(matches) {
+        *is_match |= match &event.what {
+            EventKind::Driven(
+                Driven::Start(server)
+                | Driven::Crash(server)
+                | Driven::Stop(server)
+                | Driven::Connect(server)
+                | Driven::Disconnect(server)
+                | Driven::Cut { from: server, .. },
+            ) => is_involved(*server),
+            EventKind::Step(_) | EventKind::Driven(_) => true,
+            EventKind::Role(Role::Leader { .. }) | EventKind::NamedRoles(_) => {
+                event.server.is_some_and(is_involved)
+            }
+            _ => is_restore(event) && event.server.is_some_and(is_involved),
+        };
+    }
+}
+
+/// Returns `true` if a server replaces its state with a snapshot. Taking a snapshot is frequent and
+/// changes no state, so it is left out.
+fn is_restore(event: &Event) -> bool {
+    is_named(event, TraceEvent::Snapshot)
+        && free_text(&event.what).is_some_and(|text| text.starts_with("restore"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_numeric_key_is_recognized_only_where_a_key_is_written() {
+        for text in [
+            r#"Append("7", "x 0 1 y")"#,
+            r#"{Key:"7" Seq:1}"#,
+            r#"{\"K\":\"7\"}"#,
+            "Get {key:7,sequence:3}",
+            r#"append of "x" (7)"#,
+            r#"{Data:{3:"a" 7:"b"}}"#,
+            "applying key=7",
+        ] {
+            assert!(mentions_key(text, "7"), "{text}");
+        }
+        for text in [r#"Append("1", "x 7 7 y")"#, r#"{Key:"17" Seq:7}"#, "key=70", "index 7"] {
+            assert!(!mentions_key(text, "7"), "{text}");
+        }
+    }
+
+    #[test]
+    fn any_other_key_is_recognized_as_a_whole_phrase() {
+        assert!(mentions_key("transfer(account 0, account 1, 2, false)", "account 1"));
+        assert!(!mentions_key("deposit(account 10, 1)", "account 1"));
+        assert!(mentions_key("read käse", "käse") && !mentions_key("read käsebrot", "käse"));
+    }
+}
