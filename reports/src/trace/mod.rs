@@ -20,6 +20,7 @@
 //! | `pings` | detects repeated identical RPCs in any lab |
 //! | [`select`] | filters the events to show |
 //! | `narrow` | finds the events of one key, one client or one group |
+//! | `command_origins` | finds the RPC behind each accepted or applied command |
 //! | `digest` | groups related events into one entry |
 //! | `rows` | converts entries to rows of text |
 //! | `words` | formats an event as text |
@@ -30,6 +31,7 @@
 mod actors;
 pub(crate) mod cluster;
 pub mod columns;
+mod command_origins;
 mod digest;
 #[doc(hidden)]
 pub mod list;

@@ -2,12 +2,14 @@
 //!
 //! The submission chooses the types of its messages and commands, so a key can only be recognized
 //! in their texts. The log also keeps the events that explain what happened to the chosen
-//! operations: faults, new leaders and snapshots in the groups that handled them.
+//! operations: faults, new leaders and restored snapshots in the groups that handled them, and the
+//! RPCs between those groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::trace::TraceEvent;
 
+use super::command_origins::rpcs_by_event;
 use super::model::{
     Answer, Driven, Event, EventKind, Message, Reply, Request, Role, Server, Trace,
 };
@@ -17,7 +19,7 @@ use super::select::Selection;
 /// `selection` names no key, client or group.
 pub(super) fn remaining_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
     let mut remains = matching_events(trace, selection)?;
-    add_context(trace, &mut remains);
+    add_context(trace, selection, &mut remains);
     Some(remains)
 }
 
@@ -86,35 +88,8 @@ fn mentions_key(text: &str, key: &str) -> bool {
     })
 }
 
-/// Marks the events of `client`, and the log entries for its operations. A command counts as the
-/// client's if a server accepts it during an operation, and it contains that operation's strings.
 fn events_of_client(trace: &Trace, client: Server) -> Vec<bool> {
-    let mut strings: Vec<&str> = Vec::new();
-    let mut commands = BTreeSet::new();
-    let mut matches = Vec::with_capacity(trace.events.len());
-    for event in &trace.events {
-        let is_own = event.server == Some(client);
-        let is_own_command = match &event.what {
-            EventKind::Other { text, .. } if is_own && is_named(event, TraceEvent::Invoke) => {
-                strings = text.split('"').skip(1).step_by(2).collect();
-                false
-            }
-            EventKind::Other { .. } if is_own && is_named(event, TraceEvent::Return) => {
-                strings.clear();
-                false
-            }
-            EventKind::Accepted { index, command, .. } => {
-                let is_match = !strings.is_empty()
-                    && strings.iter().all(|string| mentions_key(command, string));
-                commands.extend(is_match.then_some((index, command)));
-                is_match
-            }
-            EventKind::Applied { index, command } => commands.contains(&(index, command)),
-            _ => false,
-        };
-        matches.push(is_own || is_own_command);
-    }
-    matches
+    trace.events.iter().map(|event| event.server == Some(client)).collect()
 }
 
 fn events_of_group(trace: &Trace, servers: &BTreeSet<Server>) -> Vec<bool> {
@@ -125,10 +100,14 @@ fn events_of_group(trace: &Trace, servers: &BTreeSet<Server>) -> Vec<bool> {
     trace.events.iter().map(is_match).collect()
 }
 
-/// Extends `matches` to whole RPCs, and to the client operations during which these RPCs were sent.
+/// Extends `matches` to whole RPCs, to the commands that these RPCs caused, and to the client
+/// operations during which they were sent.
 fn complete_calls(trace: &Trace, mut matches: Vec<bool>) -> Vec<bool> {
     let matching = trace.events.iter().zip(&matches).filter(|(_, is_match)| **is_match);
     let rpcs: BTreeSet<u32> = matching.filter_map(|(event, _)| rpc_id(event)).collect();
+    for (index, rpc) in rpcs_by_event(trace) {
+        matches[index] |= rpcs.contains(&rpc);
+    }
     // The index of the event that started each client's current operation.
     let mut starts: BTreeMap<Option<Server>, usize> = BTreeMap::new();
     for (index, event) in trace.events.iter().enumerate() {
@@ -162,14 +141,23 @@ fn is_named(event: &Event, name: TraceEvent) -> bool {
 }
 
 /// Adds the test's steps to `matches`, and the major events of each group that has a match.
-fn add_context(trace: &Trace, matches: &mut [bool]) {
+fn add_context(trace: &Trace, selection: &Selection, matches: &mut [bool]) {
     let group_of = |server: Server| (server < trace.servers).then(|| trace.group(server));
     let matching = trace.events.iter().zip(&*matches).filter(|(_, is_match)| **is_match);
     let groups: BTreeSet<usize> =
         matching.filter_map(|(event, _)| group_of(event.server?)).collect();
     let is_involved = |server| group_of(server).is_some_and(|group| groups.contains(&group));
+    // A key can move between groups, but the text of such an RPC rarely lists the keys.
+    let may_move_key = |from: Option<Server>, to: Option<Server>| match (from, to) {
+        (Some(from), Some(to)) if selection.key.is_some() => {
+            is_involved(from) && is_involved(to) && group_of(from) != group_of(to)
+        }
+        _ => false,
+    };
     for (event, is_match) in trace.events.iter().zip(matches) {
         *is_match |= match &event.what {
+            EventKind::Request(request) => may_move_key(event.server, Some(request.to)),
+            EventKind::Answer(answer) => may_move_key(answer.from, event.server),
             EventKind::Driven(
                 Driven::Start(server)
                 | Driven::Crash(server)
