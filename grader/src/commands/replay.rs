@@ -5,6 +5,7 @@ mod debug;
 mod env_switches;
 mod kept_files;
 mod log;
+mod log_filter;
 mod recorded_failure;
 mod summary;
 mod views;
