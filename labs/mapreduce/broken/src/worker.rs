@@ -57,16 +57,17 @@ pub(crate) fn run_worker(
 
 fn run_task(app: &dyn Application, folder: &Path, task: &Task) -> Result<(), Error> {
     match task {
-        Task::Map { number, file, reduces } => run_map_task(app, folder, *number, file, *reduces),
+        Task::Map { number, file, reduces } => run_map_task(app, *number, file, *reduces),
         Task::Reduce { number, maps } => run_reduce_task(app, folder, *number, *maps),
     }
 }
 
 type Pairs = Vec<(String, String)>;
 
+/// Runs a map task. As the handout says, the intermediate files go into the current directory. The
+/// reduce tasks read them from the job's folder, so a job succeeds only if the two are the same.
 fn run_map_task(
     app: &dyn Application,
-    folder: &Path,
     number: usize,
     file: &Path,
     reduces: u32,
@@ -80,7 +81,7 @@ fn run_map_task(
     })?;
     for (reduce, pairs) in buckets.iter().enumerate() {
         let bytes = postcard::to_stdvec(pairs)?;
-        let path = folder.join(format!("mr-{number}-{reduce}"));
+        let path = PathBuf::from(format!("mr-{number}-{reduce}"));
         let write = |file: &mut BufWriter<File>| {
             file.write_all(&bytes)?;
             Ok(file.flush()?)

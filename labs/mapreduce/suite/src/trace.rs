@@ -39,7 +39,8 @@ pub(super) fn job_events(activity: &Activity, calls: &[Call]) -> Vec<Line<String
     let names = activity.process_names();
     let line = |at: Duration, actor: &str, event: TraceEvent, data: u64, text: String| Line {
         ns: at.as_nanos() as u64,
-        thread: names.values().position(|name| name == actor).map_or(0, |index| index as u32 + 1),
+        // The label alone identifies a process.
+        thread: 0,
         label: actor.to_owned(),
         code: event.kind().code,
         kind: event.kind().name.to_owned(),
