@@ -77,7 +77,6 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     #[cfg(feature = "json-lines")]
     let (lives, submission) = crate::external_servers::prepare_submission(request, submission)?;
     let (outcome, context) = run_in_world(config, submission, work, adapt);
-    write_real_clock_trace(request, context.filter(|_| spawns_processes));
     let test_time = outcome.stats.time;
     let virtual_s = test_time.saturating_sub(labrt::load::lost_time()).as_secs_f64();
     let timing_cause =
@@ -143,22 +142,27 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         (failure, notes, if had_passed { lives.cause() } else { cause })
     };
     let cause = failure.as_ref().and_then(|failure| cause.or(timing_cause(failure)));
+    write_real_clock_trace(request, context.filter(|_| spawns_processes), failure.is_some());
     // Measure the CPU time last, because the determinism check starts the servers again.
     Ok(finish_record(Record { cause, cpu_s: cpu_s(), ..record }, failure, tally, notes))
 }
 
-/// Writes the events that the test has recorded in `context` to the requested trace file. On the
-/// simulated clock, the runtime has already written that file.
-fn write_real_clock_trace(request: &Request, context: Option<&Context>) {
-    let (Clock::Real, Some(path), Some(context)) = (request.clock, &request.trace, context) else {
-        return;
+/// Writes the events that the test has recorded in `context` to the requested trace file. If no
+/// trace was requested, a failed run leaves its trace where the runner collects evidence. On the
+/// simulated clock, the runtime writes the trace instead.
+fn write_real_clock_trace(request: &Request, context: Option<&Context>, has_failed: bool) {
+    let evidence_path = || {
+        let has_runner = std::env::var_os(protocol::RUN_MARKER).is_some();
+        (has_failed && has_runner).then(|| runner::Evidence::trace_path(&std::env::temp_dir()))
     };
+    let Some(context) = context.filter(|_| request.clock == Clock::Real) else { return };
+    let Some(path) = request.trace.clone().or_else(evidence_path) else { return };
     let mut bytes = Vec::new();
     for line in context.real_clock_trace() {
         line.write(&mut bytes);
     }
     // A missing trace does not change the verdict.
-    if let Err(error) = std::fs::write(path, bytes) {
+    if let Err(error) = std::fs::write(&path, bytes) {
         eprintln!("cannot write the trace file `{}`: {error}", path.display());
     }
 }

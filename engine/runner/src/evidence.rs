@@ -32,8 +32,8 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Returns the path to which a run with the temporary folder `scratch` writes its trace.
-    pub(crate) fn trace_path(scratch: &Path) -> PathBuf {
+    /// Returns the path to which a failed run with the temporary folder `scratch` writes its trace.
+    pub fn trace_path(scratch: &Path) -> PathBuf {
         scratch.join(TRACE_FILE)
     }
 

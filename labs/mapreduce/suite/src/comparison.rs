@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use mapreduce_api::output_file;
 
-use super::output::JobOutput;
+use super::output::{JobOutput, NO_NEWLINE_MARK};
 
 /// Maximum number of wrong keys that a failure shows.
 const MAX_SHOWN_KEYS: usize = 2;
@@ -98,6 +98,11 @@ impl Comparison {
 }
 
 impl OutputLine {
+    /// Returns whether the file ends in the middle of this line.
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.text.ends_with(NO_NEWLINE_MARK)
+    }
+
     fn describe(&self) -> String {
         format!("{}: `{}`", output_file(self.task), shorten(&self.text))
     }

@@ -3,8 +3,7 @@
 use mapreduce_api::output_file;
 
 use super::{Diagnosis, Observations, PRIVATE_FILES_ADVICE};
-use crate::comparison::{Comparison, WrongKey, shorten};
-use crate::output::NO_NEWLINE_MARK;
+use crate::comparison::{Comparison, OutputLine, WrongKey, shorten};
 use crate::probe::Phase;
 
 const FORMAT_ADVICE: &str = "Write each line as the key, one space, the value and a newline";
@@ -35,10 +34,11 @@ pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
 /// Finds a key whose line is in the output file of another reduce task.
 pub(super) fn wrong_file(comparison: &Comparison) -> Option<Diagnosis> {
     comparison.wrong_keys.iter().find_map(|WrongKey { key, expected, actual }| {
-        // A line that starts in the middle of a longer key can look like a line of a shorter key.
-        // Such a fragment is the only line of its kind, and the shorter key's own line is correct.
-        let is_fragment = actual.contains(expected) && comparison.wrong_keys.len() <= 2;
-        let line = actual.iter().find(|line| line.task != expected.task && !is_fragment)?;
+        // A fragment of a damaged line can look like the line of another, shorter key.
+        let is_whole = |line: &OutputLine| {
+            line.text == expected.text || !(line.is_cut_off() || actual.contains(expected))
+        };
+        let line = actual.iter().find(|line| line.task != expected.task && is_whole(line))?;
         let cause = "A key is in the wrong output file. Check that map tasks choose the reduce task \
                      with `bucket(key, reduces)`, and that reduce task Y reads only its own \
                      intermediate files and writes `mr-out-Y`";
@@ -92,8 +92,9 @@ pub(super) fn missing_file(observed: &Observations, comparison: &Comparison) -> 
 
 /// Finds a key that has several lines.
 pub(super) fn repeated_key(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
-    let WrongKey { key, expected, actual } =
-        comparison.wrong_keys.iter().find(|wrong| wrong.actual.len() > 1)?;
+    let is_repeated =
+        |wrong: &&WrongKey| wrong.actual.iter().filter(|line| !line.is_cut_off()).count() > 1;
+    let WrongKey { key, expected, actual } = comparison.wrong_keys.iter().find(is_repeated)?;
     let was_split = observed.wrong_values.iter().any(|call| call.key == *key)
         || (!observed.sees_calls() && !actual.contains(expected));
     let advice = if observed.was_reassigned(Phase::Reduce, key) && !was_split {
@@ -120,8 +121,7 @@ pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Op
         );
     }
     let is_lost = |wrong: &&WrongKey| {
-        wrong.actual.iter().all(|line| line.text.ends_with(NO_NEWLINE_MARK))
-            && observed.sees_calls()
+        wrong.actual.iter().all(OutputLine::is_cut_off) && observed.sees_calls()
     };
     let key = &comparison.wrong_keys.iter().find(is_lost)?.key;
     let Some((index, call)) = observed.calls_for(Phase::Reduce, key).last() else {

@@ -84,7 +84,10 @@ pub(super) fn find_cause(
     observed: &Observations,
     comparison: Option<&Comparison>,
 ) -> Option<Diagnosis> {
-    order::early_reduce(observed).or_else(|| order::missing_file(observed)).or_else(|| {
+    let cause = order::early_reduce(observed)
+        .or_else(|| order::missing_file(observed))
+        .or_else(|| order::unreadable_file(observed));
+    cause.or_else(|| {
         let comparison = comparison.filter(|comparison| !comparison.wrong_keys.is_empty())?;
         find_cause_in_unfinished_job(observed, comparison)
             .or_else(|| order::early_done(observed, comparison))

@@ -1,5 +1,5 @@
 //! Finds mistakes in the order of a job's events: a reduce task that starts too early, a job that
-//! ends too early, and a task that is counted twice.
+//! ends too early, a task that is counted twice, and a file that is read before it is complete.
 
 use std::collections::BTreeMap;
 
@@ -49,11 +49,9 @@ pub(super) fn missing_file(observed: &Observations) -> Option<Diagnosis> {
     let error = errors.min_by_key(|error| error.at)?;
     // If the folder is empty, no map task has written anything. The error then comes from a map.
     let files = observed.describe_files(|_| true)?;
-    let is_separator = |c: char| !(c.is_alphanumeric() || "-_.".contains(c));
-    let mut words = error.text.split(is_separator);
-    let late_file = words.find(|word| observed.file_names.contains(*word));
+    let late_file = existing_file(observed, &error.text);
     let running_map = unfinished_map(observed, error.at).filter(|_| observed.sees_calls());
-    if let Some(file) = running_map.filter(|_| has_worker_outlived_a_map(observed)) {
+    if let Some(file) = running_map.filter(|_| do_maps_work(observed)) {
         let fact = "A file was missing while a map task was unfinished, so a reduce task probably \
                     started too early";
         let evidence = format!("`map` had not returned for `{file}` when the process exited");
@@ -70,9 +68,28 @@ pub(super) fn missing_file(observed: &Observations) -> Option<Diagnosis> {
     Some(Diagnosis::new(cause).with_evidence(files))
 }
 
+/// Explains the exit of a process that could open an intermediate file, but could not parse it.
+pub(super) fn unreadable_file(observed: &Observations) -> Option<Diagnosis> {
+    let mut errors = observed.errors.iter().filter(|error| !error.text.contains("os error"));
+    let file = errors.find_map(|error| existing_file(observed, &error.text))?;
+    let cause = "If this is an intermediate file, it may have been read before it was complete. \
+                 Check that a map task flushes each file before it renames the file and reports to \
+                 the coordinator, and that reduce tasks read the same format";
+    (!file.starts_with("mr-out")).then(|| Diagnosis::new(cause))
+}
+
+/// Returns a file in the job's folder whose name occurs in the error message `text`.
+fn existing_file<'a>(observed: &Observations, text: &'a str) -> Option<&'a str> {
+    let is_separator = |c: char| !(c.is_alphanumeric() || "-_.".contains(c));
+    // Ignore names that consist only of letters or only of digits. They may be ordinary words.
+    let is_file =
+        |word: &&str| word.contains(['-', '_', '.']) && observed.file_names.contains(*word);
+    text.split(is_separator).find(is_file)
+}
+
 /// Returns whether map tasks seem to work. That is the case if a worker has made another call after
 /// a map call, or if every input has been given to a worker.
-fn has_worker_outlived_a_map(observed: &Observations) -> bool {
+fn do_maps_work(observed: &Observations) -> bool {
     let mut call_counts = BTreeMap::<u32, usize>::new();
     for call in &observed.calls {
         *call_counts.entry(call.pid).or_default() += 1;

@@ -121,6 +121,7 @@ fn a_missing_file_is_blamed_on_an_early_reduce_only_with_evidence() {
         job.observed.file_names.insert("mr-1-0".into());
     });
     assert_cause("under the same names", |job| job.fail_with(error));
+    assert_cause("before it was complete", |job| job.fail_with("out/mr-0-0: unexpected end"));
     for unrelated in ["Permission denied (os error 13)", "b.txt: not found (os error 2)"] {
         let mistake = |job: &mut Job| {
             job.fail_with(unrelated);
@@ -157,6 +158,8 @@ fn a_lost_line_is_blamed_on_the_side_of_reduce_on_which_it_was_lost() {
         job.observed.calls.remove(2);
     });
     assert_cause("flushes the file", |job| drop(job.lines().pop()));
+    // The last line is cut off where it looks like the line of a key from another file.
+    assert_cause("flushes the file", |job| job.lines()[2] = format!("echo{NO_NEWLINE_MARK}"));
     assert_cause("flushes the file", |job| job.lines()[0] = format!("alpha 3{NO_NEWLINE_MARK}"));
 }
 

@@ -78,8 +78,14 @@ impl TestJob<'_> {
     ) -> Failure {
         let Diagnosis { cause, evidence: mut details, blamed_calls } = diagnosis;
         self.activity.blame(blamed_calls);
+        // If the output is wrong, a successful exit needs no mention.
+        let shows_all = differences.is_empty();
+        let describe = |process: &mut Process| {
+            let has_succeeded = process.poll_exit().is_some_and(|exit| exit.status.success());
+            (shows_all || !has_succeeded).then(|| process.describe())
+        };
         details.extend(differences);
-        details.extend(self.processes().map(Process::describe).filter(|text| text != symptom));
+        details.extend(self.processes().filter_map(describe).filter(|text| text != symptom));
         details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
         let message = if cause.is_empty() { symptom.into() } else { format!("{symptom}. {cause}") };
         let folder = format!("{}/", self.folders.files.display());

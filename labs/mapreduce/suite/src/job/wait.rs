@@ -230,6 +230,10 @@ impl TestJob<'_> {
     pub(crate) fn coordinator_succeeds_soon(&mut self) -> bool {
         let start = Stopwatch::start();
         loop {
+            // Poll the workers as well, so that the log shows their exits at the right time.
+            for worker in &mut self.workers {
+                worker.poll_exit();
+            }
             match self.coordinator.as_mut().and_then(Process::poll_exit) {
                 Some(exit) => return exit.status.success(),
                 None if start.has_exceeded(COORDINATOR_EXIT_GRACE) => return false,
