@@ -3,7 +3,7 @@
 //!
 //! | path in the log folder | contents |
 //! | --- | --- |
-//! | `TEST-SEED.log` | the events of the run, with a column for each process |
+//! | `TEST-SEED.log` | the events of the run, with the process and the time of each |
 //! | `TEST-SEED.output` | everything that the processes printed |
 //! | `TEST-SEED.timeline` | the timeline for the HTML report |
 //! | `TEST-SEED.files/` | the files that the run has left |

@@ -223,7 +223,7 @@ fn most_likely_lab(student_files: &TextFiles) -> Labs {
 fn read_rust_files(folder: &Path, starters: &[&Path]) -> TextFiles {
     let is_provided = |file: &Path| {
         let is_in_starter = |starter: &&Path| {
-            ["src", "tests"].iter().any(|dir| file.starts_with(starter.join(dir)))
+            ["src", "tests", "examples"].iter().any(|dir| file.starts_with(starter.join(dir)))
         };
         // The starter of a course-defined lab contains copies of the lab's `api` and `suite`
         // crates, which are not the student's work.

@@ -51,7 +51,7 @@ fn coordinator(files: &[&str]) -> Result<(), Error> {
         socket: SOCKET.into(),
         reissue_after: Duration::from_secs(10),
     };
-    let solution = submission().map_reduce().ok_or("MapReduce is not registered")?;
+    let solution = submission().map_reduce().ok_or("no MapReduce")?;
     let coordinator = (solution.coordinator)(job)?;
     eprintln!("The coordinator is ready. Start workers in other terminals.");
     while !coordinator.done()? {
@@ -70,7 +70,7 @@ fn worker(app: &str) -> Result<(), Error> {
     if !workplace.socket.exists() {
         return Err(format!("{FOLDER}/{SOCKET} does not exist. Start the coordinator").into());
     }
-    let solution = submission().map_reduce().ok_or("MapReduce is not registered")?;
+    let solution = submission().map_reduce().ok_or("no MapReduce")?;
     (solution.worker)(app, workplace)
 }
 
@@ -99,7 +99,7 @@ fn application(name: &str) -> Result<Arc<dyn Application>, Error> {
     match name {
         "wc" => Ok(Arc::new(WordCount)),
         "indexer" => Ok(Arc::new(Indexer)),
-        "credit" => Ok(submission().credit_app().ok_or("credit is not registered")?),
+        "credit" => Ok(submission().credit_app().ok_or("no `credit` app")?),
         _ => Err(USAGE.into()),
     }
 }
