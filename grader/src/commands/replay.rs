@@ -62,8 +62,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     }
     let interrupt = Interrupt::listen()?;
     let harness = build_harness(&source, &args, &run_environment, &base, &interrupt)?;
-    warn_of_missing_protections(&harness, run_environment.clock);
-    fix_addresses();
+    prepare_machine(&harness, run_environment.clock);
 
     let mut planned = plan_with_session_limits(&harness, &args, &run_environment, &source)?;
     let mut program = select_program(&harness, &args, &source, &mut planned)?;
@@ -322,6 +321,12 @@ fn replay_command<'a>(
         limits: planned.limit_overrides,
         mark,
     }
+}
+
+/// Prepares this process for the run, and warns about what the machine does not support.
+fn prepare_machine(harness: &Harness, clock: Clock) {
+    warn_of_missing_protections(harness, clock);
+    fix_addresses();
 }
 
 /// Disables address randomization, so that every run has the same memory addresses. Prints a

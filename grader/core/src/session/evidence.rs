@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use reports::groups::shape;
 use reports::terminal::Options;
 use reports::trace::{Selection, columns};
 use reports::{Report, Timeline, Trace};
@@ -20,7 +21,7 @@ use runner::{Evidence, RunResult};
 use crate::terminal::WIDTH;
 use crate::trace::add_outcome;
 
-/// Maximum number of runs of one test whose files are kept.
+/// Maximum number of distinct failures of one test whose files are kept.
 const MAX_FOLDERS_PER_TEST: usize = 3;
 /// Maximum total size of the files that are kept in one session, in bytes.
 const MAX_SESSION_BYTES: usize = 128 << 20;
@@ -36,9 +37,18 @@ pub struct EvidenceStore {
     pub keeps_files: bool,
     /// What was saved for each run, by the path of the run's log.
     saved: BTreeMap<PathBuf, SavedRun>,
-    /// Number of folders that were saved, by test ID.
-    folder_counts: BTreeMap<String, usize>,
-    saved_bytes: usize,
+    kept_folders: Vec<KeptFolder>,
+}
+
+/// The folder that is kept for one distinct failure of a test.
+#[derive(Debug)]
+struct KeptFolder {
+    test: String,
+    /// The failure's step and its message without numbers.
+    failure: (Option<String>, String),
+    /// Path of the log of the run whose files the folder contains.
+    log: PathBuf,
+    bytes: usize,
 }
 
 #[derive(Debug, Default)]
@@ -66,25 +76,35 @@ impl EvidenceStore {
                 fs::write(file, Timeline::of(&trace).to_bytes())?;
             }
         }
-        if self.reserve_space(test, evidence) {
-            saved.folder = save_files(evidence, log)?;
+        if let Some(failure) = result.failure().filter(|_| self.keeps_files) {
+            let folder = KeptFolder {
+                test: test.to_owned(),
+                failure: (failure.step.clone(), shape(&failure.message)),
+                log: log.to_owned(),
+                bytes: evidence.files.iter().map(|(_, contents)| contents.len()).sum(),
+            };
+            if self.make_room(folder)? {
+                saved.folder = save_files(evidence, log)?;
+            }
         }
         self.saved.insert(log.to_owned(), saved);
         Ok(())
     }
 
-    /// Returns whether the files of `evidence` may be kept. If so, counts them toward the limits.
-    fn reserve_space(&mut self, test: &str, evidence: &Evidence) -> bool {
-        let bytes: usize = evidence.files.iter().map(|(_, contents)| contents.len()).sum();
-        let count = self.folder_counts.entry(test.to_owned()).or_default();
-        let has_space =
-            *count < MAX_FOLDERS_PER_TEST && self.saved_bytes + bytes <= MAX_SESSION_BYTES;
-        if !(self.keeps_files && has_space) {
-            return false;
+    /// Returns whether `new` fits within the limits, and counts it if so. First removes the folder
+    /// of another run with the same failure, because the report now describes the new run.
+    fn make_room(&mut self, new: KeptFolder) -> io::Result<bool> {
+        let is_same = |old: &KeptFolder| old.test == new.test && old.failure == new.failure;
+        if let Some(index) = self.kept_folders.iter().position(is_same) {
+            let old = self.kept_folders.swap_remove(index);
+            let folder = self.saved.get_mut(&old.log).and_then(|saved| saved.folder.take());
+            folder.map_or(Ok(()), fs::remove_dir_all)?;
         }
-        *count += 1;
-        self.saved_bytes += bytes;
-        true
+        let count = self.kept_folders.iter().filter(|old| old.test == new.test).count();
+        let bytes: usize = self.kept_folders.iter().map(|old| old.bytes).sum();
+        let fits = count < MAX_FOLDERS_PER_TEST && bytes + new.bytes <= MAX_SESSION_BYTES;
+        self.kept_folders.extend(fits.then_some(new));
+        Ok(fits)
     }
 
     /// Adds the paths of the saved timelines and folders to the failures of `report`.
@@ -140,16 +160,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_few_folders_are_kept_and_only_on_request() {
-        let mut evidence = Evidence::default();
-        evidence.files.push(("out/mr-out-0".into(), vec![0; 10]));
-        assert!(!EvidenceStore::default().reserve_space("a", &evidence));
-
-        let mut store = EvidenceStore { keeps_files: true, ..EvidenceStore::default() };
-        let kept = (0..50).filter(|_| store.reserve_space("a", &evidence)).count();
-        assert_eq!(kept, MAX_FOLDERS_PER_TEST);
-        assert!(store.reserve_space("b", &evidence));
-        store.saved_bytes = MAX_SESSION_BYTES - 9;
-        assert!(!store.reserve_space("c", &evidence));
+    fn only_a_few_folders_are_kept() {
+        let mut store = EvidenceStore::default();
+        let mut fits = |test: &str, message: &str, bytes: usize| {
+            let (test, failure) = (test.to_owned(), (None, message.to_owned()));
+            store.make_room(KeptFolder { test, failure, log: PathBuf::new(), bytes }).unwrap()
+        };
+        assert!((0..50).all(|_| fits("a", "one", 10)), "a new run replaces the previous run");
+        assert!(fits("a", "two", 10) && fits("a", "three", 10));
+        assert!(!fits("a", "four", 10));
+        assert!(!fits("b", "one", MAX_SESSION_BYTES - 29));
+        assert!(fits("b", "one", MAX_SESSION_BYTES - 30));
     }
 }

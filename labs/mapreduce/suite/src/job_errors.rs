@@ -217,8 +217,8 @@ impl TestJob<'_> {
         let (actual, expected) = (self.read_output()?, self.expected_output(app)?);
         let Some(file) = actual.first_incomplete_file(&expected) else { return Ok(()) };
         let symptom = format!("the output file `{file}` is incomplete or wrong after an error");
-        let advice = "A file may get its final name only after every `reduce` call, every write and \
-                      the final `flush` have succeeded. A `BufWriter` that is dropped without \
+        let advice = "A file may get its final name only after every `reduce` call, every write \
+                      and the final `flush` have succeeded. A `BufWriter` that is dropped without \
                       `flush` ignores write errors";
         Err(self.unfinished_file_failure(&symptom, advice, app))
     }

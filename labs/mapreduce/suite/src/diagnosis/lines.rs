@@ -39,8 +39,8 @@ pub(super) fn wrong_file(comparison: &Comparison) -> Option<Diagnosis> {
             line.text == expected.text || !(line.is_cut_off() || actual.contains(expected))
         };
         let line = actual.iter().find(|line| line.task != expected.task && is_whole(line))?;
-        let cause = "A key is in the wrong output file. Check that map tasks choose the reduce task \
-                     with `bucket(key, reduces)`, and that reduce task Y reads only its own \
+        let cause = "A key is in the wrong output file. Check that map tasks choose the reduce \
+                     task with `bucket(key, reduces)`, and that reduce task Y reads only its own \
                      intermediate files and writes `mr-out-Y`";
         let (found, correct) = (output_file(line.task), output_file(expected.task));
         let evidence = format!("the key `{key}` is in `{found}`, but belongs in `{correct}`");
@@ -77,9 +77,9 @@ pub(super) fn dropped_key(observed: &Observations, comparison: &Comparison) -> O
 pub(super) fn missing_file(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
     let mut tasks = comparison.keys_by_task.keys();
     let task = *tasks.find(|task| !comparison.existing_files.contains(task))?;
-    let cause = "An output file is missing. Check that reduce task Y writes `mr-out-Y` in the job's \
-                 folder, with Y counted from 0, and that the job is done only after the file has \
-                 this name";
+    let cause = "An output file is missing. Check that reduce task Y writes `mr-out-Y` in the \
+                 job's folder, with Y counted from 0, and that the job is done only after the \
+                 file has this name";
     let mut diagnosis =
         Diagnosis::new(cause).with_evidence(format!("`{}` does not exist", output_file(task)));
     // Omit the intermediate files `mr-X-Y`, which would hide the files of interest.

@@ -59,7 +59,8 @@ pub(super) fn wrong_values(observed: &Observations, comparison: &Comparison) -> 
             .to_owned()
     };
     let evidence = format!(
-        "number of values for the key `{key}` from `{file}`: `map` emitted {count}, `reduce` got {}",
+        "number of values for the key `{key}` from `{file}`: `map` emitted {count}, \
+         `reduce` got {}",
         received(culprit)
     );
     let map_calls = observed.calls_for(Phase::Map, file).map(|(index, _)| index).take(2);
