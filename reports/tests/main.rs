@@ -16,6 +16,7 @@ mod html;
 mod iterations;
 mod json;
 mod merge;
+mod narrowed_logs;
 mod properties;
 mod schemas;
 mod score;

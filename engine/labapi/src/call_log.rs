@@ -99,3 +99,68 @@ impl Carrier for LoggedPeer {
 fn json_text(message: &[u8]) -> Option<&str> {
     str::from_utf8(describe::split(message).1?).ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use labrpc::describe::attach;
+    use labrt::time::Duration;
+    use labrt::world::{self, Config};
+    use protocol::trace::Line;
+
+    use super::*;
+    use crate::doctest::Counter;
+    use crate::{Env, Object, Submission, encode};
+
+    /// A counter that asks its peer for each sum.
+    struct Asker(Env<u64>);
+
+    impl Object<Counter> for Asker {
+        fn call(&self, amount: u64) -> u64 {
+            let sum = self.0.peers[0].call("Peer.Add", &amount).unwrap();
+            self.0.events.emit(sum);
+            sum
+        }
+    }
+
+    struct SlowPeer;
+
+    impl Carrier for SlowPeer {
+        fn carry(&self, _: &str, _: Vec<u8>) -> Answer {
+            thread::sleep(Duration::from_secs(1));
+            Ok(attach(encode(&42_u64), b"42"))
+        }
+    }
+
+    #[test]
+    fn a_contract_is_logged_without_code_of_its_own() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let test = || {
+            let submission = Submission::new("mine").implement(|_, env| Arc::new(Asker(env)));
+            let peers = vec![ClientEnd::over("adder", Arc::new(SlowPeer))];
+            let env = Env { peers, ..Env::default() };
+            let counter = submission.start::<Counter>("counter", &40, env).unwrap();
+            counter.call(&2);
+            counter.call_timeout(&3, Duration::from_millis(1));
+        };
+        let config = Config { trace: Some(file.path().into()), ..Config::sim(1) };
+        world::run(config, test).returned().unwrap();
+        let trace = std::fs::read_to_string(file.path()).unwrap();
+        let lines = trace.lines().map(|line| serde_json::from_str::<Line<String>>(line).unwrap());
+        let lines = lines.filter(|line| TraceEvent::of(line.code).is_some());
+        let texts = lines.map(|line| format!("{}, {}: {}", line.label, line.kind, line.text));
+        assert_eq!(
+            texts.collect::<Vec<_>>(),
+            [
+                "main, action: creates counter from 40",
+                "main, call: 2 on counter",
+                "counter/call, call: Peer.Add(2) on adder",
+                "counter/call, call return: 42",
+                "counter/call, action: emits 42",
+                "main, call return: 42",
+                "main, call: 3 on counter",
+                "counter/call, call: Peer.Add(3) on adder",
+                "main, action: stops waiting for 3 on counter",
+            ]
+        );
+    }
+}

@@ -109,8 +109,8 @@ const timelineKey = () =>
         "Each server has one row, and time runs from left to right. The letters show the " +
         "server's role: F is follower, C is candidate (dashed border), and L is leader (thick " +
         "border). A cross-hatched area means that the server has crashed. A hatched area means " +
-        "that the server is disconnected or partitioned. In a cluster without Raft, the events " +
-        "are evenly spaced, and there are no Raft roles or Raft logs.",
+        "that the server is disconnected or partitioned. Labs without Raft have no Raft roles or " +
+        "Raft logs, and their events may be evenly spaced instead of drawn to scale.",
     }),
     el("p", {
       textContent:

@@ -175,6 +175,9 @@ class Timeline {
     for (let kind = Kind.logError + level + 1; kind <= Kind.logTrace; kind += 1) isOn[kind] = 0;
     const hasWords =
       wanted === "" ? null : this.texts.map((text) => text.toLowerCase().includes(wanted));
+    for (const operation of this.operations) {
+      operation.isShown = operation.is_blamed || operation.text.toLowerCase().includes(wanted);
+    }
     const isHidden = this.topics.map((name) => hiddenLogTopics.has(name));
     for (let i = 0; i < this.count; i += 1) {
       this.seen[i] = isOn[this.kind[i]]

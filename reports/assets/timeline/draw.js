@@ -220,7 +220,8 @@ class Painter {
   shortened(text, room) {
     const width = this.ctx.measureText(text).width;
     if (width <= room) return text;
-    const fits = Math.floor((text.length * room) / width) - 1;
+    let fits = Math.floor((text.length * room) / width) - 1;
+    while (fits >= 3 && this.ctx.measureText(`${text.slice(0, fits)}…`).width > room) fits -= 1;
     return fits < 3 ? "" : `${text.slice(0, fits)}…`;
   }
 
@@ -238,7 +239,7 @@ class Painter {
         drawn.set(way, x);
       }
       this.mark(i, false);
-      if (line.raw.is_sequence) this.caption(i);
+      if (line.raw.is_sequence && !line.raw.has_actors) this.caption(i);
     }
     if (line.selected !== null) this.mark(line.selected, true);
   }

@@ -4,7 +4,7 @@ const paintOperations = (painter) => {
   const { ctx, line, place } = painter;
   const blamed = [];
   for (const it of line.operations) {
-    if (it.until < painter.view.from || it.from_us > painter.view.to) continue;
+    if (!it.isShown || it.until < painter.view.from || it.from_us > painter.view.to) continue;
     const x = Math.max(GUTTER, painter.x(it.from_us));
     const width = Math.max(2, Math.min(place.width + 2, painter.x(it.until)) - x);
     const y = place.y(it.lane);
@@ -29,7 +29,8 @@ const paintOperations = (painter) => {
 // The operation at a point of the canvas, in words; none where there is none.
 const operationWords = ({ line, place, view }, moment, y) => {
   const reach = (view.to - view.from) / 300;
-  const found = line.operations.findLast((it) => Math.abs(place.y(it.lane) - y) <= 10
+  const found = line.operations.findLast((it) => it.isShown
+    && Math.abs(place.y(it.lane) - y) <= 10
     && it.from_us - reach <= moment && moment <= it.until + reach);
   if (found === undefined) return null;
   const end = found.to_us === null ? "outcome unknown" : line.when(found.to_us);

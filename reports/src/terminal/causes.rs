@@ -198,8 +198,7 @@ fn print_commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>
     if failure.replay.is_empty() {
         return;
     }
-    let line =
-        folder.map_or(failure.replay.clone(), |folder| replay::within(&failure.replay, folder));
+    let line = replay_line(failure, folder);
     page.replay_command(INDENT, Some(&line));
     page.labelled_verbatim(
         INDENT,
@@ -207,6 +206,11 @@ fn print_commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>
         TextStyle::Command,
         replay::shrink_command(&line).as_deref(),
     );
+}
+
+/// Returns the replay command of `failure`, adjusted to be run from `folder`.
+fn replay_line(failure: &FailureGroup, folder: Option<&Path>) -> String {
+    folder.map_or_else(|| failure.replay.clone(), |folder| replay::within(&failure.replay, folder))
 }
 
 /// Prints `label`, and the command that replays `failure` with the additional `option`.
@@ -221,6 +225,10 @@ fn print_replay_option(
     let command = match position.filter(|_| layout.is_latest) {
         Some(0) => "grader replay".to_owned(),
         Some(position) => format!("grader replay --failure {}", position + 1),
+        // The options of a filter are too long to be typed by hand.
+        None if failure.log_filter.is_some() && label == "log" => {
+            replay_line(failure, layout.folder)
+        }
         None => "run the replay command with".to_owned(),
     };
     page.labelled_verbatim(INDENT, label, TextStyle::Command, Some(&format!("{command} {option}")));

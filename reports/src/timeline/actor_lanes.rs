@@ -12,6 +12,22 @@ const MAX_NAMED_LANES: usize = 16;
 /// lane.
 const MAX_SHARED_LANES: usize = 24;
 
+/// Maximum length, in nanoseconds, of a run in which no call waits for a meaningful time.
+const MAX_INSTANT_RUN_NS: u64 = 100_000_000;
+/// A call that takes less than this fraction of its run is too short to be seen on a time axis.
+const VISIBLE_FRACTION: u64 = 1000;
+
+/// Returns `true` if only the order of the calls matters in `trace`, which ends at `end_ns`. The
+/// timeline then spaces the events evenly.
+pub(super) fn has_instant_calls(trace: &Trace, end_ns: u64) -> bool {
+    let is_visible = |operation: &&Operation| {
+        let took_ns = operation.to_ns.unwrap_or(end_ns).saturating_sub(operation.from_ns);
+        took_ns >= end_ns / VISIBLE_FRACTION
+    };
+    let visible_count = trace.operations.iter().filter(is_visible).count();
+    end_ns < MAX_INSTANT_RUN_NS || 2 * visible_count < trace.operations.len()
+}
+
 /// Returns a copy of `trace` in which `actors` are the names of the lanes, and events and
 /// operations refer to these lanes. Returns `None` if `trace` can be drawn as it is.
 pub(super) fn share_lanes(trace: &Trace) -> Option<Trace> {
@@ -21,7 +37,7 @@ pub(super) fn share_lanes(trace: &Trace) -> Option<Trace> {
     let lanes = assign_lanes(trace);
     let to_shared_operation = |operation: &Operation| Operation {
         client: lanes[operation.client],
-        text: format!("{}: {}", trace.actors[operation.client], operation.text),
+        text: format!("{} [{}]", operation.text, trace.actors[operation.client]),
         ..operation.clone()
     };
     let to_shared_event = |event: &Event| {

@@ -80,8 +80,8 @@ pub struct Timeline {
     /// inferred, or if an earlier release wrote the file.
     #[serde(default)]
     pub logs: Option<Logs>,
-    /// Whether the run belongs to a lab other than Raft. Such a timeline has no meaningful Raft
-    /// roles or logs, and its events are drawn evenly spaced.
+    /// Whether the events are drawn evenly spaced, and without Raft roles or logs. This applies to
+    /// a cluster without Raft, and to a test without a cluster whose calls take almost no time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sequence: bool,
     /// Whether the test has no cluster, and its "clients" are lanes for threads or processes.
@@ -250,7 +250,11 @@ impl Timeline {
             end_us,
             left_out,
             has_actors,
-            is_sequence: trace.has_objects() && !has_actors,
+            is_sequence: if has_actors {
+                actor_lanes::has_instant_calls(trace, end_ns)
+            } else {
+                trace.has_objects()
+            },
             is_cut: trace.is_cut,
             failure: failure.map(|lines| lines.iter().map(|line| sanitize_line(line)).collect()),
             stalled_us: trace.stalled_ns.map(to_micros).filter(|at_us| *at_us >= start_us),
