@@ -1,5 +1,5 @@
 //! Writes the calls and events of an object to the trace, for a test that has no cluster. A cluster
-//! writes those of its servers itself.
+//! logs its servers itself.
 //!
 //! Nothing here allocates memory. Otherwise a traced run would get other memory addresses than an
 //! ordinary run, and a solution that orders its locks by address would behave differently.
@@ -67,7 +67,8 @@ struct LoggedPeer {
 impl LoggedPeer {
     /// Logs the start of an RPC. A request of raw bytes is skipped, because its values are unknown.
     fn begin(&self, method: &str, request: &[u8]) -> Option<LoggedCall> {
-        let (arguments, peer) = (json_text(request)?, self.peer.name());
+        let arguments = str::from_utf8(describe::split(request).1?).ok()?;
+        let peer = self.peer.name();
         LoggedCall::begin_for(&self.object, format_args!("{method}({arguments}) on {peer}"))
     }
 }
@@ -78,9 +79,8 @@ impl Carrier for LoggedPeer {
         let answer = self.peer.exchange(method, request);
         match (logged, &answer) {
             (None, _) => {}
-            (Some(logged), Ok(reply)) => {
-                logged.end(format_args!("{}", json_text(reply).unwrap_or_default()));
-            }
+            // A reply consists of raw bytes, so its value is unknown.
+            (Some(logged), Ok(_)) => logged.end(format_args!("")),
             (Some(logged), Err(error)) => logged.end(format_args!("an error ({error})")),
         }
         answer
@@ -95,14 +95,8 @@ impl Carrier for LoggedPeer {
     }
 }
 
-/// Returns the JSON copy that is attached to `message`, if there is one.
-fn json_text(message: &[u8]) -> Option<&str> {
-    str::from_utf8(describe::split(message).1?).ok()
-}
-
 #[cfg(test)]
 mod tests {
-    use labrpc::describe::attach;
     use labrt::time::Duration;
     use labrt::world::{self, Config};
     use protocol::trace::Line;
@@ -127,7 +121,7 @@ mod tests {
     impl Carrier for SlowPeer {
         fn carry(&self, _: &str, _: Vec<u8>) -> Answer {
             thread::sleep(Duration::from_secs(1));
-            Ok(attach(encode(&42_u64), b"42"))
+            Ok(encode(&42_u64))
         }
     }
 
@@ -154,7 +148,7 @@ mod tests {
                 "main, action: creates counter from 40",
                 "main, call: 2 on counter",
                 "counter/call, call: Peer.Add(2) on adder",
-                "counter/call, call return: 42",
+                "counter/call, call return: ",
                 "counter/call, action: emits 42",
                 "main, call return: 42",
                 "main, call: 3 on counter",

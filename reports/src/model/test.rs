@@ -373,8 +373,8 @@ pub struct FailureGroup {
     /// command is empty and `step` is "building the lab".
     pub replay: String,
     /// Options for `grader replay --log` that show only the operations behind the first run with
-    /// this failure, such as `--key x --from 1.2 --to 1.5`. `None` if no such part of the log is
-    /// known.
+    /// this failure, such as `--key x --from 1.2 --to 1.5`. The field is omitted if no such part
+    /// of the log is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_filter: Option<String>,
     /// The last few lines of output, including log messages, from the first run with this failure.

@@ -149,14 +149,15 @@ impl<'a> ColumnWriter<'a> {
              → sends an RPC; t3 = term 3; 4 (t2) = log index 4 with term 2; [I] = printed or \
              logged by the submission (info level)"
         };
-        let describe_group = |(name, servers): (&str, Vec<Server>)| {
-            let noun = if servers.len() == 1 { "server" } else { "servers" };
-            format!("{noun} {}: {name}", format_servers(&servers))
+        let describe_groups = |noun, lanes| {
+            let groups = trace.group_by_name(lanes).into_iter();
+            groups.map(move |(name, ids)| plain(&format!("{}: {name}", name_lanes(noun, &ids))))
         };
-        let lane_labels: Vec<_> = trace.named_groups().into_iter().map(describe_group).collect();
+        let servers = describe_groups("server", 0..trace.servers);
+        let clients = describe_groups("client", trace.servers..trace.servers + trace.clients);
         let width = self.width.max(MIN_SPANNING_WIDTH);
-        let names = (!lane_labels.is_empty()).then(|| wrap(&plain(&lane_labels.join("; ")), width));
-        for line in wrap(legend, width).into_iter().chain(names.into_iter().flatten()) {
+        let texts = [legend.to_owned()].into_iter().chain(servers).chain(clients);
+        for line in texts.flat_map(|text| wrap(&text, width)) {
             let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;
         }
@@ -390,19 +391,21 @@ fn subject(trace: &Trace, lanes: &[Server]) -> String {
     let mut lanes = lanes.to_vec();
     lanes.sort_unstable();
     let (clients, servers): (Vec<Server>, Vec<Server>) = lanes.into_iter().partition(is_client);
-    let name = |noun: &str, ids: &[Server]| {
-        let plural = if ids.len() > 1 { "s" } else { "" };
-        format!("{noun}{plural} {}", format_servers(ids))
-    };
     let groups = servers.chunk_by(|a, b| trace.group_name(*a) == trace.group_name(*b));
     let mut names: Vec<String> = groups
         .map(|group| match trace.group_name(group[0]).rsplit(' ').next() {
-            Some("") | None => name("server", group),
-            Some(tag) => format!("{} ({tag})", name("server", group)),
+            Some("") | None => name_lanes("server", group),
+            Some(tag) => format!("{} ({tag})", name_lanes("server", group)),
         })
         .collect();
-    names.extend((!clients.is_empty()).then(|| name("client", &clients)));
+    names.extend((!clients.is_empty()).then(|| name_lanes("client", &clients)));
     names.join(", ")
+}
+
+/// Formats a list of servers or clients, such as `servers 0 1`.
+fn name_lanes(noun: &str, ids: &[Server]) -> String {
+    let plural = if ids.len() > 1 { "s" } else { "" };
+    format!("{noun}{plural} {}", format_servers(ids))
 }
 
 /// Truncates `text` if it is very long, and sanitizes it so that it contains no line breaks.

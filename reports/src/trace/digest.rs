@@ -204,6 +204,15 @@ impl<'a> Digest<'a> {
                     EventKind::Log { .. } => MergeDecision::Skip,
                     _ => MergeDecision::Stop,
                 });
+                // The row describes the cluster after the actions. Simultaneous actions that the
+                // selection hides belong to that state, too.
+                let is_hidden_action = |index: &usize| {
+                    matches!(self.events[*index].what, EventKind::Driven(_))
+                        && self.events[*index].at_ns.saturating_sub(event.at_ns)
+                            <= GROUPING_WINDOW_NS
+                        && !self.is_selected(*index)
+                };
+                last += (last + 1..self.events.len()).take_while(is_hidden_action).count();
                 DigestEntry::TestActions(actions)
             }
             (EventKind::Request(request), Some(from)) => {

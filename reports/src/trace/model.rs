@@ -1,6 +1,7 @@
 //! The data model of a trace: the events of one run in order, each with its time and its server.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use protocol::probe::ThreadStep;
 pub use protocol::trace::NetworkMode;
@@ -76,8 +77,14 @@ impl Trace {
     /// Returns the names of the replica groups, each with the IDs of its servers.
     #[doc(hidden)]
     pub fn named_groups(&self) -> Vec<(&str, Vec<Server>)> {
+        self.group_by_name(0..self.servers)
+    }
+
+    /// Groups the servers or clients with the IDs `lanes` by their group names. Lanes without a name
+    /// are left out.
+    pub(crate) fn group_by_name(&self, lanes: Range<Server>) -> Vec<(&str, Vec<Server>)> {
         let mut groups: Vec<(&str, Vec<Server>)> = Vec::new();
-        for server in (0..self.servers).filter(|server| !self.name(*server).is_empty()) {
+        for server in lanes.filter(|server| !self.name(*server).is_empty()) {
             let name = self.group_name(server);
             match groups.iter_mut().find(|(other, _)| *other == name) {
                 Some((_, servers)) => servers.push(server),
