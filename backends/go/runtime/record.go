@@ -27,6 +27,7 @@ const (
 	ofProgram     = 'B'
 	ofExit        = 'K'
 	ofStep        = 'T'
+	ofWholeValues = 'V'
 	ofEnd         = 'a' - 'A'
 )
 
@@ -64,8 +65,10 @@ type GraderHook struct {
 	// kind is 0 if the call is of no interest.
 	kind, class byte
 	isRecorded  bool
-	number      uint64
-	caller, own owner
+	// hasWholeValues is set for a key/value operation, whose values are also recorded unshortened.
+	hasWholeValues bool
+	number         uint64
+	caller, own    owner
 }
 
 // GraderEnter stands at the top of a hooked function, with its receiver and its parameters.
@@ -84,6 +87,11 @@ func GraderEnter(kind, class byte, name string, receiver any, values ...any) (ho
 			beginRecord(kind, class, hook.caller, max(owner(object), hook.own), hook.number)
 			addText(name)
 			addValues(kind, all)
+			if kind == ofMethod && class == aClient &&
+				(name == "Get" || name == "Put" || name == "Append") {
+				hook.hasWholeValues = true
+				noteWholeValues(hook.number, all)
+			}
 		}
 	})
 	return hook
@@ -145,8 +153,35 @@ func (hook GraderHook) Leave(values ...any) {
 		if hook.isRecorded && gp._panic == nil && hook.kind != ofSave && hook.kind != ofCopy {
 			beginRecord(hook.kind+ofEnd, hook.class, hook.caller, hook.own, hook.number)
 			addValues(hook.kind, all)
+			if hook.hasWholeValues {
+				noteWholeValues(hook.number, all)
+			}
 		}
 	})
+}
+
+// longestWholeValue is the maximum length in bytes of a string that noteWholeValues records.
+const longestWholeValue = 1 << 20
+
+// noteWholeValues records the arguments or the results of the call with this number, so that the
+// grader can check the history of a key/value store. A field is "s" followed by a string, or "n"
+// followed by an integer. The field is empty for any other value, and for a string that is too long.
+func noteWholeValues(number uint64, values []any) {
+	beginRecord(ofWholeValues, aClient, 0, 0, number)
+	for _, value := range values {
+		start := beginField()
+		switch t, at := indirect(parts(value)); {
+		case t == nil:
+		case t.Kind() == abi.String && len(*(*string)(at)) <= longestWholeValue:
+			putByte('s')
+			put(*(*string)(at))
+		case abi.Int <= t.Kind() && t.Kind() <= abi.Uintptr:
+			putByte('n')
+			putInteger(t, at)
+		}
+		endField(start)
+	}
+	endRecord()
 }
 
 // hidden keeps the compiler from moving what values point to into the heap.

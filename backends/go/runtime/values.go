@@ -24,9 +24,15 @@ const (
 
 const (
 	deepest = 10
-	// A longer text is cut to keptBytes, and gets the hash of all of it.
+	// A string of more than longestText bytes is shortened to its first headBytes, the hash of the
+	// whole string, and its last tailBytes. The end stays visible, because appends change the end.
 	longestText = 96
-	keptBytes   = 72
+	headBytes   = 32
+	tailBytes   = 40
+	// The text of a command with more than longestCommand bytes is cut to keptBytes, and gets the
+	// hash of the whole text. These limits leave room for a key, a shortened value and a few IDs.
+	longestCommand = 256
+	keptBytes      = 232
 )
 
 // parts returns the type of what an interface holds, and its data word.
@@ -170,10 +176,31 @@ func putFloat(number float64) (isZero bool) {
 	return number == 0
 }
 
-// putString writes text with other letters in place of those that JSON escapes.
+// putString writes text, and leaves out the middle of a long text.
 func putString(text string) (isZero bool) {
-	start := pen
-	for _, letter := range text[:min(len(text), longestText+1)] {
+	if len(text) <= longestText {
+		putLetters(text)
+		return text == ""
+	}
+	putLetters(text[:letterStart(text, headBytes)])
+	put("…#")
+	putNumber(hashOf(text), 16)
+	put("…")
+	putLetters(text[letterStart(text, len(text)-tailBytes):])
+	return false
+}
+
+// letterStart returns the offset of the UTF-8 sequence that contains the byte at offset.
+func letterStart(text string, offset int) int {
+	for earliest := offset - 3; offset > earliest && text[offset]&0xc0 == 0x80; {
+		offset--
+	}
+	return offset
+}
+
+// putLetters writes text with other letters in place of those that JSON escapes.
+func putLetters(text string) {
+	for _, letter := range text {
 		if letter < ' ' || letter == '\\' {
 			putByte(' ')
 		} else if letter == '"' {
@@ -187,10 +214,6 @@ func putString(text string) (isZero bool) {
 			}
 		}
 	}
-	if len(text) > longestText {
-		cut(start, hashOf(text))
-	}
-	return text == ""
 }
 
 func putStruct(t *abi.StructType, at unsafe.Pointer, form, depth int) (isZero bool) {
@@ -274,18 +297,12 @@ func putQuoted(name string, form int) {
 	putByte('"')
 }
 
-// shorten cuts the text that has begun at start, if it is long.
+// shorten replaces the end of the text that has begun at start with a hash, if the text is long.
 func shorten(start uint64) {
-	if pen-start > longestText {
-		cut(start, hashOf(unsafe.String(&tape.bytes[start], pen-start)))
-	}
-}
-
-// cut replaces the end of the long text at start with a hash.
-func cut(start, hash uint64) {
-	if isFull {
+	if isFull || pen-start <= longestCommand {
 		return
 	}
+	hash := hashOf(unsafe.String(&tape.bytes[start], pen-start))
 	for pen = start + keptBytes; tape.bytes[pen]&0xc0 == 0x80; {
 		pen--
 	}

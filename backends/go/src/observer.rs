@@ -3,6 +3,7 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
+use std::path::Path;
 use std::time::Duration;
 
 use protocol::clue::LOOK_AT;
@@ -10,8 +11,8 @@ use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
 use recording::{Dialect, Findings, Inference, Played, Review, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
 
-use crate::scenarios;
 use crate::settings::Violations;
+use crate::{scenarios, wrong_value};
 
 /// An `Observer` that checks the recording of each run of a lab, and updates the run's result.
 #[derive(Debug)]
@@ -20,6 +21,8 @@ pub(crate) struct RecordingObserver {
     /// the patched Go runtime can record its runs.
     pub(crate) unrecorded_reason: Option<String>,
     pub(crate) raft_detection: RaftDetection,
+    /// Whether the lab has a client of a key/value store, whose calls may explain a failure.
+    pub(crate) has_key_value_client: bool,
     pub(crate) violations: Violations,
     /// Whether scenarios for this lab may take snapshots.
     pub(crate) has_snapshots: bool,
@@ -39,6 +42,9 @@ pub(crate) enum RaftDetection {
     /// The lab contains a Raft, and recording hooks are added to it.
     Hooked,
 }
+
+/// The trace path of a run that needs the detailed recording of a traced run, but not the trace.
+const DISCARDED_TRACE: &str = "/dev/null";
 
 /// Maximum number of detail lines to show for a test failure that follows a safety violation.
 const MAX_LATER_DETAILS: usize = 3;
@@ -63,7 +69,7 @@ impl Observer for RecordingObserver {
     }
 
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment> {
-        let mut trace = request.trace.as_ref().map(File::create).transpose()?.map(BufWriter::new);
+        let mut trace = request.trace.as_deref().map(create_trace).transpose()?;
         let inference = self.dialect.as_ref().map_or(Inference::OwnRun, Inference::Known);
         let trace_writer = trace.as_mut().map(|file| file as &mut dyn Write);
         let mut review = recording::review_with(recording, trace_writer, inference)?;
@@ -93,17 +99,18 @@ impl Observer for RecordingObserver {
             }
             _ => review.findings,
         };
-        let Review { warnings, stalls, explanation, played, .. } = review;
+        let Review { warnings, stalls, explanation, log_focus, played, .. } = review;
         let violations = self.violations;
         let scenario_report = request.scenario.is_some().then_some(played);
         Ok(Box::new(move |result| {
             if let Some(scenario_report) = &scenario_report {
                 replace_player_failure(result, scenario_report);
             }
+            let is_explained = wrong_value::add_explanation(result, &explanation, log_focus);
             // Skip the diagnosis if violations are ignored. In that mode only replays are recorded,
             // and a replay must fail with the same text as the original run.
-            if violations != Violations::Ignore {
-                add_diagnosis(result, stalls, &explanation);
+            if violations != Violations::Ignore && !is_explained {
+                add_stall_diagnosis(result, stalls);
             }
             violations.apply_findings(result, findings, &warnings);
             if let Some(scenario_report) = scenario_report {
@@ -120,6 +127,16 @@ impl Observer for RecordingObserver {
             violations.apply_findings(result, findings, &[]);
         });
         (self.raft_detection != RaftDetection::Absent).then_some(amendment)
+    }
+
+    fn explaining_request(&self, request: &Request, result: &RunResult) -> Option<Request> {
+        // A violation of a Raft property may hide a failed check of the course's test.
+        let may_be_wrong_value = result.record.is_some()
+            && matches!(result.failure()?.kind, FailureKind::Check | FailureKind::Safety);
+        let is_ordinary_run = request.trace.is_none() && request.scenario.is_none();
+        (self.has_key_value_client && may_be_wrong_value && is_ordinary_run)
+            .then(|| Request { trace: Some(DISCARDED_TRACE.into()), ..request.clone() })
+            .filter(|traced| self.wants(traced))
     }
 
     fn is_strict(&self) -> bool {
@@ -191,23 +208,28 @@ impl Violations {
     }
 }
 
-/// Adds diagnostic lines to the failure of a run that failed a check, a liveness requirement or the
-/// time limit.
+/// Opens the trace file at `path` for writing.
+fn create_trace(path: &Path) -> io::Result<Box<dyn Write>> {
+    if path == Path::new(DISCARDED_TRACE) {
+        return Ok(Box::new(io::sink()));
+    }
+    Ok(Box::new(BufWriter::new(File::create(path)?)))
+}
+
+/// Adds a line that says why the Raft servers made no progress, if the run failed a check, a
+/// liveness requirement or the time limit.
 ///
-/// `explanation` says why a history is not linearizable, and is added if it is not empty.
-/// Otherwise, the added line says why the Raft servers made no progress. The lines go into the
-/// failure's details, because failures are grouped by their kind and message.
-fn add_diagnosis(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
+/// The line goes into the failure's details, because failures are grouped by their kind and
+/// message.
+fn add_stall_diagnosis(result: &mut RunResult, stalls: Stalls) {
     use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return;
     };
     if matches!(failure.kind, Check | Liveness | TimeLimit) {
         let end = Duration::try_from_secs_f64(record.virtual_s).ok();
-        let stall = end.filter(|_| explanation.is_empty()).and_then(|end| stalls.diagnose(end));
-        failure
-            .details
-            .splice(0..0, explanation.iter().chain(&stall).map(|line| cut(&harmless::line(line))));
+        let stall = end.and_then(|end| stalls.diagnose(end));
+        failure.details.splice(0..0, stall.map(|line| cut(&harmless::line(&line))));
         record.failure = Some(failure.clone());
     }
 }
@@ -258,7 +280,13 @@ fn describe_later_failure(failure: &Failure) -> String {
         location.as_ref().map(|location| format!(" (at {location})")).unwrap_or_default();
     let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
-        FailureKind::Check if !message.contains("linearizable") => return line,
+        // If the first detail explains a wrong value, add the explanation without its hint.
+        FailureKind::Check => {
+            return match details.first().and_then(|detail| detail.split_once(LOOK_AT)) {
+                Some((explanation, _)) => format!("{line}; {explanation}"),
+                None => line,
+            };
+        }
         FailureKind::Panic | FailureKind::Crash => (1, ", called by "),
         _ => (0, "; "),
     };

@@ -58,7 +58,7 @@ pub(crate) enum EventKind {
     /// A client method returns. The values are the index of its start event and the results as
     /// text.
     ClientReturn(usize, String),
-    Snapshot(String),
+    Snapshot(SnapshotEvent),
     StateSaved(String),
     ChannelMessage(String),
     PrintedLine(String),
@@ -73,6 +73,27 @@ pub(crate) enum EventKind {
     RpcFailed(usize, TraceEvent),
     /// A ready-made trace line, with its event type and its `object`, `data` and `text` fields.
     TraceLine(TraceEvent, usize, usize, String),
+}
+
+/// A server takes or restores a snapshot.
+#[derive(Debug)]
+pub(crate) struct SnapshotEvent {
+    /// The last log index that the snapshot contains, if the record shows that index.
+    pub(crate) index: Option<u64>,
+    pub(crate) is_restored: bool,
+    pub(crate) text: String,
+}
+
+/// A call of a client's method.
+#[derive(Debug)]
+pub(crate) struct ClientCall {
+    pub(crate) call_id: u64,
+    pub(crate) method: String,
+    /// The arguments that are strings, as the trace shows them.
+    pub(crate) texts: Vec<String>,
+    pub(crate) start_event: usize,
+    /// The index of the event at which the call returned, or `None` if it never returned.
+    pub(crate) end_event: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -107,6 +128,7 @@ enum PendingCall {
     },
     Start(Command),
     GetState,
+    /// A call of a client's method. The value is the index in `EventLog::client_calls`.
     Operation(usize),
     /// A call that creates the network endpoint with the given name.
     MakeEndpoint(String),
@@ -118,6 +140,7 @@ pub(crate) struct EventLog {
     pub(crate) dialect: Rc<Dialect>,
     pub(crate) events: Vec<Event>,
     pub(crate) calls: Vec<RpcCall>,
+    pub(crate) client_calls: Vec<ClientCall>,
     /// The name of each network endpoint.
     pub(crate) endpoint_names: HashMap<ObjectId, String>,
     /// Maps the name of a network endpoint to the name of the server that it is connected to.
@@ -267,7 +290,7 @@ impl EventLog {
                 self.steps.push((caller, to_thread_step(record)));
                 return None;
             }
-            RecordKind::Print | RecordKind::Attempt => return None,
+            RecordKind::Print | RecordKind::Attempt | RecordKind::WholeValues => return None,
         })
     }
 
@@ -307,12 +330,21 @@ impl EventLog {
                 self.pending.insert(record.call_id, PendingCall::Start(command));
                 None
             }
-            (Class::Raft, "Snapshot") => Some(EventKind::Snapshot(format!(
-                "taken at index {}",
-                format_value(record.field(1))
-            ))),
+            (Class::Raft, "Snapshot") => Some(EventKind::Snapshot(SnapshotEvent {
+                index: parse_json(record.field(1)),
+                is_restored: false,
+                text: format!("taken at index {}", format_value(record.field(1))),
+            })),
             (Class::Client, _) => {
-                self.pending.insert(record.call_id, PendingCall::Operation(self.events.len()));
+                self.pending
+                    .insert(record.call_id, PendingCall::Operation(self.client_calls.len()));
+                self.client_calls.push(ClientCall {
+                    call_id: record.call_id,
+                    method: name.to_owned(),
+                    texts: record.fields().skip(1).filter_map(parse_json).collect(),
+                    start_event: self.events.len(),
+                    end_event: None,
+                });
                 Some(EventKind::ClientCall(format!(
                     "{name}({})",
                     format_value_list(record.fields().skip(1))
@@ -373,8 +405,10 @@ impl EventLog {
                 let (term, is_leader) = self.dialect.parse_state_result(record)?;
                 is_leader.then_some(EventKind::LeaderReported(term))?
             }
-            PendingCall::Operation(start_event) => {
-                EventKind::ClientReturn(start_event, format_value_list(record.fields()))
+            PendingCall::Operation(call) => {
+                let call = &mut self.client_calls[call];
+                call.end_event = Some(self.events.len());
+                EventKind::ClientReturn(call.start_event, format_value_list(record.fields()))
             }
             PendingCall::MakeEndpoint(name) => {
                 self.endpoint_names
@@ -435,7 +469,8 @@ fn event_from_receive(record: &Record<'_>, is_raft: bool) -> EventKind {
     match is_raft.then(|| ApplyMessage::parse(record.field(0))) {
         Some(ApplyMessage::Command(index, command)) => EventKind::CommandApplied(index, command),
         Some(ApplyMessage::Snapshot(Some(index))) => {
-            EventKind::Snapshot(format!("restored at index {index}"))
+            let text = format!("restored at index {index}");
+            EventKind::Snapshot(SnapshotEvent { index: Some(index), is_restored: true, text })
         }
         _ => EventKind::ChannelMessage(format!("delivers {}", format_value(record.field(0)))),
     }

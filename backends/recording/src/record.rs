@@ -66,6 +66,8 @@ pub(crate) enum RecordKind {
     /// A goroutine takes a lock or waits. The record's two fields are the function name and the
     /// file path of that place in the code. The record's `call_id` contains the line number.
     Step,
+    /// The unshortened arguments or results of the key/value operation with the record's `call_id`.
+    WholeValues,
 }
 
 impl RecordKind {
@@ -83,6 +85,7 @@ impl RecordKind {
                 b'R' => Self::Attempt,
                 b'E' => Self::Note,
                 b'T' => Self::Step,
+                b'V' => Self::WholeValues,
                 _ => return None,
             },
         })

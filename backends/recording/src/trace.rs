@@ -273,7 +273,9 @@ impl<'a> TraceWriter<'a> {
                     format_args!("{text}{separator}{results}"),
                 );
             }
-            EventKind::Snapshot(text) => self.write_line(TraceEvent::Snapshot, lane, 0, text),
+            EventKind::Snapshot(snapshot) => {
+                self.write_line(TraceEvent::Snapshot, lane, 0, &snapshot.text);
+            }
             EventKind::StateSaved(text) => self.write_line(TraceEvent::Save, lane, 0, text),
             EventKind::ChannelMessage(text) => self.write_line(TraceEvent::Told, lane, 0, text),
             _ => {}

@@ -76,6 +76,10 @@ impl Command {
     pub(crate) fn parse(json: &[u8]) -> Option<Self> {
         parse_json(json).as_ref().map(Self::from_value)
     }
+
+    pub(crate) fn text(&self) -> &str {
+        &self.display_text
+    }
 }
 
 impl fmt::Display for Command {

@@ -11,9 +11,9 @@
 use std::cmp::Reverse;
 use std::fmt::Write;
 
-use crate::Model;
 use crate::history::{History, Operation};
 use crate::search::{Outcome, Search, Span};
+use crate::{Diagnosis, Model, Symptom};
 
 /// Maximum number of operations that the summary sentence mentions, in addition to the operation
 /// whose answer could not be explained.
@@ -46,14 +46,15 @@ pub struct Violation {
     pub lines: Vec<String>,
 }
 
-/// Explains why no order of `key_operations` is valid up to the return of the operation `last`. All
-/// of these operations have the same key.
+/// Explains why no order of `key_operations` is valid up to the return of the wrong operation in
+/// `diagnosis`. All of these operations have the same key.
 pub(crate) fn explain<M: Model>(
     history: &History<M>,
     key_operations: &[usize],
-    last: usize,
+    diagnosis: &Diagnosis,
     steps: u64,
 ) -> Violation {
+    let last = diagnosis.wrong_operation;
     let returned = |number: usize| history.operations[number].span().returned;
     let end = returned(last);
     let mut earlier = key_operations.to_vec();
@@ -78,6 +79,9 @@ pub(crate) fn explain<M: Model>(
         let writes: Vec<usize> = candidates.iter().copied().filter(is_write).collect();
         repeated = checks.find_repeated(&candidates).or_else(|| checks.find_repeated(&writes));
     }
+    if diagnosis.symptom == Some(Symptom::RepeatedWrite) {
+        repeated = repeated.or(diagnosis.write);
+    }
 
     let recent = candidates.get(MAX_RECENT_OPERATIONS).and_then(|number| returned(*number));
     candidates.sort_by_key(|number| !mentioned.contains(number));
@@ -90,11 +94,10 @@ pub(crate) fn explain<M: Model>(
 
     let mut sentence = summary_sentence(history, last, &mentioned);
     if let Some(number) = repeated {
-        let _ = write!(
-            sentence,
-            ", as if {} had taken effect more than once",
-            describe_with_client(history, number)
-        );
+        let write = describe_with_client(history, number);
+        let _ = write!(sentence, ", as if {write} {}", Symptom::RepeatedWrite.phrase());
+    } else if let Some(symptom) = diagnosis.symptom {
+        let _ = write!(sentence, ". {}", symptom.phrase());
     } else if mentioned.is_empty() {
         sentence += ". No order of the calls made until then can produce this result";
     }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use crate::Model;
 use crate::explain::{Violation, explain};
 use crate::search::{Outcome, Search, Span};
+use crate::{Diagnosis, Model};
 
 /// Number of search steps that one key gets before the check moves to the next key. The rotation
 /// prevents a hard key from hiding a violation on another key.
@@ -147,6 +147,12 @@ impl<M: Model> History<M> {
     ///
     /// Explaining a violation may take up to `steps` additional steps.
     pub fn check(&self, steps: u64) -> CheckResult {
+        self.check_and_diagnose(steps).0
+    }
+
+    /// Like [`check`](Self::check), but also returns a diagnosis if there is a violation.
+    #[doc(hidden)]
+    pub fn check_and_diagnose(&self, steps: u64) -> (CheckResult, Option<Diagnosis>) {
         let mut keys = BTreeMap::<&str, Vec<usize>>::new();
         for (number, operation) in self.operations.iter().enumerate() {
             if !operation.is_void {
@@ -160,11 +166,10 @@ impl<M: Model> History<M> {
                 // Keep an earlier `Limit::Overlap` result, because more steps would not help a key
                 // with too many concurrent calls.
                 let has_no_limit_yet = verdict == CheckResult::Linearizable;
-                return if has_no_limit_yet {
-                    CheckResult::Undetermined(Limit::Steps)
-                } else {
-                    verdict
-                };
+                if has_no_limit_yet {
+                    verdict = CheckResult::Undetermined(Limit::Steps);
+                }
+                break;
             }
             let spans = || numbers.iter().map(|number| self.operations[*number].span()).collect();
             let new_search =
@@ -182,12 +187,15 @@ impl<M: Model> History<M> {
                 Some(Outcome::Linearizable) => {}
                 Some(Outcome::Stuck(last)) => {
                     drop((search, queue));
-                    return CheckResult::Violated(explain(self, numbers, numbers[last], steps));
+                    let diagnosis = M::diagnose_violation(self, numbers[last])
+                        .unwrap_or_else(|| Diagnosis::new(numbers[last], None));
+                    let violation = explain(self, numbers, &diagnosis, steps);
+                    return (CheckResult::Violated(violation), Some(diagnosis));
                 }
                 None => queue.push_back((numbers, Some(search))),
             }
         }
-        verdict
+        (verdict, None)
     }
 }
 

@@ -1,9 +1,12 @@
 //! Models a key/value store with get, put and append. Reading a missing key returns the empty
 //! string.
 
+mod diagnose;
+mod split;
+
 use std::sync::Arc;
 
-use crate::Model;
+use crate::{Diagnosis, History, Model};
 
 /// Maximum number of characters of a value that are shown in a message. The end of a longer value
 /// is shown, because appends change the end.
@@ -21,6 +24,7 @@ enum Action {
     Get,
     Put(String),
     Append(String),
+    GetAndAppend(String),
 }
 
 impl Call {
@@ -39,6 +43,18 @@ impl Call {
     /// this call.
     pub fn append(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Append(value.into()) }
+    }
+
+    /// Creates a call that appends `value` to the value of `key`. The answer is the value before
+    /// the append.
+    #[doc(hidden)]
+    pub fn get_and_append(key: impl Into<String>, value: impl Into<String>) -> Self {
+        Self { key: key.into(), action: Action::GetAndAppend(value.into()) }
+    }
+
+    /// Returns whether the answer to this call is the value of the key.
+    fn returns_value(&self) -> bool {
+        matches!(self.action, Action::Get | Action::GetAndAppend(_))
     }
 }
 
@@ -90,7 +106,7 @@ impl Model for Kv {
     }
 
     fn new(answered: &[(&Call, &Arc<str>)]) -> Self {
-        let gets = answered.iter().filter(|(call, _)| call.action == Action::Get);
+        let gets = answered.iter().filter(|(call, _)| call.returns_value());
         let mut read_values: Vec<_> = gets.map(|(_, value)| Arc::clone(value)).collect();
         read_values.sort_unstable();
         read_values.dedup();
@@ -107,17 +123,19 @@ impl Model for Kv {
         call: &Call,
         answer: Option<&Arc<str>>,
     ) -> Option<Self::State> {
-        match (&call.action, answer) {
-            (Action::Get, None) => Some(*state),
-            (Action::Get, Some(value)) => {
-                let Prefix { from, length, .. } = (*state)?;
-                let is_match =
-                    value.len() == length as usize && *value == self.read_values[from as usize];
-                is_match.then_some(*state)
+        if let Some(value) = answer.filter(|_| call.returns_value()) {
+            let Prefix { from, length, .. } = (*state)?;
+            if value.len() != length as usize || *value != self.read_values[from as usize] {
+                return None;
             }
-            (Action::Put(value), _) => Some(self.prefix_for(value)),
-            (Action::Append(value), _) => Some(state.and_then(|prefix| self.extend(prefix, value))),
         }
+        Some(match &call.action {
+            Action::Get => *state,
+            Action::Put(value) => self.prefix_for(value),
+            Action::Append(value) | Action::GetAndAppend(value) => {
+                state.and_then(|prefix| self.extend(prefix, value))
+            }
+        })
     }
 
     fn is_read(call: &Call, _: Option<&Arc<str>>) -> bool {
@@ -132,7 +150,12 @@ impl Model for Kv {
             (Action::Get, None) => format!("read {key}"),
             (Action::Get, Some(value)) => format!("read {key} = {}", quoted(value)),
             (Action::Put(value), _) => format!("put {key} = {}", quoted(value)),
-            (Action::Append(value), _) => format!("appended {} to {key}", quoted(value)),
+            (Action::GetAndAppend(value), Some(old)) => {
+                format!("appended {} to {key} = {}", quoted(value), quoted(old))
+            }
+            (Action::Append(value) | Action::GetAndAppend(value), _) => {
+                format!("appended {} to {key}", quoted(value))
+            }
         }
     }
 
@@ -141,8 +164,14 @@ impl Model for Kv {
             (Action::Get, None) => "read".to_owned(),
             (Action::Get, Some(value)) => format!("read of {}", quoted(value)),
             (Action::Put(value), _) => format!("put of {}", quoted(value)),
-            (Action::Append(value), _) => format!("append of {}", quoted(value)),
+            (Action::Append(value) | Action::GetAndAppend(value), _) => {
+                format!("append of {}", quoted(value))
+            }
         }
+    }
+
+    fn diagnose_violation(history: &History<Self>, wrong_operation: usize) -> Option<Diagnosis> {
+        diagnose::diagnose(history, wrong_operation)
     }
 
     crate::deprecated::earlier_model_names!();

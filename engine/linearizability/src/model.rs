@@ -2,6 +2,8 @@
 
 use std::hash::Hash;
 
+use crate::{Diagnosis, History};
+
 /// A sequential specification, which describes how the object under one key behaves if it receives
 /// one call at a time.
 ///
@@ -67,6 +69,14 @@ pub trait Model: Sized {
     #[expect(deprecated, reason = "a released model defines only the earlier name")]
     fn describe_in_past_tense(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
         Self::deed(call, answer)
+    }
+
+    /// Finds the symptom of `wrong_operation`, the first operation in `history` whose answer is
+    /// impossible. Returns `None` if no symptom clearly fits.
+    #[doc(hidden)]
+    fn diagnose_violation(history: &History<Self>, wrong_operation: usize) -> Option<Diagnosis> {
+        let _ = (history, wrong_operation);
+        None
     }
 
     #[doc(hidden)]

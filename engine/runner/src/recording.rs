@@ -52,6 +52,13 @@ pub trait Observer: Debug + Send + Sync {
         None
     }
 
+    /// Returns a request that repeats the run for `request` with a more detailed recording, if that
+    /// recording may explain the failure in `result`. Runs that pass then need no such recording.
+    #[doc(hidden)]
+    fn explaining_request(&self, _request: &Request, _result: &RunResult) -> Option<Request> {
+        None
+    }
+
     /// Returns whether this observer can fail a run that passed its test.
     fn is_strict(&self) -> bool;
 

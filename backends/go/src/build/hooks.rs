@@ -11,7 +11,7 @@
 //! | a server crashes | `Kill`, `Stop`, a copy of the server's storage, or a process exit |
 //! | a command is applied | a receive from a channel that was passed to the server's constructor |
 //! | state is persisted | a method `Save…` or `Write…` that takes only bytes |
-//! | a client operation | an exported method of an object that sends RPCs |
+//! | a client operation | an exported method of an object that sends RPCs, or of a `Clerk` |
 //! | a network partition | the network's `Enable(end, on)` |
 //!
 //! The tester's handlers get no hooks. The tester consists of `config.go`, files with `test` in
@@ -40,6 +40,8 @@ pub(super) struct Hooks<'a> {
     /// The class (client, server or Raft) of each recognised type. The key is the folder of the
     /// type's package and the type's name.
     classes: BTreeMap<(&'a Path, String), Class>,
+    /// The types that have a method like `Get(key string) string`, identified as in `classes`.
+    key_value_types: Vec<(&'a Path, String)>,
 }
 
 /// The hook to insert into one function, with the name and the values that the hook records.
@@ -62,7 +64,12 @@ impl<'a> Hooks<'a> {
         tested_folder: &'a Path,
         rpc_functions: &'a [String],
     ) -> Self {
-        let mut hooks = Self { rpc_functions, tested_folder, classes: BTreeMap::new() };
+        let mut hooks = Self {
+            rpc_functions,
+            tested_folder,
+            classes: BTreeMap::new(),
+            key_value_types: Vec::new(),
+        };
         for (file, text) in files {
             let tokens = tokenize(text);
             let file_functions = parse_functions(&tokens);
@@ -70,6 +77,11 @@ impl<'a> Hooks<'a> {
                 continue;
             }
             for function in &file_functions {
+                if let Some(type_name) =
+                    function.receiver_type().filter(|_| is_key_lookup(function))
+                {
+                    hooks.key_value_types.push((parent_folder(file), type_name.to_owned()));
+                }
                 if let Some((type_name, class)) =
                     function.receiver_type().zip(hooks.infer_class(function))
                 {
@@ -89,12 +101,21 @@ impl<'a> Hooks<'a> {
         self.classes.values().any(|class| *class == Class::Raft)
     }
 
+    /// Returns whether the lab has a client of a key/value store.
+    pub(super) fn has_key_value_client(&self) -> bool {
+        self.key_value_types.iter().any(|name| self.classes.get(name) == Some(&Class::Client))
+    }
+
     /// Infers from `method` whether its receiver type is a Raft, another server or a client.
-    /// Returns `None` if the method neither handles nor sends RPCs.
+    /// Returns `None` if the method neither handles nor sends RPCs, and is not a clerk's `Get`.
     fn infer_class(&self, method: &Function<'_>) -> Option<Class> {
         if is_handler(method) {
             let is_vote_handler = method.name.to_lowercase().contains("vote");
             return Some(if is_vote_handler { Class::Raft } else { Class::Server });
+        }
+        // The clerk of a sharded service may leave all RPCs to the clerks of the replica groups.
+        if is_key_lookup(method) && method.receiver_type() == Some("Clerk") {
+            return Some(Class::Client);
         }
         let mut senders =
             ["Call", "call"].into_iter().chain(self.rpc_functions.iter().map(|name| &**name));
@@ -261,6 +282,14 @@ pub(super) fn is_rpc_call(function: &Function<'_>) -> bool {
         && matches!(&**parameters, [method, args, reply]
             if method.type_name == "string" && args.is_any() && reply.is_any())
         && matches!(&**results, [ok] if ok.type_name == "bool" || ok.type_name == "error")
+}
+
+/// Returns whether `function` is a method like `Get(key string) string`.
+fn is_key_lookup(function: &Function<'_>) -> bool {
+    let Signature { parameters, results, .. } = &function.signature;
+    function.name == "Get"
+        && matches!(&**parameters, [key] if key.type_name == "string")
+        && results.first().is_some_and(|value| value.type_name == "string")
 }
 
 /// Returns whether labrpc or `net/rpc` would treat `function` as an RPC handler.

@@ -34,7 +34,6 @@ const JUDGE_SOURCES: &[(&str, &str)] = &[
     ("gobuild.go", go_source!("judge/gobuild.go")),
     ("goroutines.go", go_source!("judge/goroutines.go")),
     ("harness.go", go_source!("judge/harness.go")),
-    ("history/history.go", go_source!("judge/history/history.go")),
     ("identity.go", go_source!("judge/identity.go")),
     ("judge.go", go_source!("judge/judge.go")),
     ("lab.go", go_source!("judge/lab.go")),
@@ -194,7 +193,7 @@ impl GoBuilder<'_> {
 /// Writes the sources of the judge to the build folder `stage`.
 pub(super) fn write_sources(stage: &Path) -> std::io::Result<()> {
     let sources = stage.join(SOURCES_FOLDER).join(HARNESS_PACKAGE);
-    for folder in ["history", "judge", "player", "std"] {
+    for folder in ["judge", "player", "std"] {
         std::fs::create_dir_all(sources.join(folder))?;
     }
     for (name, text) in JUDGE_SOURCES {

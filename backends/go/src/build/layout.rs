@@ -143,6 +143,7 @@ impl GoBuilder<'_> {
             unrecorded_reason: (self.patched_runtime.is_none())
                 .then(|| runtime::unrecorded_reason(&self.toolchain, self.detects_races)),
             raft_detection: detect_raft(lab, &self.base.settings.calls),
+            has_key_value_client: has_key_value_client(lab, &self.base.settings.calls),
             violations: self.base.settings.violations,
             has_snapshots: false,
             dialect: None,
@@ -222,6 +223,12 @@ fn detect_raft(lab: &Lab, calls: &[String]) -> RaftDetection {
     } else {
         RaftDetection::Unhooked
     }
+}
+
+/// Returns whether the sources of `lab` contain a client of a key/value store.
+fn has_key_value_client(lab: &Lab, calls: &[String]) -> bool {
+    let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
+    Hooks::from_sources(texts, Path::new(&lab.graded_package), calls).has_key_value_client()
 }
 
 /// Returns whether the tests of `lab` may run the `go` command.

@@ -27,7 +27,6 @@
 //! | `loops` | instruments loops, so that they take simulated time |
 //! | `spins` | finds loop iterations that have no side effects |
 //! | `shapes`, `hooks` | recognise servers, clients and the network, and add recording hooks |
-//! | `histories` | adds hooks that record non-linearizable histories |
 //! | `raft_interface` | recognises the interface of a course's Raft |
 //! | `player` | builds the test binary that runs scenarios on a Raft |
 //! | `dependencies` | instruments the loops in copies of third-party modules |
@@ -63,7 +62,6 @@ mod dependencies;
 mod errors;
 mod fetch;
 mod hidden_tests;
-mod histories;
 mod hooks;
 mod imports;
 pub mod install;

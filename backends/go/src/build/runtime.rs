@@ -150,7 +150,6 @@ impl PatchedRuntime {
         hash.update(include_str!("spins.rs"));
         hash.update(include_str!("hooks.rs"));
         hash.update(include_str!("shapes.rs"));
-        hash.update(include_str!("histories.rs"));
         hash.update(include_str!("redirect.rs"));
         hash.update(self.digest);
     }

@@ -13,7 +13,7 @@ use super::hooks::Hooks;
 use super::lab::Lab;
 use super::module::{GO_MOD, GO_SUM, HARNESS_LINK};
 use super::spins::IdleAnalysis;
-use super::{histories, loops, redirect};
+use super::{loops, redirect};
 use crate::plan::constraints::is_built;
 use crate::plan::syntax::GoFile;
 
@@ -84,7 +84,6 @@ pub(super) fn write_lab(
         }
         if let Some((spins, hooks)) = &instrumentation {
             text = hooks.insert_hooks(path, &loops::instrument(path, &text, spins));
-            text = histories::instrument_checks(path, text);
         }
         write(path, redirect::redirect_calls(&text).as_bytes())?;
     }

@@ -1,0 +1,305 @@
+//! Compares a wrong answer with what the servers did, and chooses the hint.
+//!
+//! The clients' answers alone often cannot tell a lost write from a stale read. The logs can, since
+//! they show whether the server that answered the read had applied the write.
+
+use super::check::{Finding, Symptom};
+use super::history::{Method, Operation};
+use super::logs::{Entry, Logs, Restore};
+use super::requests::Requests;
+use super::wording::Names;
+
+const DUPLICATE_TABLE: &str = "the duplicate table. A server must recognize a repeated request, \
+    and must not apply it again";
+const TABLE_IN_SNAPSHOT: &str = "how the duplicate table is saved and restored. A snapshot must \
+    contain the table as well as the values";
+const TABLE_IN_SHARD: &str = "how a shard moves. The duplicate table must move with the shard, so \
+    that the new group recognizes a repeated request";
+const ENTRIES_AFTER_SNAPSHOT: &str = "the code that applies log entries. It must apply each entry \
+    once, and skip the entries that a snapshot already contains";
+const REPLY_MATCHING: &str = "how a handler waits for its command. After a change of leader, \
+    another command can appear at the same index, so the index alone is not enough";
+const EARLY_REPLY: &str = "when a handler replies. It may report success only after its own \
+    command has been committed and applied";
+const DATA_IN_SHARD: &str = "how a shard moves. The old group must stop writing to the shard \
+    before it hands the shard over, and the new group must wait for that data";
+const DATA_IN_SNAPSHOT: &str = "how snapshots are saved and restored. A snapshot must contain \
+    every write up to its index, and must not replace a newer state";
+const SKIPPED_WRITE: &str = "the code that applies a write. It may skip a write only if the same \
+    request was applied before. A write that is skipped for another reason must not be answered \
+    with success";
+const READ_WITHOUT_LOG: &str = "how a server answers a `Get`. The server may be behind or no \
+    longer the leader, so the `Get` must go through the log";
+const SAVED_REPLY: &str = "where the reply comes from. A saved reply may be used only for a \
+    repetition of the same request";
+const REPEATED_REPLY: &str = "how a server handles a repeated request. The server must not apply \
+    it again, and must send the same reply as the first time";
+const VALUE_SOURCE: &str = "how a server applies a write, and how it passes a result to the \
+    handler that waits for it";
+const ERR_MAYBE: &str = "what the clerk returns after it has resent a `Put`. The first request may \
+    have been applied, so `ErrVersion` must become `ErrMaybe`";
+const VERSION_CHECK: &str = "how a server compares and increases the version of a key";
+const ORDER_OF_CALLS: &str = "when a server answers a call. Each call must take effect once, \
+    before its answer";
+
+/// A wrong answer, with what the recording shows about its cause.
+pub(super) struct Cause {
+    pub(super) finding: Finding,
+    /// Observations about the requests and the servers, one per line.
+    pub(super) facts: Vec<String>,
+    /// Completes the sentence "Look at …".
+    pub(super) hint: &'static str,
+}
+
+pub(super) fn find_cause(
+    finding: Finding,
+    operations: &[Operation<'_>],
+    logs: &Logs<'_>,
+    requests: &Requests<'_>,
+    names: &Names<'_>,
+) -> Cause {
+    let read = &operations[finding.wrong_operation];
+    let mut search =
+        CauseSearch { finding, facts: Vec::new(), read, operations, logs, requests, names };
+    let symptom = search.finding.symptom;
+    let hint = match symptom {
+        Symptom::RepeatedWrite(write) => search.examine_repeated(write),
+        Symptom::LostWrite(write) | Symptom::StaleRead(write) => search.examine_missing(write),
+        Symptom::RejectedPutApplied(put) => {
+            if search.note_retries(&operations[put]) {
+                ERR_MAYBE
+            } else {
+                VERSION_CHECK
+            }
+        }
+        Symptom::OwnAppendReturned => {
+            search.note_retries(read);
+            REPEATED_REPLY
+        }
+        Symptom::UnwrittenValue => search.examine_unwritten(),
+        Symptom::Unclear if read.has_code("ErrVersion") && search.note_retries(read) => ERR_MAYBE,
+        Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
+        Symptom::Unclear => ORDER_OF_CALLS,
+    };
+    Cause { finding: search.finding, facts: search.facts, hint }
+}
+
+/// Each `examine` method adds the facts that it finds, and returns the hint.
+struct CauseSearch<'s, 'a> {
+    finding: Finding,
+    facts: Vec<String>,
+    /// The operation whose answer is wrong.
+    read: &'s Operation<'a>,
+    operations: &'s [Operation<'a>],
+    logs: &'s Logs<'s>,
+    requests: &'s Requests<'s>,
+    names: &'s Names<'s>,
+}
+
+impl<'s> CauseSearch<'s, '_> {
+    fn entries_of(&self, write: usize) -> Option<Vec<Entry<'s>>> {
+        self.logs.entries_of(&self.operations[write], self.operations)
+    }
+
+    /// Adds a fact and returns true if the client sent `write` more than once.
+    fn note_retries(&mut self, write: &Operation<'_>) -> bool {
+        let end =
+            write.outcome.as_ref().map_or(self.read.last_event(), |outcome| outcome.end_event);
+        let events = write.start_event..end.max(write.start_event);
+        let (sent, lost) = self.requests.count_attempts(write.client_node, write.key, events);
+        let lost = match lost {
+            0 => String::new(),
+            1 => ", and 1 reply did not arrive".to_owned(),
+            _ => format!(", and {lost} replies did not arrive"),
+        };
+        if sent > 1 {
+            let (client, noun) = (write.client, write.noun());
+            self.facts.push(format!("client {client} sent the {noun} {sent} times{lost}"));
+        }
+        sent > 1
+    }
+
+    /// Adds a fact and returns the event if the server that answered the wrong read has restored a
+    /// state for which `is_relevant` is true.
+    fn note_restore(&mut self, is_relevant: impl Fn(&Restore) -> bool) -> Option<Restore> {
+        let restore = *self.logs.restores.iter().rfind(|restore| {
+            Some(restore.server) == self.read.server
+                && restore.event < self.read.last_event()
+                && is_relevant(restore)
+        })?;
+        self.facts.push(self.names.restore(&restore));
+        Some(restore)
+    }
+
+    fn examine_repeated(&mut self, write: usize) -> &'static str {
+        let operation = &self.operations[write];
+        self.note_retries(operation);
+        let entries = self.entries_of(write).unwrap_or_default();
+        if !entries.is_empty() {
+            self.facts.push(self.names.entries(operation, &entries));
+        }
+        let (first, last) = match entries[..] {
+            [] => return DUPLICATE_TABLE,
+            [only] => {
+                self.note_restore(|restore| restore.event > only.event);
+                return ENTRIES_AFTER_SNAPSHOT;
+            }
+            [first, .., last] => (first, last),
+        };
+        if entries.iter().any(|entry| entry.server.cluster != first.server.cluster) {
+            return TABLE_IN_SHARD;
+        }
+        // A server that restores a snapshot between the entries knows the first entry only from
+        // that snapshot. The server can pass its wrong state on to the other servers.
+        let is_between = |restore: &&Restore| {
+            restore.server.cluster == first.server.cluster
+                && (first.index..last.index).contains(&restore.index)
+                && restore.event < self.read.last_event()
+        };
+        let restores = self.logs.restores.iter().filter(is_between);
+        let read_lane = self.read.server.map(|server| server.lane);
+        match restores.min_by_key(|restore| Some(restore.server.lane) != read_lane) {
+            Some(restore) => {
+                self.facts.push(self.names.restore(restore));
+                TABLE_IN_SNAPSHOT
+            }
+            None => DUPLICATE_TABLE,
+        }
+    }
+
+    fn examine_missing(&mut self, write: usize) -> &'static str {
+        let operation = &self.operations[write];
+        let entries = self.entries_of(write);
+        let last_entry = entries.as_ref().and_then(|entries| entries.last().copied());
+        if let Some(put) = last_entry.and_then(|entry| self.put_repeated_after(&entry)) {
+            self.finding.symptom = Symptom::RepeatedWrite(put);
+            self.finding.witnesses.push(write);
+            return self.examine_repeated(put);
+        }
+        if let Some(entries) = &entries
+            && operation.precedes(self.read)
+            && entries.first().is_none_or(|entry| entry.event > operation.last_event())
+        {
+            return self.examine_early_reply(write, entries);
+        }
+        self.facts.extend(entries.map(|entries| self.names.entries(operation, &entries)));
+        if let Some(fact) = self.find_shard_move(operation) {
+            self.facts.push(fact);
+            self.conclude_lost(write);
+            return DATA_IN_SHARD;
+        }
+        let is_stale = matches!(self.finding.symptom, Symptom::StaleRead(_));
+        let Some(server) = self.read.server.filter(|server| server.cluster.is_some()) else {
+            return if is_stale { SAVED_REPLY } else { SKIPPED_WRITE };
+        };
+        let Some(entry) = last_entry else {
+            return if is_stale { READ_WITHOUT_LOG } else { SKIPPED_WRITE };
+        };
+        let progress = self.logs.progress(server, self.read.last_event());
+        let restore = self.note_restore(|restore| restore.event > entry.event);
+        if is_stale && progress < entry.index {
+            let server = self.names.server(server);
+            self.facts.push(format!(
+                "{server} had applied the log only up to index {progress} when it answered the read"
+            ));
+            let is_logged = self.logs.has_accepted_during(self.read);
+            return if is_logged { REPLY_MATCHING } else { READ_WITHOUT_LOG };
+        }
+        if self.finding.later_read.is_some() {
+            return SAVED_REPLY;
+        }
+        self.conclude_lost(write);
+        if restore.is_some_and(|restore| restore.index > 0) {
+            DATA_IN_SNAPSHOT
+        } else {
+            SKIPPED_WRITE
+        }
+    }
+
+    /// Reports the missing `write` as lost, unless a later read shows the write.
+    fn conclude_lost(&mut self, write: usize) {
+        if self.finding.later_read.is_none() {
+            self.finding.symptom = Symptom::LostWrite(write);
+        }
+    }
+
+    /// Returns the put that the wrong answer starts with, if the logs contain that put both before
+    /// and after `missing`, the entry of the missing write.
+    fn put_repeated_after(&self, missing: &Entry<'_>) -> Option<usize> {
+        let put = self.finding.visible_put.filter(|_| self.finding.later_read.is_none())?;
+        let entries = self.entries_of(put)?;
+        let is_between =
+            |entry: &Entry<'_>| (missing.event..self.read.last_event()).contains(&entry.event);
+        (entries.first()?.event < missing.event && entries.iter().any(is_between)).then_some(put)
+    }
+
+    /// Examines a `write` that had returned before any server applied one of its `entries`.
+    fn examine_early_reply(&mut self, write: usize, entries: &[Entry<'_>]) -> &'static str {
+        let operation = &self.operations[write];
+        let noun = operation.noun();
+        if let Some(entry) = entries.first() {
+            let (index, time) = (entry.index, self.names.time(entry.event));
+            self.facts.push(format!(
+                "the {noun} was first applied at {time}, at log index {index}, after it had returned"
+            ));
+            return EARLY_REPLY;
+        }
+        self.conclude_lost(write);
+        let Some(accepted) = self.logs.acceptance_of(operation) else {
+            self.facts.push(format!(
+                "no server applied the {noun}, and the server that answered did not add it to its log"
+            ));
+            return SKIPPED_WRITE;
+        };
+        let (server, index) = (self.names.server(accepted.server), accepted.index);
+        let added = format!("{server} added the {noun} to its log at index {index}");
+        let is_replaced = self.logs.is_replaced(&accepted);
+        self.facts.push(if is_replaced {
+            format!("{added}, but another command was committed at that index")
+        } else {
+            format!("{added}, but no server applied that entry")
+        });
+        let has_waited = self.logs.progress(accepted.server, operation.last_event()) >= index;
+        if is_replaced && has_waited { REPLY_MATCHING } else { EARLY_REPLY }
+    }
+
+    /// Returns a fact if another replica group answered a call for the key after `write`.
+    fn find_shard_move(&self, write: &Operation<'_>) -> Option<String> {
+        let old_group = write.server?.cluster?;
+        let later = self.operations.iter().filter(|other| {
+            other.key == write.key
+                && other.last_event() > write.start_event
+                && other.last_event() <= self.read.last_event()
+        });
+        let groups = later.filter_map(|other| other.server?.cluster);
+        let other_group = groups.filter(|group| *group != old_group).next_back()?;
+        Some(format!(
+            "{} answered the {}, and {} answered a later call for this key",
+            self.names.cluster(old_group),
+            write.noun(),
+            self.names.cluster(other_group)
+        ))
+    }
+
+    fn examine_unwritten(&mut self) -> &'static str {
+        let value = self.read.read_value().filter(|value| !value.is_empty());
+        let source = self.operations.iter().rposition(|other| {
+            other.key != self.read.key
+                && !self.read.precedes(other)
+                && value.is_some_and(|value| {
+                    other.read_value() == Some(value)
+                        || other.method == Method::Put && other.written == *value
+                })
+        });
+        let Some(source) = source.map(|source| &self.operations[source]) else {
+            return VALUE_SOURCE;
+        };
+        self.facts.push(format!("the key {:?} has had this value", source.key));
+        let has_raft = self.read.server.is_some_and(|server| server.cluster.is_some());
+        if has_raft && self.logs.has_accepted_during(self.read) {
+            REPLY_MATCHING
+        } else {
+            SAVED_REPLY
+        }
+    }
+}

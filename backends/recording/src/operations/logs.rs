@@ -1,0 +1,170 @@
+//! Looks up which commands the Raft servers of a run accepted and applied, and when these servers
+//! restored a snapshot.
+//!
+//! The command of a write is recognised by its key and its value. Nothing is known about a write if
+//! the commands do not show these texts.
+
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+
+use super::history::{Method, Operation};
+use super::requests::{Server, clusters_by_node, has_field};
+use crate::event_log::{EventKind, EventLog, SnapshotEvent};
+use crate::groups::Groups;
+use crate::lanes::Lanes;
+use crate::values::Command;
+
+/// Maximum number of writes that are searched in the logs to learn whether the commands show their
+/// keys and values.
+const MAX_PROBED_WRITES: usize = 5;
+
+/// An event at which a server accepts or applies a command.
+#[derive(Clone, Copy)]
+pub(super) struct Entry<'a> {
+    pub(super) event: usize,
+    pub(super) server: Server,
+    pub(super) index: u64,
+    command: &'a Command,
+}
+
+/// An event at which a server's state is replaced, by a restart or by a leader's snapshot.
+#[derive(Clone, Copy)]
+pub(super) struct Restore {
+    pub(super) event: usize,
+    pub(super) server: Server,
+    pub(super) is_restart: bool,
+    /// The last log index of the restored snapshot, or 0 if the server has no snapshot.
+    pub(super) index: u64,
+}
+
+/// The events of the Raft servers. Each list is in chronological order.
+#[derive(Default)]
+pub(super) struct Logs<'a> {
+    accepted: Vec<Entry<'a>>,
+    applied: Vec<Entry<'a>>,
+    /// The first application of each log index in each cluster.
+    first_applied: Vec<Entry<'a>>,
+    pub(super) restores: Vec<Restore>,
+}
+
+impl<'a> Logs<'a> {
+    pub(super) fn new(event_log: &'a EventLog, groups: &Groups, lanes: &Lanes) -> Self {
+        let clusters = clusters_by_node(groups);
+        let mut logs = Self::default();
+        let (mut applied_indices, mut started_nodes) = (HashSet::new(), HashSet::new());
+        // The index of the last snapshot of each server that has started.
+        let mut snapshots = HashMap::new();
+        for (event, logged) in event_log.events.iter().enumerate() {
+            let Some((node, lane)) = logged.node.zip(lanes.node_lane(logged.node)) else {
+                continue;
+            };
+            let Some(&cluster) = clusters.get(&node) else { continue };
+            let server = Server { lane, node, cluster: Some(cluster) };
+            match logged.kind {
+                EventKind::CommandAccepted { index, ref command, .. } => {
+                    logs.accepted.push(Entry { event, server, index, command });
+                }
+                EventKind::CommandApplied(index, ref command) => {
+                    let entry = Entry { event, server, index, command };
+                    logs.applied.push(entry);
+                    logs.first_applied
+                        .extend(applied_indices.insert((cluster, index)).then_some(entry));
+                }
+                EventKind::NodeStarted if started_nodes.insert(node) => {
+                    match snapshots.get(&(cluster, lane)) {
+                        Some(&index) => {
+                            logs.restores.push(Restore { event, server, is_restart: true, index })
+                        }
+                        None => _ = snapshots.insert((cluster, lane), 0),
+                    }
+                }
+                EventKind::Snapshot(SnapshotEvent { index: Some(index), is_restored, .. }) => {
+                    snapshots.insert((cluster, lane), index);
+                    if is_restored {
+                        logs.restores.push(Restore { event, server, is_restart: false, index });
+                    }
+                }
+                _ => {}
+            }
+        }
+        logs
+    }
+
+    /// Returns the first application of each log entry that contains `write`. Returns `None` if the
+    /// entries of `write` cannot be recognised.
+    pub(super) fn entries_of(
+        &self,
+        write: &Operation<'_>,
+        operations: &[Operation<'_>],
+    ) -> Option<Vec<Entry<'a>>> {
+        let entries = matching(&self.first_applied, write, own_events(write, operations)?);
+        let other_writes = operations.iter().filter(|other| !other.written.is_empty());
+        let are_commands_readable = || {
+            let mut probed = other_writes.take(MAX_PROBED_WRITES);
+            probed.any(|other| !matching(&self.first_applied, other, 0..usize::MAX).is_empty())
+        };
+        (!entries.is_empty() || are_commands_readable()).then_some(entries)
+    }
+
+    /// Returns the last event at which the server that answered `write` passed it to Raft.
+    pub(super) fn acceptance_of(&self, write: &Operation<'_>) -> Option<Entry<'a>> {
+        let accepted = matching(&self.accepted, write, write.start_event..write.last_event());
+        accepted.into_iter().rfind(|entry| Some(entry.server) == write.server)
+    }
+
+    /// Returns whether the cluster of `accepted` has applied another command at the same index.
+    pub(super) fn is_replaced(&self, accepted: &Entry<'_>) -> bool {
+        self.first_applied.iter().any(|entry| {
+            (entry.server.cluster, entry.index) == (accepted.server.cluster, accepted.index)
+                && entry.command != accepted.command
+        })
+    }
+
+    /// Returns whether the server that answered `read` passed any command to Raft during the read.
+    pub(super) fn has_accepted_during(&self, read: &Operation<'_>) -> bool {
+        self.accepted.iter().any(|entry| {
+            Some(entry.server) == read.server
+                && (read.start_event..read.last_event()).contains(&entry.event)
+        })
+    }
+
+    /// Returns the highest log index that `server` had applied or restored before `event`.
+    pub(super) fn progress(&self, server: Server, event: usize) -> u64 {
+        let applied = self.applied.iter().map(|entry| (entry.server, entry.event, entry.index));
+        let restored = self.restores.iter().map(|entry| (entry.server, entry.event, entry.index));
+        let earlier = applied.chain(restored).filter(|(by, at, _)| *by == server && *at < event);
+        earlier.map(|(.., index)| index).max().unwrap_or(0)
+    }
+}
+
+/// Returns the `entries` among `events` whose command has the key and the value of `write`.
+fn matching<'a>(
+    entries: &[Entry<'a>],
+    write: &Operation<'_>,
+    events: Range<usize>,
+) -> Vec<Entry<'a>> {
+    let is_match = |entry: &&Entry<'_>| {
+        events.contains(&entry.event)
+            && [write.written_in_trace, write.key]
+                .iter()
+                .all(|text| has_field(entry.command.text(), text))
+    };
+    entries.iter().filter(is_match).copied().collect()
+}
+
+/// Returns the events during which a new entry with the key and the value of `write` must belong to
+/// `write`. Returns `None` if the write cannot be told apart from other commands.
+fn own_events(write: &Operation<'_>, operations: &[Operation<'_>]) -> Option<Range<usize>> {
+    let mut end = usize::MAX;
+    for twin in operations {
+        let is_twin = twin.method != Method::Get
+            && (twin.key, &twin.written) == (write.key, &write.written)
+            && twin.start_event != write.start_event;
+        if is_twin && write.precedes(twin) {
+            end = end.min(twin.start_event);
+        } else if is_twin && !twin.precedes(write) {
+            return None;
+        }
+    }
+    (!write.written.is_empty() && !write.key.is_empty()).then_some(write.start_event..end)
+}

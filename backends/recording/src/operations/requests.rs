@@ -1,0 +1,117 @@
+//! Finds the RPCs that a client sent during an operation, and the server that answered them.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use crate::deliveries::Deliveries;
+use crate::event_log::{EventKind, EventLog};
+use crate::groups::Groups;
+use crate::lanes::Lanes;
+use crate::participants::NodeId;
+
+/// Maximum number of an operation's last RPCs that are searched for the answer.
+const MAX_SEARCHED_CALLS: usize = 64;
+
+/// One incarnation of a server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Server {
+    /// The server's number in the trace.
+    pub(super) lane: usize,
+    pub(super) node: NodeId,
+    /// The index of the server's Raft cluster in `Groups::clusters`, if the server has a Raft.
+    pub(super) cluster: Option<usize>,
+}
+
+/// Returns the index of the Raft cluster of each node that has a Raft.
+pub(super) fn clusters_by_node(groups: &Groups) -> HashMap<NodeId, usize> {
+    let mut pairs: Vec<_> = groups.rafts.values().map(|raft| (raft.node, raft.group)).collect();
+    // Sort the pairs, so that a node with several Rafts always gets the same cluster.
+    pairs.sort_unstable();
+    pairs.into_iter().collect()
+}
+
+/// Returns whether the recorded message or command `text` has a field with this non-empty `value`.
+pub(super) fn has_field(text: &str, value: &str) -> bool {
+    text.match_indices(value).any(|(start, _)| {
+        let (before, after) = (&text[..start], &text[start + value.len()..]);
+        before.ends_with('"') && after.starts_with('"') && !after.starts_with("\":")
+            || before.ends_with(':') && after.starts_with([' ', '}']) && !before.ends_with("\":")
+    })
+}
+
+/// The RPCs of a run, indexed by their sender.
+pub(super) struct Requests<'a> {
+    event_log: &'a EventLog,
+    /// For each sender, the event index and the call index of each RPC, in chronological order.
+    by_sender: HashMap<Option<NodeId>, Vec<(usize, usize)>>,
+    /// The server that handled each call, keyed by the call's index.
+    handlers: HashMap<usize, Server>,
+}
+
+impl<'a> Requests<'a> {
+    pub(super) fn new(event_log: &'a EventLog, groups: &Groups, lanes: &Lanes) -> Self {
+        let deliveries = Deliveries::from_event_log(event_log, groups, lanes);
+        let clusters = clusters_by_node(groups);
+        let (mut by_sender, mut handlers) = (HashMap::<_, Vec<_>>::new(), HashMap::new());
+        for (index, event) in event_log.events.iter().enumerate() {
+            if let EventKind::RpcSent(call) = event.kind {
+                by_sender.entry(event.node).or_default().push((index, call));
+            } else if let Some(call) = deliveries.call_by_handler.get(&index)
+                && let Some((node, lane)) = event.node.zip(lanes.node_lane(event.node))
+            {
+                handlers
+                    .insert(*call, Server { lane, node, cluster: clusters.get(&node).copied() });
+            }
+        }
+        Self { event_log, by_sender, handlers }
+    }
+
+    /// Returns the event index and the call index of each RPC that `sender` sent during `events`.
+    pub(super) fn sent_by(
+        &self,
+        sender: Option<NodeId>,
+        events: Range<usize>,
+    ) -> &[(usize, usize)] {
+        let all = self.by_sender.get(&sender).map_or(&[][..], Vec::as_slice);
+        let position = |limit| all.partition_point(|(event, _)| *event < limit);
+        &all[position(events.start)..position(events.end)]
+    }
+
+    fn mentions(&self, call: usize, key: &str) -> bool {
+        str::from_utf8(&self.event_log.calls[call].arguments).is_ok_and(|json| has_field(json, key))
+    }
+
+    /// Returns the server that sent the last reply about `key` to `client` during `events`. If no
+    /// request shows the key, returns the server that sent the last reply of any kind.
+    pub(super) fn answering_server(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Option<Server> {
+        let end = events.end;
+        let calls = self.sent_by(client, events).iter().rev().take(MAX_SEARCHED_CALLS);
+        let replies = calls.filter_map(|&(_, call)| match self.event_log.calls[call].returned {
+            Some((event, Some(_))) if event < end => Some((self.mentions(call, key), event, call)),
+            _ => None,
+        });
+        self.handlers.get(&replies.max()?.2).copied()
+    }
+
+    /// Counts the requests about `key` that `client` sent during `events`. Also counts those
+    /// requests that a server handled, but whose reply did not arrive.
+    pub(super) fn count_attempts(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> (usize, usize) {
+        let calls = self.sent_by(client, events).iter().map(|(_, call)| *call);
+        let calls: Vec<usize> = calls.filter(|call| self.mentions(*call, key)).collect();
+        let has_lost_reply = |call: &&usize| {
+            self.handlers.contains_key(call)
+                && matches!(self.event_log.calls[**call].returned, Some((_, None)))
+        };
+        (calls.len(), calls.iter().filter(has_lost_reply).count())
+    }
+}
