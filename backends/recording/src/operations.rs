@@ -36,7 +36,8 @@ use crate::participants::Participants;
 
 /// An explanation of a wrong answer.
 pub(crate) struct Explanation {
-    /// The symptom with its hint, followed by the evidence.
+    /// The symptom with its hint, followed by the operations that prove it, and by what the
+    /// servers did.
     pub(crate) lines: Vec<String>,
     /// The indices in the `EventLog` of the events that start the operations listed in `lines`.
     pub(crate) blamed_events: Vec<usize>,
@@ -66,8 +67,8 @@ pub(crate) fn explain(
     let to_event = listed.iter().map(|operation| operation.last_event()).max()?;
     let key = operations[cause.finding.wrong_operation].key;
     let mut lines = vec![names.headline(&cause, &operations)];
-    lines.extend(cause.facts);
     lines.extend(listed.iter().map(|operation| names.operation_line(operation)));
+    lines.extend(cause.facts);
     Some(Explanation {
         lines,
         blamed_events: listed.iter().map(|operation| operation.start_event).collect(),

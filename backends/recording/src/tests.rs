@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::record::HEADER_BYTES;
-use crate::{Findings, read};
+use crate::{Class, Findings, read};
 
 /// Builds a recording of Rafts that run in one process. The Raft at address `raft` has its storage
 /// at address `raft + 1`, and its endpoint for server `peer` at address `raft + 2 + peer`.
@@ -12,13 +12,17 @@ use crate::{Findings, read};
 struct RecordingBuilder {
     bytes: Vec<u8>,
     calls: u64,
+    /// The class of the object in the following records, if the object is not a Raft.
+    class: Option<Class>,
 }
 
 impl RecordingBuilder {
     fn record(&mut self, kind: u8, (caller, object): (u64, u64), number: u64, fields: &[String]) {
         let length = HEADER_BYTES + fields.iter().map(|field| 4 + field.len()).sum::<usize>();
         let first = length as u64 | 5_000_000 << 32;
-        for word in [first, self.calls << 27, caller, object, number, u64::from(kind) | 2 << 8] {
+        let class = self.class.unwrap_or(Class::Raft) as u64;
+        for word in [first, self.calls << 27, caller, object, number, u64::from(kind) | class << 8]
+        {
             self.bytes.extend(word.to_le_bytes());
         }
         for field in fields {
@@ -87,6 +91,7 @@ impl RecordingBuilder {
 }
 
 mod dialects;
+mod operations;
 mod sight;
 
 #[test]

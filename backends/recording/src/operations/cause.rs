@@ -21,8 +21,8 @@ const REPLY_MATCHING: &str = "how a handler waits for its command. After a chang
     another command can appear at the same index, so the index alone is not enough";
 const EARLY_REPLY: &str = "when a handler replies. It may report success only after its own \
     command has been committed and applied";
-const DATA_IN_SHARD: &str = "how a shard moves. The old group must stop writing to the shard \
-    before it hands the shard over, and the new group must wait for that data";
+const DATA_IN_SHARD: &str = "how a shard moves. The old group must stop writing before it sends \
+    the data. The new group must install that data exactly once, before it serves the shard";
 const DATA_IN_SNAPSHOT: &str = "how snapshots are saved and restored. A snapshot must contain \
     every write up to its index, and must not replace a newer state";
 const SKIPPED_WRITE: &str = "the code that applies a write. It may skip a write only if the same \

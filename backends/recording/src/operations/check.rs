@@ -129,7 +129,11 @@ fn find_in_plain_store(operations: &[Operation<'_>]) -> Option<Finding> {
     let Diagnosis { wrong_operation, visible_put, earlier_read, later_read, .. } = diagnosis;
     let witnesses = match symptom {
         Symptom::Unclear => witnesses,
-        _ => visible_put.into_iter().chain(earlier_read).collect(),
+        // The value that a missing put should have replaced is part of the proof.
+        _ if diagnosis.write.is_some_and(|write| operations[write].method == Method::Put) => {
+            visible_put.into_iter().chain(earlier_read).collect()
+        }
+        _ => earlier_read.into_iter().collect(),
     };
     Some(Finding { wrong_operation, symptom, visible_put, later_read, witnesses })
 }

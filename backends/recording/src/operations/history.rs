@@ -190,17 +190,19 @@ fn parse_call<'a>(
 /// Decides what the text that a write returns means. The text is kept only if the run shows that
 /// appends return the previous value. Otherwise the text may be the new value or an error code.
 fn interpret_write_results(operations: &mut [Operation<'_>]) {
-    let mut last_written = HashMap::<&str, Arc<str>>::new();
+    /// Number of a key's latest writes that are compared with the end of a returned text.
+    const COMPARED_WRITES: usize = 16;
+    let mut written = HashMap::<&str, Vec<Arc<str>>>::new();
     let (mut previous_values, mut new_values) = (0_usize, 0_usize);
     for write in operations.iter().filter(|operation| !operation.written.is_empty()) {
-        let previous = last_written.insert(write.key, Arc::clone(&write.written));
+        let earlier = written.entry(write.key).or_default();
+        let mut latest = earlier.iter().rev().take(COMPARED_WRITES);
         match write.read_value().filter(|_| write.method == Method::Append) {
             Some(value) if value.ends_with(&*write.written) => new_values += 1,
-            Some(value) if previous.is_some_and(|text| value.ends_with(&*text)) => {
-                previous_values += 1;
-            }
+            Some(value) if latest.any(|text| value.ends_with(&**text)) => previous_values += 1,
             _ => {}
         }
+        earlier.push(Arc::clone(&write.written));
     }
     for write in operations {
         let returns_value = match write.method {

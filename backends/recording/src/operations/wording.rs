@@ -16,7 +16,7 @@ const HEAD_CHARS: usize = 10;
 /// Number of characters that are shown from the end of a long value, where the newest appends are.
 const TAIL_CHARS: usize = 30;
 /// Maximum number of log entries that are listed for one write.
-const MAX_LISTED_ENTRIES: usize = 4;
+const MAX_LISTED_ENTRIES: usize = 3;
 
 /// Returns `text` in quotation marks, without the middle of a long text.
 fn quoted(text: &str) -> String {
@@ -178,7 +178,7 @@ impl<'a> Names<'a> {
         let mut places: Vec<String> =
             entries.iter().take(MAX_LISTED_ENTRIES).map(describe).collect();
         if entries.len() > MAX_LISTED_ENTRIES {
-            places.push("at further indices".to_owned());
+            places.push(format!("at {} more", entries.len() - MAX_LISTED_ENTRIES));
         }
         match places.len() {
             0 => format!("no server applied the {}", write.noun()),

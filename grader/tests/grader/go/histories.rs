@@ -1,4 +1,5 @@
-//! Tests the report and the log of a Go test that fails because its history is not linearizable.
+//! Tests the report and the log of a Go test that fails because a key/value store returns a wrong
+//! value.
 
 use std::fs;
 
@@ -7,62 +8,42 @@ use needs::needs;
 use super::traces::assert_contains_all;
 use super::{TESTS_FAILED, dir_with_go_course, grader, run_and_read_report};
 
-/// Go source of a fake linearizability checker. The checker has Porcupine's API and rejects every
-/// history.
-const REJECTING_CHECKER: &str = r#"package porcupine
-type Operation struct { ClientId int; Input any; Call int64; Output any; Return int64 }
-func CheckOperationsVerbose(model int, all []Operation, timeout int) (string, int) {
-    return "Illegal", 0
-}
-"#;
-
+/// Go source of two tests that fail in their own words. Only the first test gets a wrong value.
 const TESTS_SOURCE: &str = r#"package store
-import ("strings"; "testing"; "time"; "lab/network"; "lab/porcupine")
-type object = map[string]any
-func check(t *testing.T, all ...porcupine.Operation) {
-    if result, _ := porcupine.CheckOperationsVerbose(0, all, 0); result == "Illegal" {
-        t.Fatal("history is not linearizable")
-    }
-}
-func TestStaleRead(t *testing.T) {
+import ("fmt"; "strings"; "testing"; "time"; "lab/network")
+func appendAndRead(t *testing.T, count int) {
     net := network.New()
     net.Serve(0, &Server{})
-    clerk := &Clerk{net.MakeEnd(0)}
-    net.Enable(clerk.end, true)
-    time.Sleep(time.Second)
-    begun, all := time.Now(), []porcupine.Operation{}
-    for i := 0; i < 300; i++ {
-        input, read := object{"Op": 0, "Key": "k", "Value": ""}, ""
-        call := time.Since(begun)
-        if long := strings.Repeat("x", 200); i == 100 {
-            input["Op"], input["Value"] = 2, long
-            clerk.Append("k", long)
-        } else {
-            read = clerk.Get("k")
-        }
-        output, end := object{"Value": read}, time.Since(begun)
-        all = append(all, porcupine.Operation{i % 2, input, int64(call), output, int64(end)})
+    clerk, expected := &Clerk{&Sender{net.MakeEnd(0)}}, ""
+    net.Enable(clerk.sender.end, true)
+    for i := 0; i < count; i++ {
+        time.Sleep(time.Second)
+        text := fmt.Sprint(strings.Repeat("x", 200), i)
+        clerk.Append("k", text)
+        expected += text
     }
-    check(t, all...)
+    t.Fatalf("wanted %v, got %v", expected, clerk.Get("k"))
 }
-func put(client int, result string) porcupine.Operation {
-    input := object{"Op": 1, "Key": "k", "Value": "v", "Version": 0}
-    output, call := object{"Value": "", "Err": result}, time.Now().UnixNano()
-    time.Sleep(time.Second)
-    return porcupine.Operation{client, input, call, output, time.Now().UnixNano()}
-}
-func TestVersionTwice(t *testing.T) { check(t, put(1, "OK"), put(-1, "OK")) }
-func TestOtherModel(t *testing.T) { check(t, put(1, "OK"), put(2, "ErrMaybe")) }
+func TestLostAppend(t *testing.T) { appendAndRead(t, 4) }
+func TestRightValue(t *testing.T) { appendAndRead(t, 2) }
 "#;
 
-/// Go source of a faulty key/value store that discards all writes.
+/// Go source of a store that discards its third request. Its clerk leaves the RPCs to another type.
 const FORGETFUL_STORE: &str = r#"package store
 import "lab/network"
-type Server struct { calls int }
-func (s *Server) Serve(key *string, value *string) { s.calls++ }
-type Clerk struct { end *network.ClientEnd }
-func (c *Clerk) Get(key string) (value string) { c.end.Call("Server.Serve", &key, &value); return }
-func (c *Clerk) Append(key, value string) { c.end.Call("Server.Serve", &key, &value) }
+type Server struct { calls int; value string }
+func (s *Server) Serve(text *string, value *string) {
+    if s.calls++; s.calls != 3 { s.value += *text }
+    *value = s.value
+}
+type Sender struct { end *network.ClientEnd }
+func (s *Sender) Send(text string) (value string) {
+    s.end.Call("Server.Serve", &text, &value)
+    return
+}
+type Clerk struct { sender *Sender }
+func (c *Clerk) Get(key string) string { return c.sender.Send("") }
+func (c *Clerk) Append(key, value string) { c.sender.Send(value) }
 "#;
 
 #[needs(seeded_go)]
@@ -70,23 +51,18 @@ func (c *Clerk) Append(key, value string) { c.end.Call("Server.Serve", &key, &va
 #[ignore = "slow"]
 fn the_report_names_the_operations_and_the_log_opens_there() {
     let dir = dir_with_go_course();
-    for folder in ["lab/porcupine", "lab/store"] {
-        fs::create_dir(dir.path(folder)).expect("made");
-    }
-    dir.write("lab/porcupine/check.go", REJECTING_CHECKER);
+    fs::create_dir(dir.path("lab/store")).expect("made");
     dir.write("lab/store/store.go", FORGETFUL_STORE);
     dir.write("lab/store/store_test.go", TESTS_SOURCE);
     let report = run_and_read_report(&dir, "-S lab/store --seed 1", TESTS_FAILED);
-    let expected: [&[&str]; 3] = [
-        &[" read k = \"\" at ", "after client 0's append of …\"xxx"],
-        &["client 2 put k = \"v\" (version 0: OK) at 2.0", "client 1's put"],
-        &["`grader` cannot determine which operations are wrong"],
-    ];
-    for (place, words) in expected.into_iter().enumerate() {
-        let failure = &report["suites"][0]["tests"][place]["failures"][0];
-        assert_eq!(failure["message"], "history is not linearizable");
-        assert_contains_all(failure["details"][0].as_str().expect("a line"), words);
-    }
+    let [lost, right] = [0, 1].map(|test| &report["suites"][0]["tests"][test]["failures"][0]);
+    assert_contains_all(
+        lost["details"][0].as_str().expect("a line"),
+        &["an append was lost: client 1's Append(\"k\", ", "xx2\"), answered by server 0 at 3.0"],
+    );
+    assert!(lost["message"].as_str().expect("a message").len() < 200, "{lost}");
+    assert!(!right.to_string().contains("client 1"), "{right}");
+
     let replayed = grader(&dir, "replay report.json --log --width 200")
         .env_remove("GRADER_SUBMISSION")
         .assert()
@@ -94,6 +70,11 @@ fn the_report_names_the_operations_and_the_log_opens_there() {
     let log = String::from_utf8_lossy(&replayed.get_output().stdout);
     assert_contains_all(
         &log,
-        &["Append(", "around the time of the failure", "and has the same trace hash"],
+        &[
+            "Append(\"k\"",
+            "an append was lost",
+            "around the time of the failure",
+            "and has the same trace hash",
+        ],
     );
 }

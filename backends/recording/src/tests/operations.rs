@@ -1,0 +1,313 @@
+//! Tests the explanation of wrong answers, on recordings of clerks that call key/value servers.
+
+use std::collections::HashMap;
+
+use proptest::prelude::*;
+use protocol::LogFocus;
+use protocol::trace::{Line, TraceEvent};
+use serde_json::{Value, json};
+
+use super::RecordingBuilder;
+use crate::{Class, Review};
+
+/// The address of the first clerk.
+const CLERK: u64 = 900;
+/// The address of a server that has no Raft.
+const SINGLE_SERVER: u64 = 800;
+
+/// Formats values as the fields of a record of whole values.
+fn whole_values(values: &[Value]) -> Vec<String> {
+    let field =
+        |value: &Value| value.as_str().map_or(format!("n{value}"), |text| format!("s{text}"));
+    values.iter().map(field).collect()
+}
+
+impl RecordingBuilder {
+    /// Records that `clerk` calls `method`. Returns the number of the call.
+    fn invoke(&mut self, clerk: u64, method: &str, arguments: &[Value]) -> u64 {
+        self.class = Some(Class::Client);
+        let call = self.begin(b'X', (0, clerk), method, arguments);
+        self.record(b'V', (0, 0), call, &whole_values(arguments));
+        self.class = None;
+        call
+    }
+
+    fn finish(&mut self, clerk: u64, call: u64, results: &[Value]) {
+        self.class = Some(Class::Client);
+        self.end(b'x', (0, clerk), call, results);
+        self.record(b'V', (0, 0), call, &whole_values(results));
+        self.class = None;
+    }
+
+    /// Records a request about `key`, during which `work` runs at `server`.
+    fn request(&mut self, clerk: u64, server: u64, key: &Value, work: impl FnOnce(&mut Self)) {
+        let (args, reply) = (json!({"Key": key}), json!({"Err": "OK"}));
+        self.class = Some(Class::Client);
+        let call = self.begin(b'C', (clerk, 1), "Call", &[json!("KV.Serve"), args.clone()]);
+        self.class = Some(Class::Server);
+        let handler = self.begin(b'H', (0, server), "Serve", &[args]);
+        self.class = None;
+        work(self);
+        self.class = Some(Class::Server);
+        self.end(b'h', (0, server), handler, std::slice::from_ref(&reply));
+        self.end(b'c', (clerk, 1), call, &[reply, json!(true)]);
+        self.class = None;
+    }
+
+    /// Records a complete operation that `server` answers. `call` is an array of the method, the
+    /// arguments and the results.
+    fn operation(&mut self, server: u64, call: &Value) {
+        let list = |index: usize| call[index].as_array().expect("an array");
+        let number = self.invoke(CLERK, call[0].as_str().expect("a method"), list(1));
+        self.request(CLERK, server, &list(1)[0], |_| {});
+        self.finish(CLERK, number, list(2));
+    }
+
+    /// Records a write to the key `k`. The write is sent to each Raft in `entries`, which applies
+    /// the write at the given index.
+    fn replicated_write(&mut self, method: &str, text: &str, entries: &[(u64, u64)]) {
+        let call = self.invoke(CLERK, method, &[json!("k"), json!(text)]);
+        for &(raft, index) in entries {
+            self.request(CLERK, raft, &json!("k"), |tape| tape.apply_write(raft, index, text));
+        }
+        self.finish(CLERK, call, &[]);
+    }
+
+    fn apply_write(&mut self, raft: u64, index: u64, text: &str) {
+        let command = format!("{{Key:k Value:{text}}}");
+        let message = json!({"CommandValid": true, "Command": command, "CommandIndex": index});
+        self.record(b'A', (raft, 0), 0, &[message.to_string()]);
+    }
+
+    fn read_key(&mut self, server: u64, value: &str) {
+        self.operation(server, &json!(["Get", ["k"], [value]]));
+    }
+
+    fn review_with_trace(&self) -> (Review, Vec<Line<String>>) {
+        let mut trace = Vec::new();
+        let review =
+            crate::review(&mut &*self.bytes, Some(&mut trace)).expect("a vector takes all");
+        (review, serde_json::Deserializer::from_slice(&trace).into_iter().flatten().collect())
+    }
+
+    fn explanation(&self) -> String {
+        self.review_with_trace().0.explanation.join("\n")
+    }
+
+    #[track_caller]
+    fn assert_explained(&self, parts: &[&str]) {
+        let explanation = self.explanation();
+        for part in parts {
+            assert!(explanation.contains(part), "`{part}` is not in:\n{explanation}");
+        }
+    }
+}
+
+/// Returns a recording in which one server answers `calls`, one after another.
+fn single_server(calls: &Value) -> RecordingBuilder {
+    let mut tape = RecordingBuilder::default();
+    calls.as_array().expect("an array").iter().for_each(|call| tape.operation(SINGLE_SERVER, call));
+    tape
+}
+
+/// Returns a recording of two replica groups. Server 0 has applied an append of `a` to `k`.
+fn two_groups() -> RecordingBuilder {
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 7);
+    tape.add_cluster(200, 8);
+    tape.replicated_write("Append", "a", &[(100, 1)]);
+    tape
+}
+
+#[test]
+fn the_explanation_cites_operations_that_the_trace_marks() {
+    let (review, trace) = single_server(&json!([
+        ["Append", ["k", "a"], []],
+        ["Append", ["k", "b"], []],
+        ["Get", ["k"], ["b"]],
+    ]))
+    .review_with_trace();
+    let headline = "an append was lost: client 1's Append(\"k\", \"a\"), answered by server 0 at \
+        0.403 s, is missing from the value that client 1's Get(\"k\") got from server 0 at 1.208 s";
+    assert!(review.explanation[0].starts_with(headline), "{:?}", review.explanation);
+    assert_eq!(review.explanation[2], "0.940 s to 1.208 s, client 1, server 0: Get(\"k\") = \"b\"");
+    assert_eq!(review.log_focus, Some(LogFocus::new("k", 1 << 27, 9 << 27)));
+    let blamed = trace.iter().filter(|line| line.code == TraceEvent::Blame.kind().code);
+    assert_eq!(blamed.map(|line| line.data).collect::<Vec<_>>(), [0, 2]);
+}
+
+#[test]
+fn each_symptom_is_named() {
+    let append = |text: &str| json!(["Append", ["k", text], []]);
+    let put = |text: &str| json!(["Put", ["k", text], []]);
+    let get = |value: &str| json!(["Get", ["k"], [value]]);
+    let swap = |text: &str, old: &str| json!(["Append", ["k", text], [old]]);
+    let put_at =
+        |text: &str, version: u64, code: &str| json!(["Put", ["k", text, version], [code]]);
+    let get_at = |value: &str, version: u64| json!(["Get", ["k"], [value, version, "OK"]]);
+    let (a, b) = (append("a"), append("b"));
+    let cases = [
+        (json!([a, get("aa")]), "an append was applied twice"),
+        (json!([a, b, get("a"), get("ab")]), "a read returned an old value"),
+        (json!([put("x"), put("y"), get("x"), get("x")]), "a put was lost"),
+        (json!([a, get("z")]), "a read returned a value that nobody wrote"),
+        (json!([a, b, get("ba")]), "an answer is wrong"),
+        // MIT's tester appends the same texts again after it has reset a key.
+        (json!([a, b, get("ab"), put(""), a, b, get("abb")]), "an append was applied twice"),
+        (json!([a, b, get("ab"), put(""), a, b, get("abab")]), "a put was lost"),
+        (
+            json!([swap("a", ""), swap("b", "a"), swap("c", "ab"), swap("d", "abcd")]),
+            "an append did not",
+        ),
+        (json!([put_at("x", 0, "ErrVersion"), get_at("x", 1)]), "a put returned ErrVersion"),
+        (json!([put_at("x", 0, "OK"), put_at("y", 0, "OK")]), "a put was lost"),
+        (
+            json!([put_at("x", 0, "OK"), put_at("y", 1, "OK"), get_at("x", 1)]),
+            "a read returned an old",
+        ),
+    ];
+    for (calls, symptom) in cases {
+        let explanation = single_server(&calls).explanation();
+        assert!(explanation.starts_with(symptom), "{calls}: {explanation}");
+    }
+}
+
+#[test]
+fn an_uncertain_history_is_not_explained() {
+    let (put, empty_get) = (json!(["Put", ["k", "a"], []]), json!(["Get", ["k"], [""]]));
+    let cases = [
+        json!([put, ["Delete", ["k"], []], empty_get]),
+        json!([["Put", ["k", "a"], ["ErrTimeout"]], empty_get]),
+        json!([["Put", ["k", "a"], [false]], empty_get]),
+        json!([["Get", ["k"], ["initial data"]]]),
+        json!([["Append", ["k", "a"], ["a"]], ["Append", ["k", "b"], ["ab"]]]),
+        json!([["Put", ["k", "a", 3], ["ErrNoKey"]], ["Put", ["k", "a", 0], ["ErrMaybe"]]]),
+    ];
+    for calls in cases {
+        assert_eq!(single_server(&calls).explanation(), "", "{calls}");
+    }
+    let mut second_server = single_server(&json!([put]));
+    second_server.read_key(SINGLE_SERVER + 1, "");
+    assert_eq!(second_server.explanation(), "");
+    let mut second_cluster = two_groups();
+    second_cluster.add_cluster(300, 7);
+    second_cluster.read_key(300, "");
+    assert_eq!(second_cluster.explanation(), "");
+}
+
+#[test]
+fn the_hint_for_a_repeated_append_depends_on_what_lies_between_its_entries() {
+    let mut plain = two_groups();
+    plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
+    plain.read_key(100, "abb");
+    plain.assert_explained(&["Look at the duplicate table", "2 times", "index 2", "index 3"]);
+
+    let snapshot = json!({"SnapshotValid": true, "SnapshotIndex": 2});
+    plain = two_groups();
+    plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
+    plain.record(b'A', (110, 0), 0, &[snapshot.to_string()]);
+    plain.read_key(110, "abb");
+    plain.assert_explained(&["A snapshot must contain the table", "server 1 (raft 7) restored"]);
+
+    let mut moved = two_groups();
+    moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);
+    moved.read_key(200, "abb");
+    moved.assert_explained(&["The duplicate table must move", "index 1 of raft 8"]);
+}
+
+#[test]
+fn the_logs_tell_why_a_write_is_missing() {
+    let cases: [(u64, &[&str]); 3] = [
+        (110, &["a read returned an old value", "through the log", "only up to index 0"]),
+        (100, &["an append was lost", "the code that applies a write"]),
+        (200, &["an append was lost", "how a shard moves", "raft 8 answered a later call"]),
+    ];
+    for (server, parts) in cases {
+        let mut tape = two_groups();
+        tape.read_key(server, "");
+        tape.assert_explained(parts);
+    }
+
+    let mut tape = two_groups();
+    let call = tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
+    tape.request(CLERK, 100, &json!("k"), |tape| {
+        let start = tape.begin(b'X', (0, 100), "Start", &[json!("{Key:k Value:b}")]);
+        tape.end(b'x', (0, 100), start, &[json!(2), json!(1), json!(true)]);
+        tape.apply_write(100, 2, "other");
+    });
+    tape.finish(CLERK, call, &[]);
+    tape.read_key(100, "a");
+    tape.assert_explained(&[
+        "an append was lost",
+        "the index alone",
+        "another command was committed",
+    ]);
+}
+
+#[test]
+fn a_put_whose_value_comes_back_from_a_second_entry_was_applied_twice() {
+    let mut tape = two_groups();
+    tape.replicated_write("Put", "x", &[(100, 2)]);
+    tape.replicated_write("Put", "y", &[(100, 3)]);
+    tape.apply_write(100, 4, "x");
+    tape.read_key(100, "x");
+    tape.assert_explained(&["Put(\"k\", \"x\")", "a put was applied twice"]);
+}
+
+/// Returns the recording of a correct store. In each of the `steps`, a clerk calls an operation,
+/// has it executed, or returns from it. The steps also choose the method, the key and the text.
+fn correct_store(
+    steps: &[(u64, usize, usize, usize)],
+    returns_old_values: bool,
+) -> RecordingBuilder {
+    let mut tape = RecordingBuilder::default();
+    let mut store = HashMap::<&str, String>::new();
+    let mut running = HashMap::new();
+    for &(clerk, method, key, text) in steps {
+        let clerk = CLERK + clerk;
+        match running.remove(&clerk) {
+            None => {
+                let (method, key) = (["Get", "Put", "Append", "Append"][method], ["k", "l"][key]);
+                let text = ["", "a", "b", "ab"][text];
+                let arguments = [json!(key), json!(text)];
+                let call =
+                    tape.invoke(clerk, method, &arguments[..if method == "Get" { 1 } else { 2 }]);
+                running.insert(clerk, (call, (method, key, text), None));
+            }
+            Some((call, (method, key, text), None)) => {
+                tape.request(clerk, SINGLE_SERVER, &json!(key), |_| {});
+                let value = store.entry(key).or_default();
+                let has_result = method == "Get" || method == "Append" && returns_old_values;
+                let results = Vec::from_iter(has_result.then(|| json!(value)));
+                match method {
+                    "Put" => text.clone_into(value),
+                    "Append" => value.push_str(text),
+                    _ => {}
+                }
+                running.insert(clerk, (call, (method, key, text), Some(results)));
+            }
+            Some((call, _, Some(results))) => tape.finish(clerk, call, &results),
+        }
+    }
+    tape
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 128,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_linearizable_history_is_never_explained_wherever_its_recording_ends(
+        steps in prop::collection::vec((0..3_u64, 0..4_usize, 0..2_usize, 0..4_usize), 1..90),
+        returns_old_values: bool,
+        end: prop::sample::Index,
+    ) {
+        let mut tape = correct_store(&steps, returns_old_values);
+        prop_assert_eq!(tape.explanation(), "");
+        tape.bytes.truncate(end.index(tape.bytes.len()));
+        prop_assert_eq!(tape.explanation(), "");
+    }
+}
