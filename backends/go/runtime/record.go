@@ -165,7 +165,7 @@ const longestWholeValue = 1 << 20
 
 // noteWholeValues records the arguments or the results of the call with this number, so that the
 // grader can check the history of a key/value store. A field is "s" followed by a string, or "n"
-// followed by an integer. The field is empty for any other value, and for a string that is too long.
+// followed by an integer. The field is empty for other values, and for a string that is too long.
 func noteWholeValues(number uint64, values []any) {
 	beginRecord(ofWholeValues, aClient, 0, 0, number)
 	for _, value := range values {

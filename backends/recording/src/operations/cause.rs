@@ -240,14 +240,14 @@ impl<'s> CauseSearch<'s, '_> {
         if let Some(entry) = entries.first() {
             let (index, time) = (entry.index, self.names.time(entry.event));
             self.facts.push(format!(
-                "the {noun} was first applied at {time}, at log index {index}, after it had returned"
+                "the {noun} returned before it was first applied, at index {index} ({time})"
             ));
             return EARLY_REPLY;
         }
         self.conclude_lost(write);
         let Some(accepted) = self.logs.acceptance_of(operation) else {
             self.facts.push(format!(
-                "no server applied the {noun}, and the server that answered did not add it to its log"
+                "no server applied the {noun}, and the answering server did not pass it to Raft"
             ));
             return SKIPPED_WRITE;
         };
