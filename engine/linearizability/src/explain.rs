@@ -46,15 +46,16 @@ pub struct Violation {
     pub lines: Vec<String>,
 }
 
-/// Explains why no order of `key_operations` is valid up to the return of the wrong operation in
-/// `diagnosis`. All of these operations have the same key.
+/// Explains why no order of `key_operations` is valid up to the return of the operation `last`. All
+/// of these operations have the same key.
 pub(crate) fn explain<M: Model>(
     history: &History<M>,
     key_operations: &[usize],
+    last: usize,
     diagnosis: &Diagnosis,
     steps: u64,
 ) -> Violation {
-    let last = diagnosis.wrong_operation;
+    let symptom = diagnosis.symptom.filter(|_| diagnosis.wrong_operation == last);
     let returned = |number: usize| history.operations[number].span().returned;
     let end = returned(last);
     let mut earlier = key_operations.to_vec();
@@ -79,7 +80,7 @@ pub(crate) fn explain<M: Model>(
         let writes: Vec<usize> = candidates.iter().copied().filter(is_write).collect();
         repeated = checks.find_repeated(&candidates).or_else(|| checks.find_repeated(&writes));
     }
-    if diagnosis.symptom == Some(Symptom::RepeatedWrite) {
+    if symptom == Some(Symptom::RepeatedWrite) {
         repeated = repeated.or(diagnosis.write);
     }
 
@@ -96,7 +97,7 @@ pub(crate) fn explain<M: Model>(
     if let Some(number) = repeated {
         let write = describe_with_client(history, number);
         let _ = write!(sentence, ", as if {write} {}", Symptom::RepeatedWrite.phrase());
-    } else if let Some(symptom) = diagnosis.symptom {
+    } else if let Some(symptom) = symptom {
         let _ = write!(sentence, ". {}", symptom.phrase());
     } else if mentioned.is_empty() {
         sentence += ". No order of the calls made until then can produce this result";

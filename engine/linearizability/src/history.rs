@@ -189,7 +189,7 @@ impl<M: Model> History<M> {
                     drop((search, queue));
                     let diagnosis = M::diagnose_violation(self, numbers[last])
                         .unwrap_or_else(|| Diagnosis::new(numbers[last], None));
-                    let violation = explain(self, numbers, &diagnosis, steps);
+                    let violation = explain(self, numbers, numbers[last], &diagnosis, steps);
                     return (CheckResult::Violated(violation), Some(diagnosis));
                 }
                 None => queue.push_back((numbers, Some(search))),

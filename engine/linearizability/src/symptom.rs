@@ -50,7 +50,8 @@ impl Symptom {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// The first operation whose answer is impossible.
+    /// An operation whose answer is impossible. This is the first such operation, unless only a
+    /// later answer has a clear symptom.
     pub wrong_operation: usize,
     /// The way in which that answer is wrong, or `None` if no symptom clearly fits.
     pub symptom: Option<Symptom>,

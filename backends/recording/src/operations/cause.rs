@@ -76,6 +76,7 @@ pub(super) fn find_cause(
             search.note_retries(read);
             REPEATED_REPLY
         }
+        Symptom::UnwrittenValue | Symptom::Unclear if search.note_replaced_read() => REPLY_MATCHING,
         Symptom::UnwrittenValue => search.examine_unwritten(),
         Symptom::Unclear if read.has_code("ErrVersion") && search.note_retries(read) => ERR_MAYBE,
         Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
@@ -131,6 +132,21 @@ impl<'s> CauseSearch<'s, '_> {
         Some(restore)
     }
 
+    /// Adds a fact and returns true if the wrong answer belongs to a `Get` whose log entry was
+    /// never committed.
+    fn note_replaced_read(&mut self) -> bool {
+        let entry = self.logs.replaced_read(self.read).filter(|_| self.read.method == Method::Get);
+        self.facts.extend(entry.map(|entry| {
+            format!(
+                "{} added the read to its log at index {}, but another command was committed at \
+                 that index",
+                self.names.server(entry.server),
+                entry.index
+            )
+        }));
+        entry.is_some()
+    }
+
     fn examine_repeated(&mut self, write: usize) -> &'static str {
         let operation = &self.operations[write];
         self.note_retries(operation);
@@ -181,6 +197,10 @@ impl<'s> CauseSearch<'s, '_> {
             && entries.first().is_none_or(|entry| entry.event > operation.last_event())
         {
             return self.examine_early_reply(write, entries);
+        }
+        if self.note_replaced_read() {
+            self.finding.symptom = Symptom::StaleRead(write);
+            return REPLY_MATCHING;
         }
         self.facts.extend(entries.map(|entries| self.names.entries(operation, &entries)));
         if let Some(fact) = self.find_shard_move(operation) {
@@ -271,8 +291,8 @@ impl<'s> CauseSearch<'s, '_> {
                 && other.last_event() > write.start_event
                 && other.last_event() <= self.read.last_event()
         });
-        let groups = later.filter_map(|other| other.server?.cluster);
-        let other_group = groups.filter(|group| *group != old_group).next_back()?;
+        let mut groups = later.filter_map(|other| other.server?.cluster);
+        let other_group = groups.rfind(|group| *group != old_group)?;
         Some(format!(
             "{} answered the {}, and {} answered a later call for this key",
             self.names.cluster(old_group),

@@ -17,6 +17,8 @@ use crate::values::Command;
 /// Maximum number of writes that are searched in the logs to learn whether the commands show their
 /// keys and values.
 const MAX_PROBED_WRITES: usize = 5;
+/// Maximum number of accepted commands that are compared with the committed commands for one read.
+const MAX_COMPARED_ENTRIES: usize = 64;
 
 /// An event at which a server accepts or applies a command.
 #[derive(Clone, Copy)]
@@ -73,7 +75,7 @@ impl<'a> Logs<'a> {
                 EventKind::NodeStarted if started_nodes.insert(node) => {
                     match snapshots.get(&(cluster, lane)) {
                         Some(&index) => {
-                            logs.restores.push(Restore { event, server, is_restart: true, index })
+                            logs.restores.push(Restore { event, server, is_restart: true, index });
                         }
                         None => _ = snapshots.insert((cluster, lane), 0),
                     }
@@ -118,6 +120,18 @@ impl<'a> Logs<'a> {
             (entry.server.cluster, entry.index) == (accepted.server.cluster, accepted.index)
                 && entry.command != accepted.command
         })
+    }
+
+    /// Returns the last command with the key of `read` that the answering server passed to Raft
+    /// during the read, if other commands were committed in place of all such commands.
+    pub(super) fn replaced_read(&self, read: &Operation<'_>) -> Option<Entry<'a>> {
+        let accepted = self.accepted.iter().filter(|entry| {
+            Some(entry.server) == read.server
+                && (read.start_event..read.last_event()).contains(&entry.event)
+                && has_field(entry.command.text(), read.key)
+        });
+        let mut latest = accepted.clone().rev().take(MAX_COMPARED_ENTRIES);
+        latest.all(|entry| self.is_replaced(entry)).then(|| accepted.copied().next_back())?
     }
 
     /// Returns whether the server that answered `read` passed any command to Raft during the read.

@@ -152,6 +152,7 @@ fn each_symptom_is_named() {
         (json!([put("x"), put("y"), get("x"), get("x")]), "a put was lost"),
         (json!([a, get("z")]), "a read returned a value that nobody wrote"),
         (json!([a, b, get("ba")]), "an answer is wrong"),
+        (json!([a, b, get("ba"), get("baa")]), "an append was applied twice"),
         // MIT's tester appends the same texts again after it has reset a key.
         (json!([a, b, get("ab"), put(""), a, b, get("abb")]), "an append was applied twice"),
         (json!([a, b, get("ab"), put(""), a, b, get("abab")]), "a put was lost"),
@@ -242,6 +243,19 @@ fn the_logs_tell_why_a_write_is_missing() {
         "the index alone",
         "another command was committed",
     ]);
+}
+
+#[test]
+fn a_read_whose_entry_was_replaced_does_not_prove_a_lost_write() {
+    let mut tape = two_groups();
+    let call = tape.invoke(CLERK, "Get", &[json!("k")]);
+    tape.request(CLERK, 110, &json!("k"), |tape| {
+        let start = tape.begin(b'X', (0, 110), "Start", &[json!("{Key:k}")]);
+        tape.end(b'x', (0, 110), start, &[json!(1), json!(1), json!(true)]);
+        tape.apply_write(110, 1, "a");
+    });
+    tape.finish(CLERK, call, &[json!("")]);
+    tape.assert_explained(&["a read returned an old value", "the index alone", "added the read"]);
 }
 
 #[test]

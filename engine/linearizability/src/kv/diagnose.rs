@@ -28,7 +28,8 @@ pub(super) fn diagnose(history: &History<Kv>, wrong_read: usize) -> Option<Diagn
     };
     match read.repeated_append() {
         Some(append) => key_history.diagnose_repetition(&read, append),
-        None => key_history.diagnose_missing_write(&read),
+        None => (key_history.diagnose_missing_write(&read))
+            .or_else(|| key_history.find_later_repetition(wrong_read)),
     }
 }
 
@@ -159,6 +160,14 @@ impl<'a> KeyHistory<'a> {
             append,
             if is_own_append { Symptom::OwnAppendReturned } else { Symptom::RepeatedWrite },
         ))
+    }
+
+    /// Finds a repeated append in one of the next reads. The first wrong answer may show only that
+    /// the order of the appends is wrong.
+    fn find_later_repetition(&self, wrong_read: usize) -> Option<Diagnosis> {
+        let later = self.reads_where(|other| !self.precedes(other, wrong_read));
+        let later = self.examine_all(later.into_iter().take(MAX_NEARBY_READS));
+        later.iter().find_map(|read| self.diagnose_repetition(read, read.repeated_append()?))
     }
 
     /// Finds the earliest write that had taken effect before `read`, and that the answer lacks.
