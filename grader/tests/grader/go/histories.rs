@@ -22,6 +22,8 @@ func appendAndRead(t *testing.T, count int) {
         clerk.Append("k", text)
         expected += text
     }
+    // Make the log too long to be shown as a whole.
+    for i := 0; i < 300; i++ { clerk.Get("k") }
     t.Fatalf("wanted %v, got %v", expected, clerk.Get("k"))
 }
 func TestLostAppend(t *testing.T) { appendAndRead(t, 4) }
@@ -58,10 +60,10 @@ fn the_report_names_the_operations_and_the_log_opens_there() {
     let [lost, right] = [0, 1].map(|test| &report["suites"][0]["tests"][test]["failures"][0]);
     assert_contains_all(
         lost["details"][0].as_str().expect("a line"),
-        &["an append was lost: client 1's Append(\"k\", ", "xx2\"), answered by server 0 at 3.0"],
+        &["an append was lost: client 2's Append(\"k\", ", "xx2\"), answered by server 0 at 3.0"],
     );
     assert!(lost["message"].as_str().expect("a message").len() < 200, "{lost}");
-    assert!(!right.to_string().contains("client 1"), "{right}");
+    assert!(!right.to_string().contains("answered by"), "{right}");
 
     let replayed = grader(&dir, "replay report.json --log --width 200")
         .env_remove("GRADER_SUBMISSION")
