@@ -101,10 +101,15 @@ impl Observer for RecordingObserver {
         };
         let Review { warnings, stalls, explanation, log_focus, played, .. } = review;
         let violations = self.violations;
+        // If violations are ignored, ordinary runs have no observer that could shorten a message.
+        let shortens_message = self.has_key_value_client && violations != Violations::Ignore;
         let scenario_report = request.scenario.is_some().then_some(played);
         Ok(Box::new(move |result| {
             if let Some(scenario_report) = &scenario_report {
                 replace_player_failure(result, scenario_report);
+            }
+            if shortens_message {
+                wrong_value::shorten_message(result);
             }
             let is_explained = wrong_value::add_explanation(result, &explanation, log_focus);
             // Skip the diagnosis if violations are ignored. In that mode only replays are recorded,

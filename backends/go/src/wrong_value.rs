@@ -7,12 +7,13 @@ use runner::{Ending, RunResult};
 const HEAD_CHARS: usize = 90;
 /// Number of characters that are kept at the end of such a message.
 const TAIL_CHARS: usize = 50;
+/// Minimum number of bytes that are removed. A message that is only a little longer stays whole.
+const MIN_REMOVED_BYTES: usize = 100;
 
 /// Puts `explanation` at the start of the failure's details, if a check of the course's test has
 /// failed. Returns whether the failure has been explained.
 ///
-/// Testers print whole values, which would push the explanation off the screen. Their messages are
-/// therefore shortened. The run's log still contains the whole messages.
+/// The tester's long detail lines are shortened, so that they do not hide the explanation.
 pub(crate) fn add_explanation(
     result: &mut RunResult,
     explanation: &[String],
@@ -24,11 +25,25 @@ pub(crate) fn add_explanation(
     if failure.kind != FailureKind::Check || explanation.is_empty() {
         return false;
     }
-    failure.details.iter_mut().chain([&mut failure.message]).for_each(shorten);
+    failure.details.iter_mut().for_each(shorten);
     failure.details.splice(0..0, explanation.iter().map(|line| cut(&harmless::line(line))));
     record.failure = Some(failure.clone());
     record.log_focus = log_focus;
     true
+}
+
+/// Shortens the message of a failed check, in which a tester may print whole values. The run's log
+/// still contains the whole message.
+///
+/// Call this function for every run of a key/value lab, because only some runs are explained, and a
+/// replay must fail with the same message as the original run.
+pub(crate) fn shorten_message(result: &mut RunResult) {
+    if let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record)
+        && failure.kind == FailureKind::Check
+    {
+        shorten(&mut failure.message);
+        record.failure = Some(failure.clone());
+    }
 }
 
 /// Removes the middle of `text` if the text is long.
@@ -36,7 +51,7 @@ fn shorten(text: &mut String) {
     let head_end = text.char_indices().nth(HEAD_CHARS);
     let tail_start = text.char_indices().nth_back(TAIL_CHARS - 1);
     if let Some(((head_end, _), (tail_start, _))) = head_end.zip(tail_start)
-        && head_end + " … ".len() < tail_start
+        && head_end + MIN_REMOVED_BYTES <= tail_start
     {
         text.replace_range(head_end..tail_start, " … ");
     }

@@ -92,6 +92,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
+    runner::explain_failure(&program, &request, &allowance, interrupt.cancel(), &mut result);
     select_failure(&mut result, args.was, recorded.as_ref());
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;

@@ -11,6 +11,7 @@ mod course_race;
 pub mod deadline;
 pub mod early_stop;
 pub mod event;
+mod explanation_budget;
 pub(crate) mod forecast;
 pub(crate) mod hang_tracker;
 pub mod interim;
@@ -43,6 +44,7 @@ use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use collect::Collector;
 use event::{Event, Reporter};
+use explanation_budget::ExplanationBudget;
 use hang_tracker::HangTracker;
 use pool::{FallbackClock, FinishedRun, Message};
 use queue::{Job, Queue, RunOrder};
@@ -272,7 +274,12 @@ impl Session {
         let workers = runs.min(self.worker_count() as u64);
         let queue = Queue::new(self.tests.len(), iterations, self.order);
         let (cancelled_sender, cancelled_runs) = crossbeam_channel::unbounded();
-        let work = SessionWork { session: self, queue, cancelled_sender };
+        let work = SessionWork {
+            session: self,
+            explanation_budget: ExplanationBudget::default(),
+            queue,
+            cancelled_sender,
+        };
         let mut has_stopped = false;
         pool::run_all(&work, workers, holder, cancel, |message| {
             match message {
@@ -327,6 +334,7 @@ impl Session {
 struct SessionWork<'a> {
     session: &'a Session,
     queue: Queue,
+    explanation_budget: ExplanationBudget,
     /// Receives the runs that were cancelled after they had started.
     cancelled_sender: crossbeam_channel::Sender<(Job, FinishedRun)>,
 }
@@ -371,6 +379,10 @@ impl pool::RunSource for SessionWork<'_> {
         session.hang_tracker.record_result(job.test, result);
         let share = session.jobs.shares_per_run(test.load);
         Some(FallbackClock { clock: test.clock, share, allowance: &test.allowance })
+    }
+
+    fn wants_explanation(&self, job: &Job) -> bool {
+        self.explanation_budget.admit(*job)
     }
 
     fn on_finished(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {

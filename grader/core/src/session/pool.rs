@@ -39,6 +39,11 @@ pub trait RunSource: Sync {
     fn fallback_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<FallbackClock<'_>> {
         None
     }
+    /// Called when the run `job` has failed. Returns whether the run may be repeated with a more
+    /// detailed recording, to explain its failure.
+    fn wants_explanation(&self, _job: &Self::Job) -> bool {
+        false
+    }
     /// Called when a run has finished. The call happens on the worker's thread, before that worker
     /// takes its next job.
     fn on_finished(&self, job: &Self::Job, result: &RunResult, cancel: &CancelToken);
@@ -114,7 +119,7 @@ fn run_job<W: RunSource>(
     };
     let run = || attempt(&|nonce| work.request(&job, nonce), &work.allowance(&job));
     let result = run_with_retries(work.retries(&job), run, &shares);
-    let (result, _shares) = match work.fallback_clock(&job, &result) {
+    let (mut result, shares) = match work.fallback_clock(&job, &result) {
         None if work.required_shares(&job) < holder.count()
             && solo_runs.claim(&result, || work.request(&job, String::new()).test) =>
         {
@@ -133,12 +138,34 @@ fn run_job<W: RunSource>(
             (add_fallback_warning(rerun, &result), shares)
         }
     };
+    if result.failure().is_some() && work.wants_explanation(&job) {
+        let explanation_time = explain(work, &job, &mut result, &shares, cancel);
+        cpu_time.set(cpu_time.get().saturating_add(explanation_time));
+    }
     let run = FinishedRun { result, cpu_time: cpu_time.get() };
     if run.result.ending == Ending::Cancelled {
         return work.on_cancelled(job, run);
     }
     work.on_finished(&job, &run.result, cancel);
     send(Message::Finished(job, Box::new(run)));
+}
+
+/// Adds an explanation to the failure in `result` if possible, and returns the CPU time for that.
+/// The time is refunded to `shares`, so that it does not count against the submission.
+fn explain<W: RunSource>(
+    work: &W,
+    job: &W::Job,
+    result: &mut RunResult,
+    shares: &Taken<'_>,
+    cancel: &CancelToken,
+) -> Duration {
+    let Ok(nonce) = runner::secret::nonce() else { return Duration::ZERO };
+    let start = stall::now();
+    let request = work.request(job, nonce);
+    let cpu_time =
+        runner::explain_failure(work.program(job), &request, &work.allowance(job), cancel, result);
+    shares.refund(stall::elapsed(start));
+    cpu_time
 }
 
 /// Executes a run, and retries it as `retries` requires. The time of each replaced attempt is

@@ -1,0 +1,46 @@
+//! Repeats a failed run with a more detailed recording, to explain its failure.
+
+use std::time::Duration;
+
+use protocol::Request;
+
+use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_and_measure};
+
+/// Adds an explanation to `result`, the result of the run for `request`, if the program's observer
+/// can give one. The verdict never changes. Returns the CPU time that the explanation has cost.
+pub fn explain_failure(
+    program: &Program,
+    request: &Request,
+    allowance: &Allowance,
+    cancel: &CancelToken,
+    result: &mut RunResult,
+) -> Duration {
+    let observer = program.observer.as_ref();
+    let Some(request) = observer.and_then(|observer| observer.explaining_request(request, result))
+    else {
+        return Duration::ZERO;
+    };
+    let allowance = Allowance { live_log: false, ..allowance.clone() };
+    let (repetition, cpu_time) = run_and_measure(program, &request, &allowance, cancel);
+    adopt_explanation(result, repetition);
+    cpu_time
+}
+
+/// Takes the description of the failure from `repetition`, if that run has failed in the same way
+/// as the run with `result`.
+fn adopt_explanation(result: &mut RunResult, repetition: RunResult) {
+    let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
+        return;
+    };
+    let (Ending::Failed(explained), Some(repeated)) = (repetition.ending, repetition.record) else {
+        return;
+    };
+    let is_same_failure = (explained.kind, &explained.property, &explained.location)
+        == (failure.kind, &failure.property, &failure.location);
+    if is_same_failure && repeated.trace_hash == record.trace_hash {
+        *failure = explained;
+        record.failure = repeated.failure;
+        record.final_failure = repeated.final_failure;
+        record.log_focus = repeated.log_focus;
+    }
+}
