@@ -45,6 +45,7 @@ pub const EVENT_CAP: usize = 150_000;
 /// The events and states of one run. All times are in microseconds of simulated time since the run
 /// started.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the file format")]
 pub struct Timeline {
     /// Name and version of the schema, for example `lab-timeline/1`.
     pub schema: String,
