@@ -158,11 +158,11 @@ fn a_flaky_report(tools: &BrowserTools) {
     // The button shows its new label for only three seconds, so a script records the label when it
     // changes.
     page.eval(&format!(
-        "const button = document.querySelector(\"{failure} .copy\"); \
+        "const button = document.querySelector(\"{failure} .replay + .copy\"); \
          const record = () => {{ window.firstNewLabel ??= button.textContent; }}; \
          new MutationObserver(record).observe(button, {{childList: true}})"
     ));
-    page.click(&format!("{failure} .copy"));
+    page.click(&format!("{failure} .replay + .copy"));
     page.until("it says so", |page| page.eval("return window.firstNewLabel") == "Copied");
     assert!(
         page.clipboard()

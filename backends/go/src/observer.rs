@@ -137,7 +137,10 @@ impl Observer for RecordingObserver {
     fn explaining_request(&self, request: &Request, result: &RunResult) -> Option<Request> {
         // A violation of a Raft property may hide a failed check of the course's test.
         let may_be_wrong_value = result.record.is_some()
-            && matches!(result.failure()?.kind, FailureKind::Check | FailureKind::Safety);
+            && matches!(
+                result.failure()?.kind,
+                FailureKind::Check | FailureKind::Safety | FailureKind::TimeLimit
+            );
         let is_ordinary_run = request.trace.is_none() && request.scenario.is_none();
         (self.has_key_value_client && may_be_wrong_value && is_ordinary_run)
             .then(|| Request { trace: Some(DISCARDED_TRACE.into()), ..request.clone() })

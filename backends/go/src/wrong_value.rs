@@ -10,8 +10,8 @@ const TAIL_CHARS: usize = 50;
 /// Minimum number of bytes that are removed. A message that is only a little longer stays whole.
 const MIN_REMOVED_BYTES: usize = 100;
 
-/// Puts `explanation` at the start of the failure's details, if a check of the course's test has
-/// failed. Returns whether the failure has been explained.
+/// Puts `explanation` at the start of the failure's details, if the course's test has failed a
+/// check or run out of time. Returns whether the failure has been explained.
 ///
 /// The tester's long detail lines are shortened, so that they do not hide the explanation.
 pub(crate) fn add_explanation(
@@ -22,7 +22,9 @@ pub(crate) fn add_explanation(
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return false;
     };
-    if failure.kind != FailureKind::Check || explanation.is_empty() {
+    if !matches!(failure.kind, FailureKind::Check | FailureKind::TimeLimit)
+        || explanation.is_empty()
+    {
         return false;
     }
     failure.details.iter_mut().for_each(shorten);

@@ -11,6 +11,7 @@
 //! | `check` | checks these calls for linearizability, and finds the symptom |
 //! | `versioned` | does the same for a store with versioned values |
 //! | `logs` | looks up what the Raft servers accepted, applied and restored |
+//! | `writes` | finds a write that succeeded without being committed, or never returned |
 //! | `cause` | uses the logs to choose the final symptom and the hint |
 //! | `wording` | writes the explanation |
 
@@ -22,9 +23,11 @@ mod requests;
 mod versioned;
 mod whole_values;
 mod wording;
+mod writes;
 
 use protocol::LogFocus;
 
+use self::check::Symptom;
 use self::logs::Logs;
 use self::requests::Requests;
 pub(crate) use self::whole_values::WholeValues;
@@ -33,6 +36,9 @@ use crate::event_log::EventLog;
 use crate::groups::Groups;
 use crate::lanes::Lanes;
 use crate::participants::Participants;
+
+/// Length, in nanoseconds, of the part of the log that shows a call that never returned.
+const STUCK_FOCUS_NS: u64 = 3_000_000_000;
 
 /// An explanation of a wrong answer.
 pub(crate) struct Explanation {
@@ -44,7 +50,8 @@ pub(crate) struct Explanation {
     pub(crate) log_focus: LogFocus,
 }
 
-/// Returns an explanation if the clients' operations in `event_log` prove that an answer is wrong.
+/// Returns an explanation if the clients' operations in `event_log` prove that an answer is wrong
+/// or missing.
 pub(crate) fn explain(
     values: &WholeValues,
     event_log: &EventLog,
@@ -57,25 +64,24 @@ pub(crate) fn explain(
     let lanes = Lanes::new(event_log, participants, groups);
     let requests = Requests::new(event_log, groups, &lanes);
     let operations = history::collect(values, event_log, &requests, groups, &lanes);
-    let finding = check::find_wrong_answer(&operations)?;
     let names = Names::new(event_log, groups);
     let logs = Logs::new(event_log, groups, &lanes);
+    let finding = check::find_wrong_answer(&operations)
+        .or_else(|| writes::find_mishandled_write(&operations, &logs, event_log))?;
     let cause = cause::find_cause(finding, &operations, &logs, &requests, &names);
 
     let listed = cause.finding.listed_operations(&operations);
     let from_event = listed.iter().map(|operation| operation.start_event).min()?;
     let to_event = listed.iter().map(|operation| operation.last_event()).max()?;
     let key = operations[cause.finding.wrong_operation].key;
+    let is_stuck = cause.finding.symptom == Symptom::NeverReturned;
+    let to_ns = event_log.events[to_event].ns + if is_stuck { STUCK_FOCUS_NS } else { 0 };
     let mut lines = vec![names.headline(&cause, &operations)];
     lines.extend(listed.iter().map(|operation| names.operation_line(operation)));
     lines.extend(cause.facts);
     Some(Explanation {
         lines,
         blamed_events: listed.iter().map(|operation| operation.start_event).collect(),
-        log_focus: LogFocus::new(
-            key,
-            event_log.events[from_event].ns,
-            event_log.events[to_event].ns,
-        ),
+        log_focus: LogFocus::new(key, event_log.events[from_event].ns, to_ns),
     })
 }

@@ -41,6 +41,11 @@ impl LoggedCall {
     }
 }
 
+/// Marks the last `count` calls of the current thread as evidence of the run's failure.
+pub fn blame_last_calls(count: u32) {
+    trace::remark(TraceEvent::BlameCall, count, 0, format_args!(""));
+}
+
 /// Logs an action of the current thread. `action` starts with a verb.
 pub(crate) fn log_action(action: fmt::Arguments<'_>) {
     trace::remark(TraceEvent::Action, 0, 0, action);

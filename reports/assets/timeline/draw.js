@@ -448,7 +448,9 @@ class Painter {
     const about = this.line.raw.is_in_lines ? Math.max(1000, even) : even;
     const power = 10 ** Math.floor(Math.log10(about));
     const step = power * [1, 2, 5, 10].find((factor) => factor * power >= about);
-    const digits = this.line.raw.is_sequence ? 4 : Math.max(0, 6 - Math.floor(Math.log10(step)));
+    const { is_sequence: isSequence, has_actors: hasActors } = this.line.raw;
+    const sequenceDigits = hasActors ? 6 : 4;
+    const digits = isSequence ? sequenceDigits : Math.max(0, 6 - Math.floor(Math.log10(step)));
     ctx.fillStyle = ink("paper");
     ctx.fillRect(0, place.top + place.lanes, place.width, BAND);
     ctx.strokeStyle = ctx.fillStyle = ink("soft");

@@ -99,6 +99,7 @@ pub(super) fn print_causes(
                     page.labelled(INDENT, LABEL_WIDTH, (label, TextStyle::Dim), text);
                 }
             }
+            findings::print_details(page, INDENT, failure, 0);
         }
         cause.print_other_tests(page, layout.rows.is_none());
         // Print the path of the log file if a replay cannot show a log. Also print it if the report

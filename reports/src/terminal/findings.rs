@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
+use protocol::clue::LOOK_AT;
 
 use super::Page;
 use super::brevity::Brevity;
@@ -189,8 +190,16 @@ pub(super) fn print_context(
 
 /// Prints the failure's details, shortened to about `max_lines` lines. Keeps the last lines for a
 /// safety violation, whose details are an event history, and the first lines otherwise.
-fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lines: usize) {
-    if max_lines == 0 {
+pub(super) fn print_details(
+    page: &mut Page,
+    indent: usize,
+    failure: &FailureGroup,
+    max_lines: usize,
+) {
+    // Always show a first detail that explains the operations in the failure's narrowed log.
+    let is_explained = failure.log_filter.is_some()
+        && failure.details.first().is_some_and(|detail| detail.contains(LOOK_AT));
+    if max_lines == 0 && !is_explained {
         return;
     }
     let width = page.width.saturating_sub(indent + 2 + HANGING_INDENT.len());

@@ -4,6 +4,8 @@
 
 use std::path::Path;
 
+use protocol::Clock;
+
 use super::brevity::Brevity;
 use super::causes::{self, FailureCause};
 use super::text::{self, TextStyle};
@@ -216,6 +218,11 @@ impl<'a> Summary<'a> {
             }
             // A higher count would not help if the session could not finish its runs.
             None if report.interrupted => return,
+            // Fifty runs on the real clock would take very long.
+            None if report.suites.iter().any(|suite| suite.clock == Some(Clock::Real)) => {
+                "a rare bug may need more runs to appear. Use `--count` to repeat each test"
+                    .to_owned()
+            }
             None => {
                 "a rare bug may need more runs to appear. Use `--count 50` to run each test 50 \
                  times"

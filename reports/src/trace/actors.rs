@@ -51,6 +51,12 @@ impl ActorTracker {
             // A contract leaves a call out of the log by giving it no text.
             (TraceEvent::Call, _) if !line.text.is_empty() => self.record_call(line, events),
             (TraceEvent::CallReturn, Some(index)) => self.record_return(index, line, events),
+            (TraceEvent::BlameCall, _) if line.object > 0 => {
+                let actor = self.indices.get(&(line.label.clone(), line.thread)).copied();
+                let operations = self.calls.iter_mut().rev().map(|call| &mut call.operation);
+                let own = operations.filter(|operation| Some(operation.client) == actor);
+                own.take(line.object as usize).for_each(|operation| operation.is_blamed = true);
+            }
             (TraceEvent::BlameCall, Some(index)) => self.calls[index].operation.is_blamed = true,
             _ => {}
         }

@@ -3,6 +3,7 @@
 //! nothing.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Request, Server, Trace};
 use super::narrow::remaining_events;
@@ -43,13 +44,14 @@ pub(super) enum DigestEntry<'a> {
         /// The applied commands, in log order.
         commands: Vec<&'a str>,
     },
-    /// Actions that the test performs on the cluster at about the same time.
-    TestActions(Vec<&'a Driven>),
+    /// Actions that the test performs on the cluster at about the same time, and the IDs of the
+    /// cluster's clients.
+    TestActions(Vec<&'a Driven>, Range<Server>),
     /// A period without any displayed events.
     Quiet {
         /// Length of the quiet period, in nanoseconds of simulated time.
         duration_ns: u64,
-        /// Counts of the idle requests since the previous quiet period, by sender.
+        /// Counts of the idle requests during the quiet period, by sender.
         idle: BTreeMap<Server, IdleCounts>,
     },
 }
@@ -76,6 +78,7 @@ const LONG_PAUSE_NS: u64 = 1_000_000_000;
 pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Vec<Entry<'a>> {
     let mut digest = Digest {
         events: &trace.events,
+        clients: trace.servers..trace.servers + trace.clients,
         selection,
         remaining: remaining_events(trace, selection),
         is_merged: vec![false; trace.events.len()],
@@ -95,6 +98,7 @@ pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Ve
 
 struct Digest<'a> {
     events: &'a [Event],
+    clients: Range<Server>,
     selection: &'a Selection,
     /// For each event, whether it remains after narrowing to a key, a client or a group. `None` if
     /// the trace is not narrowed.
@@ -133,7 +137,7 @@ impl<'a> Digest<'a> {
                 self.flush_pending_step();
                 let (content, last) = self.group_from(index);
                 let event_count =
-                    if matches!(content, DigestEntry::TestActions(_)) { last } else { index } + 1;
+                    if matches!(content, DigestEntry::TestActions(..)) { last } else { index } + 1;
                 self.push(index, event_count, content);
             }
         }
@@ -173,6 +177,8 @@ impl<'a> Digest<'a> {
     fn push(&mut self, index: usize, event_count: usize, content: DigestEntry<'a>) {
         let at_ns = self.events[index].at_ns;
         self.push_pause(at_ns, index);
+        // Idle requests between two close entries belong to no quiet period.
+        self.idle.clear();
         self.last_ns = Some(at_ns);
         self.entries.push(Entry { at_ns, event_count, content });
     }
@@ -213,7 +219,7 @@ impl<'a> Digest<'a> {
                         && !self.is_selected(*index)
                 };
                 last += (last + 1..self.events.len()).take_while(is_hidden_action).count();
-                DigestEntry::TestActions(actions)
+                DigestEntry::TestActions(actions, self.clients.clone())
             }
             (EventKind::Request(request), Some(from)) => {
                 let mut to = vec![(request.to, request.fate)];

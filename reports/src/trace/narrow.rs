@@ -48,7 +48,7 @@ fn matching_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
 fn events_of_key(trace: &Trace, key: &str) -> Vec<bool> {
     let is_match = |event: &Event| {
         let actor = event.server.and_then(|actor| trace.actors.get(actor));
-        actor.is_some_and(|actor| actor == key)
+        actor.is_some_and(|actor| mentions_key(actor, key))
             || free_text(&event.what).is_some_and(|text| mentions_key(text, key))
     };
     trace.events.iter().map(is_match).collect()

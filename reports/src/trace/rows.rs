@@ -90,7 +90,7 @@ fn build_rows(entries: &[Entry<'_>], merges: bool) -> Vec<Row> {
 fn spanning_placement(entry: &Entry<'_>) -> Placement {
     match entry.content {
         DigestEntry::Single(Event { what: EventKind::Step(_), .. }) => Placement::Step,
-        DigestEntry::TestActions(_) => Placement::TestAction,
+        DigestEntry::TestActions(..) => Placement::TestAction,
         DigestEntry::Quiet { .. } => Placement::Quiet,
         _ => Placement::Spanning,
     }

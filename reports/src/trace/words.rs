@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::ops::Range;
 
 use protocol::trace::log::Target;
 
@@ -42,8 +43,8 @@ pub(super) fn entry_label(entry: &Entry<'_>) -> Label {
             let text = describe_applies(*first, commands);
             Label { server: Some(*server), style: TextStyle::Command, text }
         }
-        DigestEntry::TestActions(driven) => {
-            spanning_label(TextStyle::Doubtful, describe_actions(driven))
+        DigestEntry::TestActions(driven, clients) => {
+            spanning_label(TextStyle::Doubtful, describe_actions(driven, clients))
         }
         DigestEntry::Quiet { duration_ns: ns, idle } => {
             spanning_label(TextStyle::Dim, describe_pause(*ns, idle))
@@ -63,7 +64,7 @@ pub(crate) fn describe_event(event: &Event) -> String {
 fn event_label(event: &Event) -> Label {
     let (style, text) = match &event.what {
         EventKind::Step(step) => (TextStyle::Bold, step.clone()),
-        EventKind::Driven(driven) => (TextStyle::Doubtful, describe_actions(&[driven])),
+        EventKind::Driven(driven) => (TextStyle::Doubtful, describe_actions(&[driven], &(0..0))),
         EventKind::Role(role) => (role_style(*role), self::describe_role_change(*role)),
         EventKind::NamedRoles(roles) if roles.is_empty() => (TextStyle::Bold, "has no role".into()),
         EventKind::NamedRoles(roles) => (TextStyle::Good, format!("is {}", roles.to_uppercase())),
@@ -314,21 +315,24 @@ fn describe_applies(first: LogIndex, commands: &[&str]) -> String {
 }
 
 /// Describes the test's actions, grouped by kind, for example `crash 1 3, start 1 3`.
-fn describe_actions(driven: &[&Driven]) -> String {
+/// The IDs in `clients` are marked as clients.
+fn describe_actions(driven: &[&Driven], clients: &Range<Server>) -> String {
+    let name =
+        |id: &Server| if clients.contains(id) { format!("client {id}") } else { id.to_string() };
     let mut verbs: Vec<(&str, Vec<String>)> = Vec::new();
     let goes_down = |server| {
         driven.iter().any(|other| [Driven::Crash(server), Driven::Stop(server)].contains(other))
     };
     for action in driven {
         let (verb, object) = match action {
-            Driven::Start(server) => ("start", server.to_string()),
-            Driven::Crash(server) => ("crash", server.to_string()),
-            Driven::Connect(server) => ("connect", server.to_string()),
-            Driven::Stop(server) => ("stop", server.to_string()),
+            Driven::Start(server) => ("start", name(server)),
+            Driven::Crash(server) => ("crash", name(server)),
+            Driven::Connect(server) => ("connect", name(server)),
+            Driven::Stop(server) => ("stop", name(server)),
             // Omit the disconnection of a server that also crashes or stops, because the test
             // always disconnects such a server first.
             Driven::Disconnect(server) if goes_down(*server) => continue,
-            Driven::Disconnect(server) => ("disconnect", server.to_string()),
+            Driven::Disconnect(server) => ("disconnect", name(server)),
             Driven::Cut { from, to } => (CUT_VERB, format!("{from}→{to}")),
             Driven::Fault { text, .. } => (text.as_str(), String::new()),
             Driven::Mend => ("restore all links", String::new()),

@@ -3,6 +3,8 @@
 //! The clients' answers alone often cannot tell a lost write from a stale read. The logs can, since
 //! they show whether the server that answered the read had applied the write.
 
+use std::ops::Range;
+
 use super::check::{Finding, Symptom};
 use super::history::{Method, Operation};
 use super::logs::{Entry, Logs, Restore};
@@ -11,6 +13,14 @@ use super::wording::Names;
 
 const DUPLICATE_TABLE: &str = "the duplicate table. A server must recognize a repeated request, \
     and must not apply it again";
+const CHANGED_REQUEST: &str = "how the clerk repeats a request. Every attempt must carry the same \
+    client ID and sequence number, or the server cannot recognize the repetition";
+const DUPLICATE_WAKE_UP: &str = "the code that applies a repeated request. It must skip the write, \
+    but still wake the waiting handler, so that the handler replies with success";
+const WAKE_UP: &str =
+    "how the code that applies a command passes the result to the waiting handler";
+const SHARD_NEVER_READY: &str = "when a group starts to serve a shard, and how the clerk learns of \
+    a new configuration";
 const TABLE_IN_SNAPSHOT: &str = "how the duplicate table is saved and restored. A snapshot must \
     contain the table as well as the values";
 const TABLE_IN_SHARD: &str = "how a shard moves. The duplicate table must move with the shard, so \
@@ -76,6 +86,8 @@ pub(super) fn find_cause(
             search.note_retries(read);
             REPEATED_REPLY
         }
+        Symptom::NeverApplied => search.examine_early_reply(search.finding.wrong_operation, &[]),
+        Symptom::NeverReturned => search.examine_stuck(),
         Symptom::UnwrittenValue | Symptom::Unclear if search.note_replaced_read() => REPLY_MATCHING,
         Symptom::UnwrittenValue => search.examine_unwritten(),
         Symptom::Unclear if read.has_code("ErrVersion") && search.note_retries(read) => ERR_MAYBE,
@@ -102,11 +114,21 @@ impl<'s> CauseSearch<'s, '_> {
         self.logs.entries_of(&self.operations[write], self.operations)
     }
 
+    /// Returns the events during which the client may have sent requests for `write`.
+    fn events_of(write: &Operation<'_>) -> Range<usize> {
+        write.start_event..write.outcome.as_ref().map_or(usize::MAX, |outcome| outcome.end_event)
+    }
+
+    /// Like [`events_of`](Self::events_of), but a write without a known end stops at the wrong read.
+    fn events_until_read(&self, write: &Operation<'_>) -> Range<usize> {
+        let Range { start, end } = Self::events_of(write);
+        let is_open = write.outcome.is_none() && self.read.outcome.is_some();
+        start..if is_open { self.read.last_event().max(start) } else { end }
+    }
+
     /// Adds a fact and returns true if the client sent `write` more than once.
     fn note_retries(&mut self, write: &Operation<'_>) -> bool {
-        let end =
-            write.outcome.as_ref().map_or(self.read.last_event(), |outcome| outcome.end_event);
-        let events = write.start_event..end.max(write.start_event);
+        let events = self.events_until_read(write);
         let (sent, lost) = self.requests.count_attempts(write.client_node, write.key, events);
         let lost = match lost {
             0 => String::new(),
@@ -154,6 +176,13 @@ impl<'s> CauseSearch<'s, '_> {
         if !entries.is_empty() {
             self.facts.push(self.names.entries(operation, &entries));
         }
+        let events = self.events_until_read(operation);
+        let changed = self.requests.changed_field(operation.client_node, operation.key, events);
+        if let Some((name, [first, last])) = changed.filter(|_| operation.outcome.is_some()) {
+            let fact = format!("{name} was {first} in the first attempt, but {last} in the last");
+            self.facts.insert(0, fact);
+            return CHANGED_REQUEST;
+        }
         let (first, last) = match entries[..] {
             [] => return DUPLICATE_TABLE,
             [only] => {
@@ -180,6 +209,26 @@ impl<'s> CauseSearch<'s, '_> {
                 TABLE_IN_SNAPSHOT
             }
             None => DUPLICATE_TABLE,
+        }
+    }
+
+    /// Examines a write that Raft has delivered, but that never returned.
+    fn examine_stuck(&mut self) -> &'static str {
+        let write = self.read;
+        self.note_retries(write);
+        let entries = self.entries_of(self.finding.wrong_operation).unwrap_or_default();
+        self.facts.push(self.names.entries(write, &entries));
+        let events = Self::events_of(write);
+        let replies = self.requests.last_replies(write.client_node, write.key, events).join(", ");
+        self.facts.push(match &*replies {
+            "" => "the client got no reply to its last requests".to_owned(),
+            _ => format!("the last replies were {replies}"),
+        });
+        let replies = replies.to_lowercase();
+        match entries.len() {
+            _ if replies.contains("group") || replies.contains("shard") => SHARD_NEVER_READY,
+            0 | 1 => WAKE_UP,
+            _ => DUPLICATE_WAKE_UP,
         }
     }
 
@@ -238,7 +287,7 @@ impl<'s> CauseSearch<'s, '_> {
 
     /// Reports the missing `write` as lost, unless a later read shows the write.
     fn conclude_lost(&mut self, write: usize) {
-        if self.finding.later_read.is_none() {
+        if self.finding.later_read.is_none() && self.finding.symptom != Symptom::NeverApplied {
             self.finding.symptom = Symptom::LostWrite(write);
         }
     }

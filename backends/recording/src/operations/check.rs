@@ -28,6 +28,10 @@ pub(super) enum Symptom {
     UnwrittenValue,
     /// An append returned a value that contains the append itself.
     OwnAppendReturned,
+    /// The operation is a write that succeeded, although its log entry was replaced.
+    NeverApplied,
+    /// The operation is a write that Raft has delivered, but that never returned.
+    NeverReturned,
     Unclear,
 }
 
@@ -61,7 +65,11 @@ impl Finding {
             | Symptom::StaleRead(write)
             | Symptom::RepeatedWrite(write)
             | Symptom::RejectedPutApplied(write) => Some(write),
-            Symptom::UnwrittenValue | Symptom::OwnAppendReturned | Symptom::Unclear => None,
+            Symptom::UnwrittenValue
+            | Symptom::OwnAppendReturned
+            | Symptom::NeverApplied
+            | Symptom::NeverReturned
+            | Symptom::Unclear => None,
         }
     }
 

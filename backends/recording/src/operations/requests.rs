@@ -3,11 +3,14 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
+use serde_json::{Map, Value};
+
 use crate::deliveries::Deliveries;
 use crate::event_log::{EventKind, EventLog};
 use crate::groups::Groups;
 use crate::lanes::Lanes;
 use crate::participants::NodeId;
+use crate::values::{format_value, parse_json};
 
 /// Maximum number of an operation's last RPCs that are searched for the answer.
 const MAX_SEARCHED_CALLS: usize = 64;
@@ -98,6 +101,58 @@ impl<'a> Requests<'a> {
         self.handlers.get(&replies.max()?.2).copied()
     }
 
+    /// Returns the indices of the calls about `key` that `client` sent during `events`.
+    fn attempts(&self, client: Option<NodeId>, key: &str, events: Range<usize>) -> Vec<usize> {
+        let calls = self.sent_by(client, events).iter().map(|(_, call)| *call);
+        calls.filter(|call| self.mentions(*call, key)).collect()
+    }
+
+    /// Returns a field that differs between the first and the last request about `key` that
+    /// `client` sent during `events`, with both values. Fields that may change when a request is
+    /// sent again, such as the number of a configuration, are ignored.
+    pub(super) fn changed_field(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Option<(String, [Value; 2])> {
+        const MAY_CHANGE: [&str; 8] =
+            ["conf", "cfg", "leader", "server", "gid", "time", "retr", "attempt"];
+        let attempts = self.attempts(client, key, events);
+        let fields = |call: &usize| -> Option<Map<String, Value>> {
+            parse_json(&self.event_log.calls[*call].arguments)
+        };
+        let (first, mut last) = (fields(attempts.first()?)?, fields(attempts.last()?)?);
+        first.into_iter().find_map(|(name, old)| {
+            let lowercase = name.to_lowercase();
+            let may_change =
+                lowercase == "num" || MAY_CHANGE.iter().any(|word| lowercase.contains(word));
+            let new = last.remove(&name).filter(|new| *new != old && !may_change)?;
+            Some((name, [old, new]))
+        })
+    }
+
+    /// Returns the distinct texts of the last replies about `key` that `client` has received during
+    /// `events`.
+    pub(super) fn last_replies(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Vec<String> {
+        const MAX_REPLIES: usize = 3;
+        let mut replies = Vec::new();
+        for call in self.attempts(client, key, events).into_iter().rev().take(MAX_SEARCHED_CALLS) {
+            if let Some((_, Some(reply))) = &self.event_log.calls[call].returned {
+                let text = format_value(reply);
+                if replies.len() < MAX_REPLIES && !replies.contains(&text) {
+                    replies.push(text);
+                }
+            }
+        }
+        replies
+    }
+
     /// Counts the requests about `key` that `client` sent during `events`. Also counts those
     /// requests that a server handled, but whose reply did not arrive.
     pub(super) fn count_attempts(
@@ -106,8 +161,7 @@ impl<'a> Requests<'a> {
         key: &str,
         events: Range<usize>,
     ) -> (usize, usize) {
-        let calls = self.sent_by(client, events).iter().map(|(_, call)| *call);
-        let calls: Vec<usize> = calls.filter(|call| self.mentions(*call, key)).collect();
+        let calls = self.attempts(client, key, events);
         let has_lost_reply = |call: &&usize| {
             self.handlers.contains_key(call)
                 && matches!(self.event_log.calls[**call].returned, Some((_, None)))

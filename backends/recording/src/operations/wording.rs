@@ -112,6 +112,12 @@ impl<'a> Names<'a> {
                 "an append did not return the previous value: {call}, returned a value that \
                  already contains this append"
             ),
+            Symptom::NeverApplied => {
+                format!("{subject} was lost: {call}, succeeded, but no server ever applied it")
+            }
+            Symptom::NeverReturned => {
+                format!("{subject} never returned, although Raft has committed it: {call}")
+            }
             Symptom::Unclear => format!(
                 "an answer is wrong: {call}, has a result that no order of the calls can produce"
             ),

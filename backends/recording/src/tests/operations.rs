@@ -41,7 +41,12 @@ impl RecordingBuilder {
 
     /// Records a request about `key`, during which `work` runs at `server`.
     fn request(&mut self, clerk: u64, server: u64, key: &Value, work: impl FnOnce(&mut Self)) {
-        let (args, reply) = (json!({"Key": key}), json!({"Err": "OK"}));
+        self.send(clerk, server, json!({"Key": key}), work);
+    }
+
+    /// Records a request with `args`, during which `work` runs at `server`.
+    fn send(&mut self, clerk: u64, server: u64, args: Value, work: impl FnOnce(&mut Self)) {
+        let reply = json!({"Err": "OK"});
         self.class = Some(Class::Client);
         let call = self.begin(b'C', (clerk, 1), "Call", &[json!("KV.Serve"), args.clone()]);
         self.class = Some(Class::Server);
@@ -214,6 +219,48 @@ fn the_hint_for_a_repeated_append_depends_on_what_lies_between_its_entries() {
     moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);
     moved.read_key(200, "abb");
     moved.assert_explained(&["The duplicate table must move", "index 1 of raft 8"]);
+}
+
+#[test]
+fn the_clerk_is_blamed_only_if_it_changes_the_identity_of_a_request() {
+    for (field, hint) in [("Seq", "how the clerk repeats"), ("ConfigNum", "the duplicate table")] {
+        let mut tape = two_groups();
+        let call = tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
+        for index in [2, 3] {
+            let args = json!({"Key": "k", field: index});
+            tape.send(CLERK, 100, args, |tape| tape.apply_write(100, index, "b"));
+        }
+        tape.finish(CLERK, call, &[]);
+        tape.read_key(100, "abb");
+        tape.assert_explained(&[&format!("Look at {hint}")]);
+    }
+}
+
+#[test]
+fn a_write_that_succeeded_without_being_committed_needs_no_read() {
+    let mut tape = two_groups();
+    let call = tape.invoke(CLERK, "Put", &[json!("k"), json!("b")]);
+    tape.request(CLERK, 100, &json!("k"), |tape| {
+        let start = tape.begin(b'X', (0, 100), "Start", &[json!("{Key:k Value:b}")]);
+        tape.end(b'x', (0, 100), start, &[json!(2), json!(1), json!(true)]);
+        tape.apply_write(100, 2, "other");
+    });
+    assert_eq!(tape.explanation(), "", "the put has not succeeded yet");
+    tape.finish(CLERK, call, &[]);
+    tape.assert_explained(&["but no server ever applied it", "the index alone"]);
+}
+
+#[test]
+fn a_committed_write_that_never_returns_is_explained_after_a_long_wait() {
+    let mut tape = two_groups();
+    tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
+    for index in 2..60 {
+        tape.request(CLERK, 100, &json!("k"), |tape| tape.apply_write(100, index, "b"));
+        if index == 3 {
+            assert_eq!(tape.explanation(), "");
+        }
+    }
+    tape.assert_explained(&["an append never returned", "wake the waiting handler", "58 times"]);
 }
 
 #[test]

@@ -190,7 +190,8 @@ events! {
     /// An actor does something that is not a call. `text` starts with a verb, such as
     /// `exits with code 1`.
     Action = 223, "action";
-    /// Marks a call as evidence of the failure. `data` is the call's ID.
+    /// Marks a call as evidence of the failure. `data` is the call's ID. If `object` is not 0, that
+    /// many of the actor's latest calls are marked instead.
     BlameCall = 224, "blame call";
 }
 

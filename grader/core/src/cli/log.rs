@@ -44,7 +44,7 @@ pub struct LogArgs {
     #[arg(long, requires = "log", value_name = "error|warn|info|debug|trace")]
     #[arg(value_parser = parse_level, hide_possible_values = true)]
     pub level: Option<Level>,
-    /// Show only the submission's log messages with these targets
+    /// Hide the submission's log messages that have other targets
     ///
     /// In Rust, a message's target is usually the module that logged it, such as `raft::election`.
     /// Printed lines have the target `print`.

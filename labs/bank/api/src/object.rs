@@ -25,20 +25,15 @@ impl Contract for Accounts {
         Some(call.to_string().into())
     }
 
-    /// Writes the word "account" before each account ID, so that `--key 'account 1'` can tell an ID
-    /// from an amount.
+    /// Lists the accounts after the call, so that `--key 'account 1'` can tell an ID from an amount.
     fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match call {
-            Call::Create(id) => write!(f, "create_account(account {id})"),
-            Call::Deposit(id, amount) => write!(f, "deposit(account {id}, {amount})"),
-            Call::Withdraw(id, amount) => write!(f, "withdraw(account {id}, {amount})"),
-            Call::Transfer(from, to, amount, allow_overdraw) => {
-                write!(f, "transfer(account {from}, account {to}, {amount}, {allow_overdraw})")
-            }
-            Call::DepositAndCompare(id, amount, threshold) => {
-                write!(f, "deposit_and_compare(account {id}, {amount}, {threshold})")
-            }
-            Call::Balance(id) => write!(f, "balance(account {id})"),
+            Call::Transfer(from, to, ..) => write!(f, "{call} [account {from}, account {to}]"),
+            Call::Create(id)
+            | Call::Deposit(id, _)
+            | Call::Withdraw(id, _)
+            | Call::DepositAndCompare(id, ..)
+            | Call::Balance(id) => write!(f, "{call} [account {id}]"),
         }
     }
 

@@ -26,7 +26,14 @@ pub(super) fn check_call(
     answer: Result<Answer, BankError>,
     balances: &Balances,
 ) -> Result<(), Failure> {
-    call.expect_result(bank, answer)?;
+    call.expect_result(bank, answer).map_err(|failure| {
+        let balances = balances.iter().map(|(id, balance)| format!("{balance} in account {id}"));
+        let balances = balances.collect::<Vec<_>>().join(", ");
+        Failure {
+            details: vec![format!("expected balances after this call: {balances}")],
+            ..failure
+        }
+    })?;
     check_balances(bank, call, balances)
 }
 

@@ -5,6 +5,7 @@ use std::fmt;
 use bank_api::object::Accounts;
 use bank_api::{Answer, BankError, Call};
 use labapi::Contract;
+use labapi::call_log::blame_last_calls;
 use labkit::Failure;
 use labkit::expect::check;
 
@@ -30,21 +31,24 @@ impl CallExt for Call {
     }
 
     fn into_failure(self, error: BankError) -> Failure {
+        blame_last_calls(1);
         Failure::check(format!(
             "expected `{self}` to succeed, but the call returned an error: {error}"
         ))
     }
 }
 
-/// Checks that `actual` equals `expected`. `label` describes the operation in the failure message.
+/// Checks that `actual` equals `expected`. `actual` is the result of the current thread's last
+/// call, and `label` describes that call in the failure message.
 pub(super) fn check_result(
     label: &str,
     actual: &Result<Answer, BankError>,
     expected: &Result<Answer, BankError>,
 ) -> Result<(), Failure> {
-    let message =
-        || format!("{label}: expected {}, saw {}", format_result(expected), format_result(actual));
-    check(actual == expected, message)
+    check(actual == expected, || {
+        blame_last_calls(1);
+        format!("{label}: expected {}, saw {}", format_result(expected), format_result(actual))
+    })
 }
 
 /// Formats `result` as the student's function returned it, for example `Ok(true)`.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bank_api::{AccountId, Amount, Answer, Call};
+use labapi::call_log::blame_last_calls;
 use labkit::threads::join;
 use labkit::{Context, Failure, FailureKind, PropertyCheck, Test};
 use labrt::thread::{self, Builder};
@@ -119,6 +120,7 @@ fn check_total(bank: &Bank, total: Amount, check_count: &CheckCount) -> Result<(
     if sum == i128::from(total) {
         return Ok(());
     }
+    blame_last_calls(3);
     Err(conservation_failure(format!(
         "the balances of accounts {PAYER} and {PAYEE} must always add up to {total}. A thread saw \
          {before} in account {PAYER} and {payee_balance} in account {PAYEE} at the same time, \

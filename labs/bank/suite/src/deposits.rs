@@ -1,6 +1,7 @@
 //! Tests many concurrent deposits and withdrawals on each account.
 
 use bank_api::{AccountId, Amount, Answer, Call};
+use labapi::call_log::blame_last_calls;
 use labkit::expect::{check, equal};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
@@ -77,7 +78,8 @@ impl Operation {
 fn checked_balance(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
     let balance = recorded.balance(id)?;
     check(balance >= 0, || {
-        recorded.focus_log_on(id);
+        blame_last_calls(1);
+        recorded.bank().focus_log_on(id);
         format!(
             "account {id} has the negative balance {balance}, but a withdrawal must never overdraw \
              an account. Check the balance and subtract the amount under one lock"
@@ -135,7 +137,7 @@ fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
              ({deposits} deposits of {DEPOSIT_AMOUNT} each, threshold {threshold})"
         );
         equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT).map_err(|mut failure| {
-            recorded.focus_log_on(id);
+            recorded.bank().focus_log_on(id);
             failure.message += LOOK_AT;
             failure.message += COMPARISON_HINT;
             failure

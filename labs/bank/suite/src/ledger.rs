@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use bank_api::{AccountId, Amount, Call};
-use labkit::{Context, Failure};
-use protocol::LogFocus;
+use labapi::call_log::blame_last_calls;
+use labkit::Failure;
 use protocol::clue::LOOK_AT;
 
 use super::checks::CallExt;
@@ -18,18 +18,12 @@ pub(super) const BALANCE_HINT: &str = "the methods that this test calls concurre
 /// The expected balances of the accounts `0..n`. Each thread updates them after an operation
 /// succeeds. They are compared with the bank after all threads have finished.
 #[derive(Debug)]
-pub(super) struct Ledger {
-    ctx: Context,
-    balances: Vec<AtomicI64>,
-}
+pub(super) struct Ledger(Vec<AtomicI64>);
 
 impl Ledger {
     /// Creates a ledger in which each account starts with `balance`.
-    pub(super) fn new(ctx: &Context, accounts: AccountId, balance: Amount) -> Self {
-        Self {
-            ctx: ctx.clone(),
-            balances: (0..accounts).map(|_| AtomicI64::new(balance)).collect(),
-        }
+    pub(super) fn new(accounts: AccountId, balance: Amount) -> Self {
+        Self((0..accounts).map(|_| AtomicI64::new(balance)).collect())
     }
 
     /// Adds `amount` to the expected balance of account `id`. The amount is negative for a
@@ -37,21 +31,17 @@ impl Ledger {
     pub(super) fn record_change(&self, id: AccountId, amount: Amount) {
         // This atomic update does not need to be a scheduling point, because no thread makes a
         // decision based on the value.
-        self.balances[id as usize].fetch_add(amount, Ordering::Relaxed);
-    }
-
-    /// Makes the report print the command that shows only the calls on account `id`.
-    pub(super) fn focus_log_on(&self, id: AccountId) {
-        self.ctx.set_log_focus(LogFocus::on_key(format!("account {id}")));
+        self.0[id as usize].fetch_add(amount, Ordering::Relaxed);
     }
 
     /// Checks that each account of `bank` has its expected balance.
     pub(super) fn check_against(&self, bank: &Bank) -> Result<(), Failure> {
-        for (id, sum) in (0..).zip(&self.balances) {
+        for (id, sum) in (0..).zip(&self.0) {
             let expected = sum.load(Ordering::Relaxed);
             let actual = bank.balance(id).map_err(|error| Call::Balance(id).into_failure(error))?;
             if actual != expected {
-                self.focus_log_on(id);
+                blame_last_calls(1);
+                bank.focus_log_on(id);
                 return Err(Failure::check(format!(
                     "account {id} has a balance of {actual}, but the operations that succeeded add \
                      up to {expected}{LOOK_AT}{BALANCE_HINT}"

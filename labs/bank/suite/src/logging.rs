@@ -1,6 +1,7 @@
 //! Tests that the bank logs errors and overdrafts.
 
 use bank_api::{Amount, Answer, BankError, Call};
+use labapi::call_log::blame_last_calls;
 use labkit::expect::check;
 use labkit::{Context, Failure, PropertyCheck, Test};
 
@@ -34,14 +35,16 @@ fn run_logging(ctx: &Context) -> Result<(), Failure> {
         let not_observed =
             lines.is_none().then(|| "the test cannot read the bank's log in this run".to_owned());
         ctx.record_check(PropertyCheck::new(LOGGING_PROPERTY, 1, not_observed));
-        check(lines != Some(0), || {
+        let result = check(lines != Some(0), || {
+            blame_last_calls(1);
             let answer =
                 actual.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
             format!(
                 "the bank did not log the call `{call}` ({answer}). Log every error and every \
                  refused or allowed overdraft with a `tracing` macro such as `warn!`"
             )
-        })
+        });
+        result.map_err(|failure| Failure { property: Some(LOGGING_PROPERTY.into()), ..failure })
     };
     ctx.step(1);
     let unknown = || Err(BankError::UnknownAccount(3));

@@ -1,13 +1,16 @@
 //! Calls the submission's bank, which may run in this process or in another process.
 
+use std::sync::Arc;
+
 use bank_api::object::Accounts;
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labapi::{Env, Instance};
 use labkit::{Context, Failure};
+use protocol::LogFocus;
 
 /// A handle to a bank of the submission. Clones refer to the same bank.
 #[derive(Clone)]
-pub(crate) struct Bank(pub(crate) Instance<Accounts>);
+pub(crate) struct Bank(pub(crate) Instance<Accounts>, Arc<Context>);
 
 impl Bank {
     /// Creates a bank that has no accounts.
@@ -15,7 +18,7 @@ impl Bank {
         // A bank has no timers, so a delay cannot make its answers wrong.
         ctx.set_depends_on_timing(false);
         let instance = ctx.submission().start("bank", &(), Env::default());
-        instance.map(Self).ok_or_else(|| {
+        instance.map(|instance| Self(instance, Arc::new(ctx.clone()))).ok_or_else(|| {
             Failure::check(
                 "the submission does not provide a bank. Register your bank with \
                  `Submission::bank`",
@@ -37,6 +40,11 @@ impl Bank {
                 "`{call}` returned `{other:?}`, which is the wrong type of result for this call"
             )),
         }
+    }
+
+    /// Makes the report print the command that shows only the calls on account `id`.
+    pub(crate) fn focus_log_on(&self, id: AccountId) {
+        self.1.set_log_focus(LogFocus::on_key(format!("account {id}")));
     }
 
     pub(crate) fn balance(&self, id: AccountId) -> Result<Amount, BankError> {

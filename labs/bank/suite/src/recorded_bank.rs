@@ -24,10 +24,8 @@ impl RecordedBank {
         account_count: AccountId,
         balance: Amount,
     ) -> Result<Self, Failure> {
-        let recorded = Self {
-            bank: Bank::new(ctx)?,
-            ledger: Arc::new(Ledger::new(ctx, account_count, balance)),
-        };
+        let recorded =
+            Self { bank: Bank::new(ctx)?, ledger: Arc::new(Ledger::new(account_count, balance)) };
         for id in 0..account_count {
             recorded.perform(Call::Create(id))?;
             recorded.perform(Call::Deposit(id, balance))?;
@@ -67,11 +65,6 @@ impl RecordedBank {
     /// Returns the balance that the bank reports for account `id`.
     pub(super) fn balance(&self, id: AccountId) -> Result<Amount, Failure> {
         self.bank.balance(id).map_err(|error| Call::Balance(id).into_failure(error))
-    }
-
-    /// Makes the report print the command that shows only the calls on account `id`.
-    pub(super) fn focus_log_on(&self, id: AccountId) {
-        self.ledger.focus_log_on(id);
     }
 
     /// Checks that the bank's balances equal the expected balances.

@@ -113,10 +113,14 @@ impl TestJob<'_> {
              records finished tasks, and when it assigns the remaining tasks"
                 .to_owned()
         };
-        self.timeout_failure(format!(
+        let failure = self.timeout_failure(format!(
             "the job is stuck: no map or reduce call has started or returned for {} s. {advice}",
             timeout.as_secs()
-        ))
+        ));
+        // The wait has left out the time that was lost to the machine's load. Load can make a
+        // correct coordinator reassign more tasks, but cannot stop it from reassigning any.
+        self.ctx.set_depends_on_timing(false);
+        failure
     }
 }
 

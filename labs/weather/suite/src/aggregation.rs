@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use labapi::call_log::blame_last_calls;
 use labkit::{Context, Failure, Limit, PropertyCheck};
 use labrt::channel::{self, Receiver, Sender};
 use labrt::load::lost_time;
@@ -10,9 +11,9 @@ use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use labrt::waits::told;
 use labrt::world;
+use protocol::clue::LOOK_AT;
 use weather_api::{AggregatorHost, Solution, WeatherReport};
 
-use super::expected::ExpectedAverage;
 use super::latency_probe::LatencyProbe;
 use super::moment::{Moment, TOLERANCE, format_duration};
 use super::proxy;
@@ -126,15 +127,7 @@ impl<'a> Aggregation<'a> {
             let Some(report) = self.host.report(remaining) else { return Ok(self.report_count) };
             let received_at = Moment::now();
             self.check_arrival_time(received_at)?;
-            self.check_report(
-                report,
-                &self.stations.expected_average(
-                    report.batch,
-                    received_at,
-                    self.latency_probe.slack(),
-                ),
-                received_at,
-            )?;
+            self.check_report(report, received_at, false)?;
             self.last_report_at = received_at;
         }
     }
@@ -150,8 +143,8 @@ impl<'a> Aggregation<'a> {
         let Some(report) = self.host.report(TOLERANCE.time()) else {
             return Err(self.ctx.overdue(format!(
                 "the test read the report of batch {} late, {} after the start, but no report was \
-                 waiting on the channel `out`. The aggregator must keep offering each report until \
-                 the reader receives it",
+                 waiting on the channel `out`. Either the batch did not end in time, or the \
+                 aggregator gave up sending its report",
                 self.report_count,
                 format_duration(self.elapsed())
             )));
@@ -160,12 +153,7 @@ impl<'a> Aggregation<'a> {
             self.stations.first_call_time(report.batch).unwrap_or(self.last_report_at);
         let length = self.period + TOLERANCE.time();
         let end = Moment { elapsed: batch_start.elapsed + length, idle: batch_start.idle + length };
-        let mut expected =
-            self.stations.expected_average(report.batch, end, self.latency_probe.slack());
-        if report.batch > 0 {
-            expected.optional.append(&mut expected.required);
-        }
-        self.check_report(report, &expected, end)
+        self.check_report(report, end, report.batch > 0)
     }
 
     /// Expects `total` reports with consecutive batch numbers. Each report must arrive within two
@@ -211,22 +199,48 @@ impl<'a> Aggregation<'a> {
         } else {
             return Ok(());
         };
+        blame_last_calls(1);
         Err(self.ctx.failure(format!(
             "the report of batch {batch} arrived too {deviation}. {due}. The period is {}. The \
-             test waited {} for this report, which arrived {} after the start",
+             test waited {} for this report, which arrived {} after the start{}",
             format_duration(self.period),
             format_duration(since_last),
-            format_duration(since_start)
+            format_duration(since_start),
+            self.explain_arrival_time(received_at.elapsed, deviation == "late")
         )))
     }
 
+    /// Returns a hint if a station's answer seems to have decided that a report arrived at `time`.
+    /// Otherwise returns an empty string.
+    fn explain_arrival_time(&self, time: Duration, is_late: bool) -> String {
+        let slack = self.latency_probe.slack().max(Duration::from_millis(1));
+        let follows_answer = |delay| self.stations.has_answer_at(time.saturating_sub(delay), slack);
+        let (fact, code) = if is_late && follows_answer(self.period) {
+            (
+                "one period after a station's answer",
+                "the timer of a batch. Compute the deadline once for each batch, and do not start a \
+                 new timer after each answer",
+            )
+        } else if follows_answer(Duration::ZERO) {
+            (
+                "together with a station's answer",
+                "what ends a batch. Only the period may end it. The aggregator must not wait for a \
+                 station, or for a lock that is held during `get_weather_data`",
+            )
+        } else {
+            return String::new();
+        };
+        format!(", {fact}{LOOK_AT}{code}")
+    }
+
     /// Checks that `report` belongs to the next batch, that every station was called for that
-    /// batch, and that the reported value matches `expected`. The batch ended at `end`.
+    /// batch, and that the reported value is correct for a batch that ended at `end`. If
+    /// `may_be_shorter` is true, the batch may also have ended at any earlier time.
     fn check_report(
         &mut self,
         report: WeatherReport,
-        expected: &ExpectedAverage,
         end: Moment,
+        may_be_shorter: bool,
     ) -> Result<(), Failure> {
         let batch = self.report_count;
         if report.batch != batch {
@@ -239,9 +253,15 @@ impl<'a> Aggregation<'a> {
         }
         if let Some(id) = self.stations.uncalled_stations(batch).first() {
             return Err(self.ctx.failure(format!(
-                "the aggregator did not query station {id} for batch {batch}. Call \
-                 `get_weather_data` exactly once for each station in each batch"
+                "the aggregator did not query station {id} for batch {batch} before it \
+                 reported that batch. Query all stations concurrently at the start of each batch, \
+                 and hold no lock while `get_weather_data` runs"
             )));
+        }
+        let slack = self.latency_probe.slack();
+        let mut expected = self.stations.expected_average(batch, end, slack);
+        if may_be_shorter {
+            expected.optional.append(&mut expected.required);
         }
         if !expected.accepts(report.value) {
             let value = report.value;
@@ -249,7 +269,11 @@ impl<'a> Aggregation<'a> {
             let may_be_delay = world::clock() == labrt::Clock::Real
                 && self.stations.possible_averages(batch).accepts(value);
             self.ctx.set_depends_on_timing(may_be_delay);
-            let answers = self.stations.answers_until(batch, end);
+            let mut answers = self.stations.sort_answers(batch, end, self.period, slack);
+            if may_be_shorter {
+                answers.optional.append(&mut answers.in_time);
+            }
+            blame_last_calls(1);
             let failure = self.ctx.failure(format!(
                 "the aggregator reported the wrong average {value:.3} for batch {batch}. The \
                  expected value is {expected}{}",

@@ -181,9 +181,10 @@ fn observe_count_and_quit(ctx: &Context, solution: Solution, setup: &Setup) -> R
     ctx.at(COUNT_STEP);
     let expected = (REPORT_COUNT_WINDOW.as_nanos() / setup.period.as_nanos()) as usize;
     let message = || {
+        let noun = if expected == 1 { "report" } else { "reports" };
         let (observed, period) = (format_duration(OBSERVATION_TIME), format_duration(setup.period));
         format!(
-            "expected {expected} reports within {observed} (one report every {period}), but the \
+            "expected {expected} {noun} within {observed} (one report every {period}), but the \
              aggregator sent {reports}"
         )
     };

@@ -142,24 +142,42 @@ impl Stations {
         calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
     }
 
-    /// Sorts the answers that arrived until `end` by their relation to `batch`. A batch starts with
-    /// its first call.
-    pub(super) fn answers_until(&self, batch: usize, end: Moment) -> BatchAnswers {
+    /// Sorts the answers by their relation to `batch`, which ended at `end`. Each batch starts with
+    /// its first call, and lasts at most `period`. See `expected_average` for `slack`.
+    pub(super) fn sort_answers(
+        &self,
+        batch: usize,
+        end: Moment,
+        period: Duration,
+        slack: Duration,
+    ) -> BatchAnswers {
         let start_of = |batch| self.first_call_time(batch).unwrap_or(end).elapsed;
+        let end_of = |batch| (start_of(batch) + period).min(start_of(batch + 1));
+        let earlier_ends: Vec<_> = (0..batch).map(end_of).collect();
         let mut answers = BatchAnswers { station_count: self.station_count, ..Default::default() };
-        let starts: Vec<_> = (0..=batch).map(start_of).collect();
         for call in self.calls.lock().iter().filter(|call| call.batch <= batch) {
             let Some((value, answered_at)) = call.answer else { continue };
+            let is_current = call.batch == batch;
             let list = match answered_at.elapsed {
-                time if time > end.elapsed => continue,
-                _ if call.batch == batch => &mut answers.in_time,
-                time if time >= starts[batch] => &mut answers.late,
-                time if time < starts[call.batch + 1] => &mut answers.earlier,
+                _ if is_current && answered_at.is_certainly_before(end, slack) => {
+                    &mut answers.in_time
+                }
+                time if time > end.elapsed + slack => continue,
+                _ if is_current => &mut answers.optional,
+                time if time >= earlier_ends[batch - 1] => &mut answers.late,
+                time if time < earlier_ends[call.batch] => &mut answers.earlier,
                 _ => continue,
             };
             list.push(StationAnswer { station: call.id, batch: call.batch, value });
         }
         answers
+    }
+
+    /// Returns whether any station has answered at the time `at`, give or take `slack`.
+    pub(super) fn has_answer_at(&self, at: Duration, slack: Duration) -> bool {
+        let calls = self.calls.lock();
+        let mut times = calls.iter().filter_map(|call| call.answer).map(|(_, time)| time.elapsed);
+        times.any(|time| time.abs_diff(at) <= slack)
     }
 
     /// Returns the temperatures for the average of `batch`, if any subset of its answers may have

@@ -21,9 +21,12 @@ pub(super) struct StationAnswer {
 pub(super) struct BatchAnswers {
     /// The number of stations that the aggregator queries.
     pub(super) station_count: usize,
-    /// The answers for this batch that arrived during this batch.
+    /// The answers for this batch that the average must include.
     pub(super) in_time: Vec<StationAnswer>,
-    /// The answers for earlier batches that arrived during this batch.
+    /// The answers for this batch that the average may include, because the exact end of the batch
+    /// is not known.
+    pub(super) optional: Vec<StationAnswer>,
+    /// The late answers for earlier batches that arrived since the previous batch ended.
     pub(super) late: Vec<StationAnswer>,
     /// The answers for earlier batches that arrived during their own batches.
     pub(super) earlier: Vec<StationAnswer>,
@@ -31,9 +34,16 @@ pub(super) struct BatchAnswers {
 
 impl BatchAnswers {
     /// Returns the text to append to the failure's message. The text is empty if no common mistake
-    /// gives the `reported` value.
+    /// gives the `reported` value, either with all optional answers or without them.
     pub(super) fn explain(&self, reported: f64) -> String {
-        let Self { station_count, in_time, late, earlier } = self;
+        let with_optional = [&*self.in_time, &self.optional].concat();
+        let mut counted = [&self.in_time, &with_optional].into_iter();
+        counted.find_map(|in_time| self.find_mistake(in_time, reported)).unwrap_or_default()
+    }
+
+    /// Describes the mistake that gives the `reported` value if `in_time` are the correct answers.
+    fn find_mistake(&self, in_time: &[StationAnswer], reported: f64) -> Option<String> {
+        let Self { station_count, late, earlier, .. } = self;
         let total = sum(in_time);
         let count = in_time.len() as f64;
         let average_with =
@@ -44,7 +54,7 @@ impl BatchAnswers {
             && in_time.iter().any(|answer| is_reported((total - answer.value) / (count - 1.0)));
         let (fact, code) = if !late.is_empty() && is_reported(average_with(late)) {
             (
-                "also counts the late answers for earlier batches that arrived during this batch",
+                "also counts the late answers for earlier batches",
                 "the code that receives an answer. It must ignore the answer unless its `batch` is \
                  the current batch",
             )
@@ -81,20 +91,22 @@ impl BatchAnswers {
                  added, even if two answers arrive at the same time",
             )
         } else {
-            return String::new();
+            return None;
         };
-        format!(". The reported value {fact}{LOOK_AT}{code}")
+        Some(format!(". The reported value {fact}{LOOK_AT}{code}"))
     }
 
     /// Returns the lines that list the answers, for the failure's details.
     pub(super) fn details(&self) -> Vec<String> {
-        let in_time = list(&self.in_time, |StationAnswer { station, value, .. }| {
-            format!("{value} from station {station}")
-        });
+        let describe =
+            |StationAnswer { station, value, .. }| format!("{value} from station {station}");
         let late = list(&self.late, |StationAnswer { station, batch, value }| {
             format!("{value} from station {station} for batch {batch}")
         });
-        let mut lines = vec![format!("answers that arrived in time: {in_time}")];
+        let mut lines = vec![format!("answers that must count: {}", list(&self.in_time, describe))];
+        if !self.optional.is_empty() {
+            lines.push(format!("answers that may count: {}", list(&self.optional, describe)));
+        }
         if !self.late.is_empty() {
             lines.push(format!("late answers that must be ignored: {late}"));
         }
@@ -128,6 +140,7 @@ mod tests {
         let answers = BatchAnswers {
             station_count: 10,
             in_time: answers(1, &[10.0, 20.0, 61.0]),
+            optional: Vec::new(),
             late: answers(0, &[99.0]),
             earlier: answers(0, &[3.0, 4.0]),
         };
