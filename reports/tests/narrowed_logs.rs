@@ -146,7 +146,8 @@ proptest! {
     #[test]
     fn no_line_is_wider_than_the_window(width in 60_usize..200, key in prop::option::of(".{1,3}")) {
         for trace in [bank_trace(), sharded_trace()] {
-            let log = render(&trace, &Selection { key: key.clone(), ..Selection::default() }, width);
+            let selection = Selection { key: key.clone(), ..Selection::default() };
+            let log = render(&trace, &selection, width);
             prop_assert!(log.lines().all(|line| line.width() <= width), "{log}");
         }
     }

@@ -2,7 +2,8 @@
 //!
 //! Normally each server has a column, with a vertical line (a lifeline) whose shape and colour show
 //! the server's role. If the columns would be too narrow, or the test has no cluster, the events
-//! form one list in which each row names its subject. The test's actions and steps span all columns.
+//! form one list in which each row names its subject. The test's actions and steps span all
+//! columns.
 
 use std::io::{self, Write};
 
@@ -139,8 +140,8 @@ impl<'a> ColumnWriter<'a> {
             return Ok(());
         }
         let legend = if !trace.actors.is_empty() {
-            "Each line names a thread or a process. A call has one line for its start and one for its \
-             return, or only the second if nothing happened in between."
+            "Each line names a thread or a process. A call has one line for its start and one for \
+             its return, or only the second if nothing happened in between."
         } else if trace.has_objects() {
             "│ running, ┊ cut off from the network, · down; → sends an RPC; [I] = printed or \
              logged by the submission (info level)"

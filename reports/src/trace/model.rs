@@ -80,8 +80,8 @@ impl Trace {
         self.group_by_name(0..self.servers)
     }
 
-    /// Groups the servers or clients with the IDs `lanes` by their group names. Lanes without a name
-    /// are left out.
+    /// Groups the servers or clients with the IDs `lanes` by their group names. Lanes without a
+    /// name are left out.
     pub(crate) fn group_by_name(&self, lanes: Range<Server>) -> Vec<(&str, Vec<Server>)> {
         let mut groups: Vec<(&str, Vec<Server>)> = Vec::new();
         for server in lanes.filter(|server| !self.name(*server).is_empty()) {

@@ -68,8 +68,8 @@ fn free_text(event: &EventKind) -> Option<&str> {
     }
 }
 
-/// Returns `true` if `text` contains `key` as a whole word or phrase. Numbers occur everywhere, so a
-/// numeric key counts only in a place where a key is written, such as `"7"`, `get(7)` or `key=7`.
+/// Returns `true` if `text` contains `key` as a whole word or phrase. Numbers occur everywhere, so
+/// a numeric key counts only in a place where a key is written, such as `"7"`, `get(7)` or `key=7`.
 fn mentions_key(text: &str, key: &str) -> bool {
     let is_numeric = key.bytes().all(|byte| byte.is_ascii_digit());
     let is_word_part = |c: char| c.is_alphanumeric() || c == '_';

@@ -34,7 +34,10 @@ const EARLY_REPLY: &str = "when a handler replies. It may report success only af
 const DATA_IN_SHARD: &str = "how a shard moves. The old group must stop writing before it sends \
     the data. The new group must install that data exactly once, before it serves the shard";
 const DATA_IN_SNAPSHOT: &str = "how snapshots are saved and restored. A snapshot must contain \
-    every write up to its index, and must not replace a newer state";
+    every write up to its index. The service must install a snapshot that Raft delivers, unless \
+    its own state is newer";
+const SHARED_IDENTITY: &str = "how a clerk gets its ID. Each clerk needs a unique ID, or the \
+    server takes a new request for a repetition and skips it";
 const SKIPPED_WRITE: &str = "the code that applies a write. It may skip a write only if the same \
     request was applied before. A write that is skipped for another reason must not be answered \
     with success";
@@ -119,7 +122,7 @@ impl<'s> CauseSearch<'s, '_> {
         write.start_event..write.outcome.as_ref().map_or(usize::MAX, |outcome| outcome.end_event)
     }
 
-    /// Like [`events_of`](Self::events_of), but a write without a known end stops at the wrong read.
+    /// Like [`events_of`](Self::events_of), but a write with no known end stops at the wrong read.
     fn events_until_read(&self, write: &Operation<'_>) -> Range<usize> {
         let Range { start, end } = Self::events_of(write);
         let is_open = write.outcome.is_none() && self.read.outcome.is_some();
@@ -157,16 +160,37 @@ impl<'s> CauseSearch<'s, '_> {
     /// Adds a fact and returns true if the wrong answer belongs to a `Get` whose log entry was
     /// never committed.
     fn note_replaced_read(&mut self) -> bool {
-        let entry = self.logs.replaced_read(self.read).filter(|_| self.read.method == Method::Get);
-        self.facts.extend(entry.map(|entry| {
-            format!(
-                "{} added the read to its log at index {}, but another command was committed at \
-                 that index",
-                self.names.server(entry.server),
-                entry.index
-            )
-        }));
-        entry.is_some()
+        let entries = self.logs.replaced_entries(self.read);
+        let Some(entry) = entries.first().filter(|_| self.read.method == Method::Get) else {
+            return false;
+        };
+        // If the server accepted several commands for this key, it is unknown which is the read.
+        let index =
+            if entries.len() == 1 { format!(" at index {}", entry.index) } else { String::new() };
+        self.facts.push(format!(
+            "{} added the read to its log{index}, but another command was committed in its place",
+            self.names.server(entry.server)
+        ));
+        true
+    }
+
+    /// Examines a `write` that succeeded, but that the server has skipped for no visible reason.
+    fn examine_skipped(&mut self, write: &Operation<'_>) -> &'static str {
+        let identity = |operation: &Operation<'_>| {
+            self.requests.identity(operation.client_node, operation.key, Self::events_of(operation))
+        };
+        let Some(own_identity) = identity(write) else { return SKIPPED_WRITE };
+        let twin = self.operations.iter().find(|other| {
+            other.client != write.client
+                && other.method != Method::Get
+                && !write.precedes(other)
+                && identity(other).as_ref() == Some(&own_identity)
+        });
+        let Some(twin) = twin else { return SKIPPED_WRITE };
+        let (first, second) = (twin.client, write.client);
+        let fact = format!("clients {first} and {second} both sent a write with {own_identity}");
+        self.facts.insert(0, fact);
+        SHARED_IDENTITY
     }
 
     fn examine_repeated(&mut self, write: usize) -> &'static str {
@@ -259,10 +283,10 @@ impl<'s> CauseSearch<'s, '_> {
         }
         let is_stale = matches!(self.finding.symptom, Symptom::StaleRead(_));
         let Some(server) = self.read.server.filter(|server| server.cluster.is_some()) else {
-            return if is_stale { SAVED_REPLY } else { SKIPPED_WRITE };
+            return if is_stale { SAVED_REPLY } else { self.examine_skipped(operation) };
         };
         let Some(entry) = last_entry else {
-            return if is_stale { READ_WITHOUT_LOG } else { SKIPPED_WRITE };
+            return if is_stale { READ_WITHOUT_LOG } else { self.examine_skipped(operation) };
         };
         let progress = self.logs.progress(server, self.read.last_event());
         let restore = self.note_restore(|restore| restore.event > entry.event);
@@ -281,7 +305,7 @@ impl<'s> CauseSearch<'s, '_> {
         if restore.is_some_and(|restore| restore.index > 0) {
             DATA_IN_SNAPSHOT
         } else {
-            SKIPPED_WRITE
+            self.examine_skipped(operation)
         }
     }
 
@@ -318,7 +342,7 @@ impl<'s> CauseSearch<'s, '_> {
             self.facts.push(format!(
                 "no server applied the {noun}, and the answering server did not pass it to Raft"
             ));
-            return SKIPPED_WRITE;
+            return self.examine_skipped(operation);
         };
         let (server, index) = (self.names.server(accepted.server), accepted.index);
         let added = format!("{server} added the {noun} to its log at index {index}");

@@ -122,16 +122,16 @@ impl<'a> Logs<'a> {
         })
     }
 
-    /// Returns the last command with the key of `read` that the answering server passed to Raft
-    /// during the read, if other commands were committed in place of all such commands.
-    pub(super) fn replaced_read(&self, read: &Operation<'_>) -> Option<Entry<'a>> {
+    /// Returns the commands with the key of `read` that the answering server passed to Raft during
+    /// the read. Returns nothing unless other commands were committed in place of all of them.
+    pub(super) fn replaced_entries(&self, read: &Operation<'_>) -> Vec<Entry<'a>> {
         let accepted = self.accepted.iter().filter(|entry| {
             Some(entry.server) == read.server
                 && (read.start_event..read.last_event()).contains(&entry.event)
                 && has_field(entry.command.text(), read.key)
         });
-        let mut latest = accepted.clone().rev().take(MAX_COMPARED_ENTRIES);
-        latest.all(|entry| self.is_replaced(entry)).then(|| accepted.copied().next_back())?
+        let latest: Vec<_> = accepted.rev().take(MAX_COMPARED_ENTRIES).copied().collect();
+        if latest.iter().all(|entry| self.is_replaced(entry)) { latest } else { Vec::new() }
     }
 
     /// Returns whether the server that answered `read` passed any command to Raft during the read.

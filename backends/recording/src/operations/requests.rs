@@ -42,6 +42,13 @@ pub(super) fn has_field(text: &str, value: &str) -> bool {
     })
 }
 
+/// Returns whether the field `name` of a request may change when the request is sent again.
+fn may_change(name: &str) -> bool {
+    const WORDS: [&str; 8] = ["conf", "cfg", "leader", "server", "gid", "time", "retr", "attempt"];
+    let name = name.to_lowercase();
+    name == "num" || WORDS.iter().any(|word| name.contains(word))
+}
+
 /// The RPCs of a run, indexed by their sender.
 pub(super) struct Requests<'a> {
     event_log: &'a EventLog,
@@ -116,20 +123,34 @@ impl<'a> Requests<'a> {
         key: &str,
         events: Range<usize>,
     ) -> Option<(String, [Value; 2])> {
-        const MAY_CHANGE: [&str; 8] =
-            ["conf", "cfg", "leader", "server", "gid", "time", "retr", "attempt"];
         let attempts = self.attempts(client, key, events);
-        let fields = |call: &usize| -> Option<Map<String, Value>> {
-            parse_json(&self.event_log.calls[*call].arguments)
-        };
-        let (first, mut last) = (fields(attempts.first()?)?, fields(attempts.last()?)?);
+        let (first, mut last) = (self.fields(*attempts.first()?)?, self.fields(*attempts.last()?)?);
         first.into_iter().find_map(|(name, old)| {
-            let lowercase = name.to_lowercase();
-            let may_change =
-                lowercase == "num" || MAY_CHANGE.iter().any(|word| lowercase.contains(word));
-            let new = last.remove(&name).filter(|new| *new != old && !may_change)?;
+            let new = last.remove(&name).filter(|new| *new != old && !may_change(&name))?;
             Some((name, [old, new]))
         })
+    }
+
+    /// Formats the fields that identify the first request about `key` that `client` sent during
+    /// `events`, such as `ClientID:7 Seq:1`. Returns `None` if no field names the client.
+    pub(super) fn identity(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Option<String> {
+        let names_client =
+            |name: &str| ["client", "clerk"].iter().any(|word| name.to_lowercase().contains(word));
+        let mut fields = self.fields(*self.attempts(client, key, events).first()?)?;
+        // The other strings are the key, the value and the name of the operation.
+        fields
+            .retain(|name, value| !may_change(name) && (!value.is_string() || names_client(name)));
+        let texts: Vec<_> = fields.iter().map(|(name, value)| format!("{name}:{value}")).collect();
+        fields.keys().any(|name| names_client(name)).then(|| texts.join(" "))
+    }
+
+    fn fields(&self, call: usize) -> Option<Map<String, Value>> {
+        parse_json(&self.event_log.calls[call].arguments)
     }
 
     /// Returns the distinct texts of the last replies about `key` that `client` has received during

@@ -199,7 +199,9 @@ impl<'a> Names<'a> {
             (true, index) => {
                 format!("{server} restarted at {time}, from a snapshot up to index {index}")
             }
-            (false, index) => format!("{server} restored a snapshot up to index {index} at {time}"),
+            (false, index) => {
+                format!("Raft delivered a snapshot up to index {index} to {server} at {time}")
+            }
         }
     }
 }

@@ -237,6 +237,22 @@ fn the_clerk_is_blamed_only_if_it_changes_the_identity_of_a_request() {
 }
 
 #[test]
+fn a_skipped_write_is_blamed_on_the_clerk_only_if_two_clerks_share_an_id() {
+    for (second_id, hint) in [(7, "how a clerk gets its ID"), (8, "the code that applies a write")]
+    {
+        let mut tape = two_groups();
+        for (clerk, id, index, text) in [(CLERK, 7, 2, "b"), (CLERK + 1, second_id, 3, "c")] {
+            let call = tape.invoke(clerk, "Append", &[json!("k"), json!(text)]);
+            let args = json!({"Key": "k", "Value": text, "ClientID": id, "Seq": 1});
+            tape.send(clerk, 100, args, |tape| tape.apply_write(100, index, text));
+            tape.finish(clerk, call, &[]);
+        }
+        tape.read_key(100, "ab");
+        tape.assert_explained(&[&format!("Look at {hint}")]);
+    }
+}
+
+#[test]
 fn a_write_that_succeeded_without_being_committed_needs_no_read() {
     let mut tape = two_groups();
     let call = tape.invoke(CLERK, "Put", &[json!("k"), json!("b")]);

@@ -3,6 +3,8 @@
 use std::panic::Location;
 use std::time::Duration;
 
+use protocol::clue::LOOK_AT;
+
 use super::SimCore;
 use super::busy::MAX_BUSY_STEPS;
 use super::deadlock::{self, LONG_WAIT_NS};
@@ -120,10 +122,19 @@ impl SimCore {
             cycle.iter().filter_map(|task| self.tasks.get_if_alive(*task)).collect();
         let names: Vec<String> = cycle_tasks.iter().map(|task| task.label()).collect();
         let details = cycle_tasks.iter().map(|task| self.describe(task)).collect();
+        let waits_for_lock =
+            |task: &&Task| matches!(task.status, Status::Blocked(WaitFor::Lock(_)));
+        // A read lock can also block behind a waiting writer, and then the order is not the cause.
+        let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
+        let hint = if cycle_tasks.iter().all(holds_and_waits) {
+            format!("{LOOK_AT}the order of the locks. All threads must take them in the same order")
+        } else {
+            String::new()
+        };
         let message = match &names[..] {
             [name] => format!("{name} called `join` on itself, so the thread waits forever"),
             _ => format!(
-                "{} wait for each other, so none of these threads can continue",
+                "{} wait for each other, so none of these threads can continue{hint}",
                 names.join(" and ")
             ),
         };

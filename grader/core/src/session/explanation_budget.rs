@@ -14,8 +14,9 @@ const EXPLAINED_RUNS_PER_TEST: usize = 2;
 pub(super) struct ExplanationBudget(Mutex<BTreeSet<(usize, u64)>>);
 
 impl ExplanationBudget {
-    /// Returns whether the failed run `job` is explained. The failed runs with the lowest iterations
-    /// are always explained, in whatever order they finish, because a report describes those runs.
+    /// Returns whether the failed run `job` is explained. The failed runs with the lowest
+    /// iterations are always explained, in whatever order they finish, because a report describes
+    /// those runs.
     pub(super) fn admit(&self, Job { test, iteration }: Job) -> bool {
         let mut admitted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let earlier_count = admitted.range((test, 0)..(test, iteration)).count();

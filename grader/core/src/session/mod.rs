@@ -386,6 +386,10 @@ impl pool::RunSource for SessionWork<'_> {
         self.explanation_budget.admit(*job)
     }
 
+    fn stops_at_failure(&self) -> bool {
+        self.session.fail_fast
+    }
+
     fn on_finished(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {
         self.session.hang_tracker.record_result(job.test, result);
         if self.session.fail_fast && !result.passed() {

@@ -2,6 +2,7 @@
 //! process.
 
 use std::cell::Cell;
+use std::sync::RwLock;
 use std::time::Duration;
 
 use protocol::{Clock, Failure, FailureKind, Request};
@@ -42,6 +43,10 @@ pub trait RunSource: Sync {
     /// Called when the run `job` has failed. Returns whether the run may be repeated with a more
     /// detailed recording, to explain its failure.
     fn wants_explanation(&self, _job: &Self::Job) -> bool {
+        false
+    }
+    /// Returns whether [`on_finished`](Self::on_finished) cancels all other runs after a failure.
+    fn stops_at_failure(&self) -> bool {
         false
     }
     /// Called when a run has finished. The call happens on the worker's thread, before that worker
@@ -91,17 +96,20 @@ pub fn run_all<W: RunSource>(
 ) {
     let take = || if cancel.is_cancelled() { None } else { work.next_job() };
     let solo_runs = SoloRuns::new(workers);
-    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, &solo_runs, cancel, send);
+    let explanations = RwLock::new(());
+    let run =
+        |job, send: &dyn Fn(_)| run_job(work, job, holder, &solo_runs, &explanations, cancel, send);
     parallel::run(workers as usize, MAX_PENDING_MESSAGES, take, run, on_message);
 }
 
 /// Waits until `holder` has reserved enough of the machine's capacity, and then executes the run
-/// `job`.
+/// `job`. A worker holds a read lock on `explanations` while it explains a failure.
 fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
     holder: &Holder<'_>,
     solo_runs: &SoloRuns,
+    explanations: &RwLock<()>,
     cancel: &CancelToken,
     send: &dyn Fn(Message<W::Job>),
 ) {
@@ -139,8 +147,13 @@ fn run_job<W: RunSource>(
         }
     };
     if result.failure().is_some() && work.wants_explanation(&job) {
+        let _explaining = explanations.read();
         let explanation_time = explain(work, &job, &mut result, &shares, cancel);
         cpu_time.set(cpu_time.get().saturating_add(explanation_time));
+    }
+    if result.failure().is_some() && work.stops_at_failure() {
+        // Wait for the other failed runs, because the cancellation would end their explanations.
+        drop(explanations.write());
     }
     let run = FinishedRun { result, cpu_time: cpu_time.get() };
     if run.result.ending == Ending::Cancelled {

@@ -25,7 +25,7 @@ impl Contract for Accounts {
         Some(call.to_string().into())
     }
 
-    /// Lists the accounts after the call, so that `--key 'account 1'` can tell an ID from an amount.
+    /// Lists the accounts after the call, so that `--key 'account 1'` matches no amount.
     fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match call {
             Call::Transfer(from, to, ..) => write!(f, "{call} [account {from}, account {to}]"),

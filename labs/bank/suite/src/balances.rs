@@ -2,6 +2,7 @@
 
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labkit::{Context, Failure};
+use protocol::clue::LOOK_AT;
 
 use super::checks::{CallExt, check_result};
 use crate::proxy::Bank;
@@ -34,7 +35,16 @@ pub(super) fn check_call(
             ..failure
         }
     })?;
-    check_balances(bank, call, balances)
+    check_balances(bank, call, balances).map_err(|mut failure| {
+        if let Err(error) = answer {
+            failure.message += &format!(
+                ". The call correctly returned `Err({error:?})`, so it must not change any \
+                 balance{LOOK_AT}the order of the steps in that call. Check for every error \
+                 before you change a balance"
+            );
+        }
+        failure
+    })
 }
 
 /// Checks that the accounts have `balances`. The failure message mentions `call` as the preceding

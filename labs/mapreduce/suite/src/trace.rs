@@ -132,9 +132,9 @@ impl Span<'_> {
             _ if self.last.failed.is_some() => "an error".into(),
             (Phase::Map, _) => count(self.first.pair_count, "pair"),
             (Phase::Reduce, Some(task)) => {
-                format!("{} of task {task}", count(self.call_count, "key"))
+                format!("{} of task {task}", count(self.call_count, "result"))
             }
-            (Phase::Reduce, None) => count(self.call_count, "key"),
+            (Phase::Reduce, None) => count(self.call_count, "result"),
         }
     }
 }
@@ -161,7 +161,7 @@ mod tests {
             texts(&activity, &calls),
             [
                 r#"call reduce("alpha" … "sierra")"#,
-                &format!("call return 2 keys of task {}", bucket("alpha", REDUCES)),
+                &format!("call return 2 results of task {}", bucket("alpha", REDUCES)),
                 r#"call reduce("uniform")"#,
                 "blame call",
             ]

@@ -142,9 +142,9 @@ impl<'a> Aggregation<'a> {
     pub(super) fn receive_delayed_report(&mut self) -> Result<(), Failure> {
         let Some(report) = self.host.report(TOLERANCE.time()) else {
             return Err(self.ctx.overdue(format!(
-                "the test read the report of batch {} late, {} after the start, but no report was \
-                 waiting on the channel `out`. Either the batch did not end in time, or the \
-                 aggregator gave up sending its report",
+                "the test tried to read the report of batch {} late, {} after the start, but no \
+                 report was waiting on the channel `out`. Either the batch did not end in time, or \
+                 the aggregator gave up sending its report",
                 self.report_count,
                 format_duration(self.elapsed())
             )));
@@ -218,8 +218,14 @@ impl<'a> Aggregation<'a> {
         let (fact, code) = if is_late && follows_answer(self.period) {
             (
                 "one period after a station's answer",
-                "the timer of a batch. Compute the deadline once for each batch, and do not start a \
-                 new timer after each answer",
+                "the timer of a batch. Compute the deadline once for each batch, and do not start \
+                 a new timer after each answer",
+            )
+        } else if follows_answer(Duration::ZERO) && !is_late {
+            (
+                "together with a station's answer",
+                "what ends a batch. The aggregator must wait for the end of the period, even if \
+                 all stations have answered",
             )
         } else if follows_answer(Duration::ZERO) {
             (

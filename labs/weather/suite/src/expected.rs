@@ -75,8 +75,8 @@ impl fmt::Display for ExpectedAverage {
             0 => Ok(()),
             extra => write!(
                 f,
-                ". Answers at the very end of a batch may be included or left out, and this batch \
-                 had {extra} of them"
+                ", or an average that also includes some of the answers at the very end of the \
+                 batch ({extra} in total)"
             ),
         }
     }

@@ -171,10 +171,12 @@ pub(crate) fn has_running_call(entries: &[JournalEntry]) -> bool {
 
 /// Returns a description for each file or key whose calls have started but never ended.
 pub(crate) fn describe_unfinished_calls(entries: &[JournalEntry]) -> impl Iterator<Item = String> {
-    let begin_events = entries.iter().filter(|entry| entry.kind == EventKind::Begin);
+    let of_kind = |kind| entries.iter().filter(move |entry| entry.kind == kind);
+    let ended: BTreeSet<(Phase, &str)> =
+        of_kind(EventKind::End).map(|entry| (entry.phase, &*entry.name)).collect();
     let mut counts: Vec<(Phase, &str, usize)> = Vec::new();
     for JournalEntry { phase, name, .. } in
-        begin_events.filter(|entry| !has_ended(entries, entry.phase, &entry.name))
+        of_kind(EventKind::Begin).filter(|entry| !ended.contains(&(entry.phase, &*entry.name)))
     {
         match counts.iter_mut().find(|(p, n, _)| (*p, *n) == (*phase, name)) {
             Some((_, _, count)) => *count += 1,
