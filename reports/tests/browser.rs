@@ -169,14 +169,14 @@ fn a_flaky_report(tools: &BrowserTools) {
             .starts_with("grader replay -S ../my-raft --test part2/reconcile-long-logs --seed ")
     );
     // Selecting a failed run expands the failure that occurred in that run.
-    assert_eq!(page.count(&format!("{test} [data-failure='2'] .again")), 0);
+    assert_eq!(page.count(&format!("{test} [data-failure='2'] .replay")), 0);
     page.click(&format!("{test} .next-failed"));
     page.click(&format!("{test} .next-failed"));
     assert!(
         page.text(&format!("{test} .pick output"))
             .starts_with("run 18 · failed (see failure 2 above)")
     );
-    assert_eq!(page.count(&format!("{test} [data-failure='2'] .again")), 1);
+    assert_eq!(page.count(&format!("{test} [data-failure='2'] .replay")), 1);
     page.assert_no_problems("flaky");
 }
 

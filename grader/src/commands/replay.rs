@@ -140,9 +140,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let Some(recorded) = &recorded else {
         return print_comparison().map(|()| exit_code(&result));
     };
-    let switches = (!switches.is_empty()).then(|| switches.join(" "));
-    let env_note = switches
-        .map(|switches| format!("the original run did not have `{switches}` in its environment"));
+    let env_note = describe_added_switches(&switches);
     let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(&source));
     let (verdict, code) =
         summary::compare_with_report(recorded, &result, planned.clock, change_reason);
@@ -156,6 +154,13 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         terminal::warn(&format!("{env_note}. This may be why the failure was not reproduced"));
     }
     Ok(code)
+}
+
+/// Returns a note about the environment variables that only this replay has, if there are any.
+fn describe_added_switches(switches: &[String]) -> Option<String> {
+    let names = switches.join(" ");
+    (!switches.is_empty())
+        .then(|| format!("the original run did not have `{names}` in its environment"))
 }
 
 /// Makes `result` report the failure that ended the run, if the user asked about that failure and

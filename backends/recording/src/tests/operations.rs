@@ -213,7 +213,7 @@ fn the_hint_for_a_repeated_append_depends_on_what_lies_between_its_entries() {
     plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
     plain.record(b'A', (110, 0), 0, &[snapshot.to_string()]);
     plain.read_key(110, "abb");
-    plain.assert_explained(&["A snapshot must contain the table", "server 1 (raft 7) restored"]);
+    plain.assert_explained(&["A snapshot must contain the table", "index 2 to server 1 (raft 7)"]);
 
     let mut moved = two_groups();
     moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);

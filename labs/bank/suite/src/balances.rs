@@ -37,10 +37,11 @@ pub(super) fn check_call(
     })?;
     check_balances(bank, call, balances).map_err(|mut failure| {
         if let Err(error) = answer {
-            failure.message += &format!(
-                ". The call correctly returned `Err({error:?})`, so it must not change any \
+            failure.message = format!(
+                "{}. The call correctly returned `Err({error:?})`, so it must not change any \
                  balance{LOOK_AT}the order of the steps in that call. Check for every error \
-                 before you change a balance"
+                 before you change a balance",
+                failure.message
             );
         }
         failure

@@ -174,7 +174,7 @@ mod tests {
         let calls: Vec<Call> = (0..5000).map(call).collect();
         assert_eq!(
             texts(&Activity::default(), &calls),
-            [r#"call reduce("k0" … "k4999")"#, "call return 5000 keys"]
+            [r#"call reduce("k0" … "k4999")"#, "call return 5000 results"]
         );
     }
 }
