@@ -32,13 +32,13 @@ fn assert_exceeds_rpc_limit(dir: &TestDir, folder: &Path, line: &str) {
 }
 
 /// Returns the replay commands in `text` that start with the program `grader`, sorted and without
-/// duplicates.
+/// duplicates. The option `--log` is removed, because it only selects a view of the same run.
 fn replay_commands(grader: &str, text: &str) -> Vec<String> {
     let start = format!("{grader} replay ");
     let text = text.replace("&#x27;", "'").replace("&#x2f;", "/");
     let extract_line = |(offset, _)| {
         let end = text[offset..].find(['\n', '<', '"']).expect("an end");
-        text[offset..offset + end].to_owned()
+        text[offset..offset + end].trim_end_matches(" --log").to_owned()
     };
     let mut lines: Vec<String> = text.match_indices(&start).map(extract_line).collect();
     lines.sort();
