@@ -88,7 +88,7 @@ struct TestView<'a> {
     course_name: String,
     description: String,
     points: String,
-    /// What the test has earned or cost, if the session awards points.
+    /// Text with the points that the test has earned or deducted, if the session awards points.
     score: Option<String>,
     verdict: Badge,
     /// The test's result as text, for example `47 of 50 runs passed`.

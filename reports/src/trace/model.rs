@@ -193,7 +193,7 @@ pub enum EventKind {
     },
     /// An actor starts or finishes a call, or does something else. See [`Trace::actors`].
     Activity {
-        /// What the actor does, for example `calls deposit(1, 50)`.
+        /// The action of the thread or process, for example `calls deposit(1, 50)`.
         text: String,
         /// Whether the event belongs to a call that is evidence of the failure.
         is_blamed: bool,

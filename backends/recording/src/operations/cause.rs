@@ -139,7 +139,8 @@ impl<'s> CauseSearch<'s, '_> {
             _ => format!(", and {lost} replies did not arrive"),
         };
         if sent > 1 {
-            let (client, noun) = (write.client, write.noun());
+            let client = write.client;
+            let noun = write.noun();
             self.facts.push(format!("client {client} sent the {noun} {sent} times{lost}"));
         }
         sent > 1
@@ -187,8 +188,10 @@ impl<'s> CauseSearch<'s, '_> {
                 && identity(other).as_ref() == Some(&own_identity)
         });
         let Some(twin) = twin else { return SKIPPED_WRITE };
-        let (first, second) = (twin.client, write.client);
-        let fact = format!("clients {first} and {second} both sent a write with {own_identity}");
+        let fact = format!(
+            "clients {} and {} both sent a write with {own_identity}",
+            twin.client, write.client
+        );
         self.facts.insert(0, fact);
         SHARED_IDENTITY
     }
@@ -331,7 +334,8 @@ impl<'s> CauseSearch<'s, '_> {
         let operation = &self.operations[write];
         let noun = operation.noun();
         if let Some(entry) = entries.first() {
-            let (index, time) = (entry.index, self.names.time(entry.event));
+            let index = entry.index;
+            let time = self.names.time(entry.event);
             self.facts.push(format!(
                 "the {noun} returned before it was first applied, at index {index} ({time})"
             ));
@@ -344,7 +348,8 @@ impl<'s> CauseSearch<'s, '_> {
             ));
             return self.examine_skipped(operation);
         };
-        let (server, index) = (self.names.server(accepted.server), accepted.index);
+        let server = self.names.server(accepted.server);
+        let index = accepted.index;
         let added = format!("{server} added the {noun} to its log at index {index}");
         let is_replaced = self.logs.is_replaced(&accepted);
         self.facts.push(if is_replaced {

@@ -115,7 +115,8 @@ pub(super) fn find_wrong_answer(operations: &[Operation<'_>]) -> Option<Finding>
 fn find_in_plain_store(operations: &[Operation<'_>]) -> Option<Finding> {
     use linearizability::Symptom as Kind;
     let to_call = |operation: &Operation<'_>| {
-        let (key, text) = (operation.key, &*operation.written);
+        let key = operation.key;
+        let text = &*operation.written;
         let call = match (operation.method, operation.read_value()) {
             (Method::Get, _) => kv::Call::get(key),
             (Method::Put, _) => kv::Call::put(key, text),

@@ -44,7 +44,7 @@ pub(super) struct Operation<'a> {
     whole_key: Arc<str>,
     /// The text that the operation writes. It is empty for a `Get`.
     pub(super) written: Arc<str>,
-    /// The same text as the trace shows it.
+    /// The written value as it appears in the trace, which shortens long strings.
     pub(super) written_in_trace: &'a str,
     /// The version that a `Put` to a versioned store expects.
     pub(super) expected_version: Option<u64>,
@@ -154,7 +154,8 @@ fn parse_call<'a>(
         let empty = Outcome { end_event, ..Outcome::default() };
         outcome = match (method, expected_version, values.results.as_deref()?) {
             (Method::Get, _, [Text(value), Number(version), Text(code)]) => {
-                let (value, version) = (Some(Arc::clone(value)), Some(*version));
+                let value = Some(Arc::clone(value));
+                let version = Some(*version);
                 matches!(&**code, "OK" | "ErrNoKey").then(|| Outcome {
                     end_event,
                     value,

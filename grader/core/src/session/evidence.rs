@@ -35,7 +35,7 @@ pub struct EvidenceStore {
     pub keeps_timelines: bool,
     /// Whether the files of runs are saved. They help only a person who debugs on this machine.
     pub keeps_files: bool,
-    /// What was saved for each run, by the path of the run's log.
+    /// The evidence that was saved for each failed run. The key is the path of the run's log.
     saved: BTreeMap<PathBuf, SavedRun>,
     kept_folders: Vec<KeptFolder>,
 }

@@ -25,7 +25,7 @@ use super::app::App;
 use super::comparison::Comparison;
 use super::probe::{Call, Phase, WrongValues};
 
-/// What the test has observed in a job until the failure.
+/// The calls, process exits and files that the test has observed in a job before the failure.
 #[derive(Default)]
 pub(super) struct Observations {
     /// The job's application, or `None` if no worker has started.
