@@ -29,23 +29,26 @@ pub struct Base {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct GoSettings {
-    /// Path of the `go` command, or of its `GOROOT` folder. `GRADER_GO` overrides this setting.
-    /// Default: the `go` in `PATH`, or the Go from `grader go install` if `PATH` has no suitable
-    /// Go.
+    /// Path of the `go` command, or of its `GOROOT` folder. `GRADER_GO` overrides this setting. By
+    /// default, `grader` uses the `go` in `PATH`. If `PATH` contains no suitable version, it uses
+    /// the version that `grader go install` installed.
     pub toolchain: Option<PathBuf>,
     /// The folder with the course's own tests and other files. See `--tests`. `grader class` needs
     /// this folder for a lab in Go.
     pub tests: Option<PathBuf>,
-    /// The only package in the `tests` folder to grade, such as `raft`. Default: all labs.
+    /// Grade only this package of the `tests` folder, such as `raft`. By default, all labs in the
+    /// folder are graded.
     pub package: Option<PathBuf>,
-    /// Other packages in the `tests` folder that students write, such as `["raft"]`. You need not
-    /// list a package that lacks a declaration which your files use, because `grader` detects that
-    /// case.
+    /// Additional packages in the `tests` folder that students write, such as `["raft"]`. `grader`
+    /// detects such a package automatically if your files use an identifier that your copy of the
+    /// package does not declare.
     pub written: Vec<PathBuf>,
-    /// Custom suites, each with a regular expression for test names, such as
-    /// `{ vote = "Election" }`. Other tests are grouped by the suffix of their names.
+    /// Custom suites, each with a regular expression for test names. For example,
+    /// `{ vote = "Election" }` puts all tests with `Election` in their name into the suite `vote`.
+    /// Other tests are grouped by the suffix of their names.
     pub suites: BTreeMap<String, String>,
-    /// The kind of simulated clock: `seeded` or `synctest`. The default depends on the Go version.
+    /// The kind of simulated clock: `seeded` or `synctest`. The default is `seeded` if your Go
+    /// version and your machine support that clock.
     #[serde(deserialize_with = "word")]
     pub clock: Option<GoClock>,
     /// Whether to run the tests with Go's race detector. See `--race`.
@@ -54,14 +57,15 @@ pub struct GoSettings {
     /// `-test.v` and `-test.short`.
     #[serde(deserialize_with = "deserialize_test_flags")]
     pub flags: Vec<String>,
-    /// The result if a test passes but a checker finds a violation: `warn` (default) or `fail`.
-    /// `ignore` turns the checkers off.
+    /// What happens if a run passes the course's test, but violates a safety property. With `warn`
+    /// (default), the run passes with a warning. With `fail`, the run fails. `ignore` turns the
+    /// safety checks off.
     pub violations: Violations,
     /// Which result is graded if a test fails in simulation but passes on the real clock: `real`
     /// (default) or `simulated`. With `real`, the test is marked as disputed.
     pub disputes: Disputes,
-    /// Additional functions that send an RPC, such as `["call"]`. Their calls are recorded in the
-    /// same way as the network's `Call` method.
+    /// Names of additional functions that send an RPC, such as `["call"]`. `grader` records calls
+    /// of these functions, as it records calls of the network's `Call` method.
     pub calls: Vec<String>,
 }
 

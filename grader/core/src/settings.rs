@@ -58,7 +58,8 @@ pub struct Settings {
     /// See `--cache-size`.
     #[serde(deserialize_with = "deserialize_text")]
     pub cache_size: Option<CacheSize>,
-    /// Folders with the course's own labs, tests or libraries. Their code is trusted.
+    /// Folders that contain the course's own labs, tests or libraries. `grader` trusts the code in
+    /// these folders.
     pub labs: Vec<PathBuf>,
     /// See `--suite`.
     pub suite: Vec<String>,
@@ -103,7 +104,7 @@ pub struct Settings {
     /// See `--color`.
     #[serde(deserialize_with = "word")]
     pub color: Option<Color>,
-    /// See `--sandbox`; in a settings file, never `off`.
+    /// See `--sandbox`. A settings file cannot set this key to `off`.
     #[serde(deserialize_with = "deserialize_sandbox")]
     pub sandbox: Option<SandboxMode>,
     /// See `--no-tests`.
@@ -132,11 +133,12 @@ pub struct Settings {
     pub results: ResultSettings,
     /// Settings for how long past sessions are stored.
     pub history: HistorySettings,
-    /// Values for Classroom 50's result file. The runner's environment variables override them.
+    /// Values for the result file of Classroom 50. The CI job's environment variables override
+    /// them.
     pub assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub class: ClassSettings,
-    /// Where other machines download the prebuilt `grader`.
+    /// The URLs from which dev containers, CI jobs and autograders download the prebuilt `grader`.
     pub download: DownloadSettings,
     /// Limits that apply to every test.
     pub limits: LimitSettings,
@@ -144,7 +146,7 @@ pub struct Settings {
     pub suites: BTreeMap<String, SuiteSettings>,
     /// Settings for individual tests, by full test ID. Put the ID in quotation marks.
     pub tests: BTreeMap<String, TestSettings>,
-    /// Settings that `--profile NAME` selects.
+    /// Named groups of settings. `--profile NAME` applies the table `[profile.NAME]`.
     pub profile: BTreeMap<String, Settings>,
     /// The file that these settings were read from, if any.
     #[serde(skip)]

@@ -35,20 +35,21 @@ pub const LAB_FILE: &str = "lab.toml";
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Lab {
-    /// Name of the lab and of the starter's module. It may contain a to z, digits and hyphens.
+    /// Name of the lab, and of the lab's module in the starter. The name may contain the letters a
+    /// to z, digits and hyphens.
     #[serde(deserialize_with = "deserialize_name")]
     pub name: StaticStr,
     /// One-line description of the lab, for the starter's README.
     pub title: String,
-    /// The `KIND` of each contract that a solution implements. Scenarios run against the first
-    /// contract.
+    /// The contracts (interfaces) that a solution implements, each given by its `KIND` constant.
+    /// Scenarios test the first contract in the list.
     pub contracts: Vec<String>,
-    /// Contracts that a solution does not have to implement. `grader class DIR LAB` skips their
-    /// suites unless you list these suites explicitly.
+    /// Contracts that a solution does not have to implement. `grader class DIR LAB` skips the
+    /// suites of these contracts, unless you select those suites explicitly.
     #[serde(default)]
     pub optional: Vec<String>,
-    /// Cluster sizes that `grader explore` tries, such as `[3, 5]`. If this is set, the suite's
-    /// `LAB` must have an `explorer`.
+    /// Cluster sizes that `grader explore` tries, such as `[3, 5]`. If you set this key, you must
+    /// also set the field `explorer` of `LAB` in the lab's suite crate.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
     /// Numbers of clients that `grader explore` tries, such as `[2, 4]`.
@@ -140,8 +141,9 @@ pub fn is_valid_name(text: &str) -> bool {
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Starter {
-    /// A built-in lab whose starter is included in this starter, such as `"raft"`. Files in
-    /// `starter/raft/` are then added to the module of that built-in lab.
+    /// A built-in lab that this lab builds on, such as `"raft"`. The starter then also contains the
+    /// starter code of the built-in lab. Your files in `starter/raft/` are added to the module
+    /// `raft`.
     pub builds_on: Option<String>,
     /// The lab's suites, in the order in which students work on them.
     pub suites: Vec<String>,
@@ -151,7 +153,7 @@ pub struct Starter {
     /// The method calls on `Submission` in the starter's `lib.rs`, such as
     /// `[".implement::<my_api::Mine, _>(mine::Server::new)"]`.
     pub calls: Vec<String>,
-    /// The starter's dependencies. Allowed are the lab's API crate, the toolkit's crates, `csv`,
+    /// The starter's dependencies. You may list the lab's API crate, the toolkit's crates, `csv`,
     /// `postcard`, `rand`, `serde`, `tempfile` and `tracing`.
     pub crates: Vec<String>,
     /// The lab's section of the package's README.

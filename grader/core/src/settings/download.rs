@@ -8,7 +8,8 @@ use serde::de::{self, Deserializer};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct DownloadSettings {
-    /// Release archive for Intel and AMD: `{ url = "https://…", sha256 = "…" }`.
+    /// Release archive for Intel and AMD processors, written as
+    /// `{ url = "https://…", sha256 = "…" }`.
     pub(crate) x86_64: Option<Download>,
     /// Release archive for ARM64 processors, such as those in Macs.
     pub(crate) aarch64: Option<Download>,

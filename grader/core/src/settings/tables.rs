@@ -98,10 +98,12 @@ impl BuildSettings {
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct ProofSettings {
     /// Folder of a solution, in any language, that must pass every test. `--reference` runs this
-    /// solution. The `reference/` folder of your own lab is also tested.
+    /// solution. If your course adds its own lab, `grader` also tests the solution in that lab's
+    /// `reference/` folder.
     pub reference: Option<PathBuf>,
-    /// Folder of your starter, which must build but must not get full points. Default: the
-    /// top-level `starter` setting, or the starter of your own lab.
+    /// Folder of the starter code that students get. The starter must build, but must not get full
+    /// points. Default: the top-level `starter` setting, or the starter of a lab that your course
+    /// adds.
     pub starter: Option<PathBuf>,
     /// Full IDs of the suites and tests that the reference solution may fail. Students still get
     /// points for these tests.
@@ -112,11 +114,13 @@ pub struct ProofSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct PointSettings {
-    /// How to award points for a test that passes only some of its runs: `all-or-nothing`
-    /// (default), `proportional` or `at-least N` (N passed runs).
+    /// How to award points for a test that passes only some of its runs. `all-or-nothing` (default)
+    /// gives no points. `proportional` gives points in proportion to the passed runs. `at-least N`
+    /// gives all points if at least N runs passed.
     pub flaky: Option<Flaky>,
-    /// What happens if the checkers cannot observe a property in a submission's messages. `warn`
-    /// (default) awards the test's points, and `withhold` does not.
+    /// What happens if `grader` cannot check a safety property, because it cannot interpret the
+    /// submission's messages. With `warn` (default), the test still gives its points. With
+    /// `withhold`, the test gives no points.
     pub unobserved: Option<Unobserved>,
     /// Whether a safety violation in `raft-plus`, `snapshots` or `kv` always costs points, even in
     /// a test without points. Default: `true`.
@@ -147,7 +151,8 @@ pub struct LateSettings {
     pub days: Option<u64>,
     /// Percentage of the points that is deducted per late day. A partial day counts as a full day.
     pub penalty: Option<Percent>,
-    /// Number of penalty-free late days that each student has for all labs of the term together.
+    /// Number of late days without a penalty that each student gets. All labs of the semester share
+    /// these days.
     pub grace_days: Option<u64>,
     /// Maximum number of grace days that a student can use in this lab. Default: no limit.
     pub grace_days_per_lab: Option<u64>,
@@ -185,7 +190,7 @@ impl TryFrom<f64> for Percent {
 pub struct HistorySettings {
     /// Do not store any sessions, like `--no-history`.
     pub off: bool,
-    /// See `--history`.
+    /// Folder that stores the sessions. See `--history`.
     pub folder: Option<PathBuf>,
     /// Number of days to keep a session. Default: 90.
     pub(crate) keep_days: Option<u32>,
@@ -249,7 +254,7 @@ pub struct AssignmentSettings {
     pub owner: Option<String>,
     /// The git tag of the submission: `submit/…`.
     pub submission: Option<String>,
-    /// The commit's URL.
+    /// URL of the graded commit.
     pub commit: Option<String>,
     /// The release's URL.
     pub release: Option<String>,
@@ -282,12 +287,11 @@ pub struct ClassSettings {
     /// The branch or tag to grade, in each repository where it exists. Default: the checked-out
     /// branch.
     pub branch: Option<String>,
-    /// The e-mail addresses or names that your staff use in commits. A staff commit is treated as
-    /// if it was made at the same time as the student's work that it changes. It therefore does not
-    /// make that work late.
+    /// The e-mail addresses or names that your staff use in commits. A staff commit does not make a
+    /// student's work late, because `grader` gives the commit the time of the work that it changes.
     pub staff: Vec<String>,
-    /// See `--earlier`. If the list includes this lab's own folder, only the folders before that
-    /// entry are used.
+    /// See `--earlier`. If this list contains the grades folder of the current lab, `grader` uses
+    /// only the folders before that entry.
     pub earlier: Vec<PathBuf>,
     /// See `--html`.
     pub html: bool,
@@ -328,13 +332,14 @@ pub struct TestSettings {
     pub byte_limit: Option<u64>,
     /// See `--busy-limit`.
     pub busy_limit: Option<u64>,
-    /// Values for the named limits that `grader list --steps` shows, such as `{ idle-rpcs = 80 }`.
+    /// New values for the limits inside the test, such as `{ idle-rpcs = 80 }`.
+    /// `grader list --steps` prints the names of these limits.
     pub limits: BTreeMap<String, LimitValue>,
-    /// A scenario in the format that `grader explore` prints. The scenario becomes a test with the
-    /// ID of this table.
+    /// A script of faults and commands, in the format that `grader explore` prints. `grader` adds a
+    /// test that runs this scenario. The table's name gives the ID of the new test.
     #[serde(deserialize_with = "deserialize_text")]
     pub scenario: Option<Scenario>,
-    /// A one-line description of what the scenario's test checks.
+    /// A one-line description of the test that `scenario` defines.
     pub description: Option<String>,
     /// Points of the test, as in `[points.tests]`.
     pub points: Option<Points>,
@@ -362,8 +367,8 @@ pub struct SuiteSettings {
     pub byte_limit: Option<u64>,
     /// See `--busy-limit`. Applies to each test of the suite.
     pub busy_limit: Option<u64>,
-    /// Values for the named limits that `grader list --steps` shows. They apply to each test of the
-    /// suite.
+    /// New values for the limits inside the suite's tests, such as `{ agreement-s = 20 }`.
+    /// `grader list --steps` prints the names of these limits.
     pub limits: BTreeMap<String, LimitValue>,
     /// Time budget, in seconds, for running each test of the suite once. A suite that takes longer
     /// is marked as slow.
