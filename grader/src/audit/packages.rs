@@ -127,9 +127,21 @@ fn create_new_folder(folder: &Path) -> Result<PathBuf> {
     })
 }
 
-/// Writes a `grader.toml` into `folder`, which allows the dependencies of the kept packages.
-pub(crate) fn write_build_settings(folder: &Path, settings: &BuildSettings) -> Result<()> {
-    let build = Table::from_iter([("dependencies".into(), settings.dependencies.clone().into())]);
+/// Writes a `grader.toml` into `folder`, which allows the dependencies of the kept packages. These
+/// dependencies include the toolkit's `breakable` packages, which contain the built-in bugs.
+pub(crate) fn write_build_settings(
+    folder: &Path,
+    settings: &BuildSettings,
+    breakable: &[String],
+    toolkit: &Toolkit,
+) -> Result<()> {
+    let mut dependencies = settings.dependencies.clone();
+    for package in breakable {
+        let path = toolkit.package_folder(package).to_string_lossy().into_owned();
+        let dependency = Table::from_iter([("path".into(), path.into())]);
+        dependencies.insert(package.clone(), dependency.into());
+    }
+    let build = Table::from_iter([("dependencies".into(), dependencies.into())]);
     let text = Table::from_iter([("build".into(), build.into())]).to_string();
     write_files(folder, vec![("grader.toml".into(), text)])
         .map_err(|error| Stop::new(SETUP, format!("{error:#}")))

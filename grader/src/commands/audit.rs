@@ -42,10 +42,10 @@ pub(crate) fn run_audit(args: AuditArgs, base: &BaseConfig) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
 
     let settings = packages.build_settings(&base.settings.build, &toolkit)?;
-    if let Some(folder) = &plan.packages_folder {
-        write_build_settings(folder, &settings)?;
-    }
     let breakable = packages.breakable_packages(&toolkit);
+    if let Some(folder) = &plan.packages_folder {
+        write_build_settings(folder, &settings, &breakable, &toolkit)?;
+    }
     let artifacts =
         Artifacts::new(BuildFor::Submissions(&breakable), &toolkit, &settings, &interrupt);
     artifacts.node_side().map_err(|stop| packages.annotate_build_error(stop))?;
