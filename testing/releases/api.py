@@ -2,8 +2,8 @@
 """Usage: api.py FOLDER submissions|labs|all
 
 Prints Rust code that uses every public item of the crates for submissions, of those for a course's
-labs, or of all crates, from rustdoc's JSON in FOLDER. Each line stands by itself, and stops
-compiling when an item is removed or changes its shape or type.
+labs, or of all crates that are not internal, from rustdoc's JSON in FOLDER. Each line stands by
+itself, and stops compiling when an item is removed or changes its shape or type.
 
 cargo-semver-checks (0.51) does not notice a changed type of a field or parameter. Such a change
 breaks a submission, so the compiler does the check here.
@@ -18,19 +18,9 @@ from pathlib import Path
 SUBMISSIONS = {"labrt", "labrpc", "contracts"}
 SUITES = {f"{lab}_suite" for lab in ("raft", "kv", "weather", "bank", "mapreduce")}
 LABS = {"labapi", "labkit", "linearizability"} | SUITES
-# Parts of the command, whose items are public only for each other.
-INTERNAL = {
-    "grader_core",
-    "grader_course",
-    "class_command",
-    "class_import_export",
-    "class_late_work",
-    "class_ledger",
-    "grader_class",
-    "grader_intake",
-    "grader_ledger",
-    "handin",
-}
+# Source files of the crates that docs/releases.md calls internal: the parts of the command, the
+# test support and the faulty solutions. `grader/src` is offered, because it has `grader::main`.
+INTERNAL_SOURCES = re.compile(r"grader/(?!src/)|backends/handin/|testing/|labs/[^/]+/broken/")
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 # Other people's types whose public name does not follow from where they are defined.
@@ -42,6 +32,11 @@ ELSEWHERE = {
 }
 
 crates = {file.stem: json.loads(file.read_text()) for file in Path(sys.argv[1]).glob("*.json")}
+INTERNAL = {
+    name
+    for name, crate in crates.items()
+    if INTERNAL_SOURCES.match(crate["index"][str(crate["root"])]["span"]["filename"])
+}
 # The crates whose items are used, and those that the code may name.
 USED, NAMED = {
     "submissions": (SUBMISSIONS, SUBMISSIONS),
