@@ -380,11 +380,11 @@ pub(crate) fn describe_uncounted_runs<'a>(
 
 /// Formats the ratio of simulated time to wall-clock time, such as ` (4 968×)`.
 fn speedup(totals: &Totals) -> String {
-    if totals.wall_s > 0.0 {
-        format!(" ({}×)", format_rounded(totals.virtual_s / totals.wall_s))
-    } else {
-        String::new()
+    if totals.wall_s <= 0.0 {
+        return String::new();
     }
+    let ratio = totals.virtual_s / totals.wall_s;
+    if ratio < 1.0 { format!(" ({ratio:.1}×)") } else { format!(" ({}×)", format_rounded(ratio)) }
 }
 
 fn format_rounded(number: f64) -> String {

@@ -30,7 +30,7 @@ const MAX_LINE_BYTES: u64 = 64 << 20;
 /// two JSON objects.
 const MAX_PARTIAL_LINE_BYTES: usize = 4096;
 /// The `done` action exactly as the toolkit's server libraries write it. It is the most common
-/// line, so it is recognised without parsing.
+/// line, so it is recognized without parsing.
 const DONE_LINE: &[u8] = b"{\"type\":\"done\"}\n";
 /// Maximum number of actions in the response to one event.
 const MAX_ACTIONS: usize = 100_000;

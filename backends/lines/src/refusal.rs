@@ -1,4 +1,4 @@
-//! Recognises errors that are caused by the sandbox, and shows the student which call was denied.
+//! Recognizes errors that are caused by the sandbox, and shows the student which call was denied.
 
 use crate::sources::Sources;
 

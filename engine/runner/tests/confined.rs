@@ -30,7 +30,7 @@ fn main() -> ExitCode {
         trial("the_environment_is_its_own", the_environment_is_its_own),
         trial("memory_is_limited", memory_is_limited),
         trial("memory_of_a_group_is_limited", memory_of_a_group_is_limited),
-        trial("a_failed_allocation_is_recognised", a_failed_allocation_is_recognised),
+        trial("a_failed_allocation_is_recognized", a_failed_allocation_is_recognized),
         trial("disk_is_limited", disk_is_limited),
         trial("a_long_file_is_cut_off", a_long_file_is_cut_off),
         Trial::ignorable_test("files_that_cannot_be_counted_are_too_many", || {
@@ -134,7 +134,7 @@ fn memory_of_a_group_is_limited() {
     );
 }
 
-fn a_failed_allocation_is_recognised() {
+fn a_failed_allocation_is_recognized() {
     let script = "echo 'memory allocation of 7 bytes failed' >&2; kill -ABRT $$";
     let message = "memory allocation of 7 bytes failed: the run tried to allocate more memory than \
                    its limit allows";

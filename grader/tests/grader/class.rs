@@ -772,7 +772,8 @@ fn what_cannot_be_graded_is_one_line() {
             .contains("class/ann` is a single submission, not a whole class")
     );
     assert!(
-        refused("class class --list none.csv", 2).contains("cannot use the class list `none.csv`")
+        refused("class class --list none.csv", 2)
+            .contains("cannot use the student list `none.csv`")
     );
     assert!(refused("class class --suite s,x", 2).starts_with("error: there is no suite `x`"));
     assert!(

@@ -1,7 +1,7 @@
 //! Inserts calls of the hooks in `runtime/record.go` into a lab's functions, so that runs of the
 //! lab are recorded.
 //!
-//! The functions are recognised by their signatures:
+//! The functions are recognized by their signatures:
 //!
 //! | recorded event | hooked code |
 //! | --- | --- |
@@ -37,7 +37,7 @@ pub(super) struct Hooks<'a> {
     rpc_functions: &'a [String],
     /// The folder of the tested package.
     tested_folder: &'a Path,
-    /// The class (client, server or Raft) of each recognised type. The key is the folder of the
+    /// The class (client, server or Raft) of each recognized type. The key is the folder of the
     /// type's package and the type's name.
     classes: BTreeMap<(&'a Path, String), Class>,
     /// The types that have a method like `Get(key string) string`, identified as in `classes`.
@@ -218,7 +218,7 @@ impl<'a> Hooks<'a> {
             return is_recorded
                 .then(|| HookCall { class, ..HookCall::for_function(Hook::Method, function) });
         }
-        // Also recognise a Raft's constructor by its parameter types, because the constructor may
+        // Also recognize a Raft's constructor by its parameter types, because the constructor may
         // call another function to create the object.
         let has_parameter = |type_prefix: &str| {
             parameters.iter().any(|parameter| parameter.type_name.starts_with(type_prefix))

@@ -26,8 +26,8 @@
 //! | `stage` | writes the instrumented sources to a build folder |
 //! | `loops` | instruments loops, so that they take simulated time |
 //! | `spins` | finds loop iterations that have no side effects |
-//! | `shapes`, `hooks` | recognise servers, clients and the network, and add recording hooks |
-//! | `raft_interface` | recognises the interface of a course's Raft |
+//! | `shapes`, `hooks` | recognize servers, clients and the network, and add recording hooks |
+//! | `raft_interface` | recognizes the interface of a course's Raft |
 //! | `player` | builds the test binary that runs scenarios on a Raft |
 //! | `dependencies` | instruments the loops in copies of third-party modules |
 //! | `redirect` | redirects calls of `runtime.Caller` and `log.Fatal` |

@@ -1,4 +1,4 @@
-//! Recognises the interface of a course's Raft by the signatures of its functions.
+//! Recognizes the interface of a course's Raft by the signatures of its functions.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
 //! Parses the functions of a Go file with their signatures. Other modules use the signatures to
-//! recognise the parts of a lab.
+//! recognize the parts of a lab.
 
 use std::ops::Range;
 

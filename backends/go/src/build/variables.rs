@@ -27,7 +27,7 @@ pub fn read_by(package: &GoPackage) -> BTreeSet<String> {
         .collect()
 }
 
-/// Returns the variable names that are passed to `Getenv` or `LookupEnv`. An argument is recognised
+/// Returns the variable names that are passed to `Getenv` or `LookupEnv`. An argument is recognized
 /// if it is a string literal, or an identifier to which a string literal is assigned with `=`.
 fn getenv_arguments<'a>(tokens: &[Token<'a>]) -> Vec<&'a str> {
     let is_getenv_call = |call: &&[Token<'_>]| {

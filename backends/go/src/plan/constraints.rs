@@ -4,10 +4,10 @@
 use std::iter::Peekable;
 use std::path::Path;
 
-/// The operating system names (`GOOS` values) that Go recognises as a file name suffix.
+/// The operating system names (`GOOS` values) that Go recognizes as a file name suffix.
 const SYSTEMS: &str = "aix android darwin dragonfly freebsd hurd illumos ios js linux nacl netbsd \
                        openbsd plan9 solaris wasip1 windows zos";
-/// The architecture names (`GOARCH` values) that Go recognises as a file name suffix.
+/// The architecture names (`GOARCH` values) that Go recognizes as a file name suffix.
 const ARCHITECTURES: &str = "386 amd64 amd64p32 arm armbe arm64 arm64be loong64 mips mipsle \
                              mips64 mips64le mips64p32 mips64p32le ppc ppc64 ppc64le riscv \
                              riscv64 s390 s390x sparc sparc64 wasm";

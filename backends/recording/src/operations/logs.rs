@@ -1,7 +1,7 @@
 //! Looks up which commands the Raft servers of a run accepted and applied, and when these servers
 //! restored a snapshot.
 //!
-//! The command of a write is recognised by its key and its value. Nothing is known about a write if
+//! The command of a write is recognized by its key and its value. Nothing is known about a write if
 //! the commands do not show these texts.
 
 use std::collections::{HashMap, HashSet};
@@ -93,7 +93,7 @@ impl<'a> Logs<'a> {
     }
 
     /// Returns the first application of each log entry that contains `write`. Returns `None` if the
-    /// entries of `write` cannot be recognised.
+    /// entries of `write` cannot be recognized.
     pub(super) fn entries_of(
         &self,
         write: &Operation<'_>,

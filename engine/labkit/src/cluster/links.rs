@@ -24,7 +24,7 @@ use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers};
 /// cluster.call(1, &put("x", "new"), SECOND);
 /// sent.into_iter().for_each(|request| cluster.repeat(request));
 /// labrt::thread::sleep(SECOND);
-/// // The toy store does not recognise a duplicate.
+/// // The toy store does not recognize a duplicate.
 /// assert_eq!(cluster.call(0, &get("x"), SECOND).as_deref(), Some("old"));
 /// # Ok(()) });
 /// ```

@@ -16,7 +16,7 @@ pub(super) struct Recording {
 }
 
 /// Formats the RPCs of another lab, such as the Raft RPCs inside a key-value service, so that the
-/// log and the timeline recognise them. For example, `raft_suite::FORMATTER` formats Raft's RPCs.
+/// log and the timeline recognize them. For example, `raft_suite::FORMATTER` formats Raft's RPCs.
 /// To change the text of a lab's own RPCs, override
 /// [`Contract::describe`](labapi::Contract::describe) instead.
 ///

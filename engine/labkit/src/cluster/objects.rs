@@ -101,7 +101,7 @@ impl<C: Contract> Objects<C> {
     }
 
     /// Sets the `formatter` that converts RPCs to text for the trace. RPCs that the formatter does
-    /// not recognise keep their default description.
+    /// not recognize keep their default description.
     #[must_use]
     pub fn with_formatter(self, formatter: MessageFormatter) -> Self {
         Self { formatter, ..self }

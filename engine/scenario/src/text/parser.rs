@@ -195,7 +195,7 @@ impl<'a> PartParser<'a> {
             self.invalid_word(
                 word,
                 &format!(
-                    "a number from 1 to {MAX_SAVES}, which is how often the server saves its state \
+                    "a number from 1 to {MAX_SAVES}, which is how many times the server saves its state \
                      before the crash"
                 ),
             )

@@ -85,8 +85,8 @@ struct AnswerRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     asked_as: Option<String>,
     choice: String,
-    /// Hashes of the students who were on the class list when the instructor answered, separated by
-    /// spaces. Set only if the answer says that an upload belongs to none of these students.
+    /// Hashes of the students who were on the student list when the instructor answered, separated
+    /// by spaces. Set only if the answer says that an upload belongs to none of these students.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
     /// The chosen branch, if the question is about the branches of a repository.

@@ -44,7 +44,7 @@ pub struct Noted {
     pub given: BTreeMap<String, BTreeMap<String, String>>,
     /// The past exports, keyed by file name and then by the heading of the grade column.
     pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
-    /// The students who were removed from the class list, keyed by student ID.
+    /// The students who were removed from the student list, keyed by student ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left: BTreeMap<String, Leaver>,
     /// The digests that earlier versions of the grader computed. `None` if only version 1.1 or
@@ -62,27 +62,27 @@ pub struct ExportHistory {
     /// The most recently exported grade of each student.
     pub(crate) last: GradesById,
     /// The grades that were exported for each student before the latest grade, oldest first. The
-    /// platform may still hold any of these grades, or may import it later. When a class list shows
-    /// one of these grades, the grades before it are removed from this list.
+    /// platform may still hold any of these grades, or may import it later. When a student list
+    /// shows one of these grades, the grades before it are removed from this list.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, Vec<String>>,
     /// The previous exported grade of each student, as version 1.1 of the grader stored it. This
     /// field is read from the file, but never written.
     #[serde(default, skip_serializing)]
     pub(crate) before: GradesById,
-    /// Each student's grade cell in the latest class list, and how often that cell has changed. The
-    /// count reveals a change even if an earlier grade is entered again. Such a change invalidates
-    /// the instructor's answer to a question about the grade.
+    /// Each student's grade cell in the latest student list, and how often that cell has changed.
+    /// The count reveals a change even if an earlier grade is entered again. Such a change
+    /// invalidates the instructor's answer to a question about the grade.
     pub(crate) cells: BTreeMap<String, (String, u64)>,
     /// The digest of each row's submission at the time of the export, keyed by row ID.
     pub(crate) uploads: BTreeMap<String, String>,
 }
 
-/// A student who was removed from the class list.
+/// A student who was removed from the student list.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Leaver {
     pub(crate) name: Option<String>,
-    /// The normalized IDs and names under which the student appeared on the class list.
+    /// The normalized IDs and names under which the student appeared on the student list.
     pub(crate) aliases: BTreeSet<String>,
     /// The IDs of the uploads that belonged to this student and cannot belong to anyone else.
     pub(crate) uploads: BTreeSet<String>,

@@ -6,7 +6,7 @@ pub use handin::files::{absolute, decoded, folder_name};
 
 /// Maximum size in bytes of a small file, such as the config file of a Git repository.
 pub(crate) const MAX_SMALL_FILE_BYTES: u64 = 1 << 20;
-/// Maximum size in bytes of a class list. This is enough for 100,000 students with long names.
+/// Maximum size in bytes of a student list. This is enough for 100,000 students with long names.
 pub(crate) const MAX_LIST_BYTES: u64 = 32 << 20;
 
 /// Name of the folder that contains the reports on the individual submissions. The folder is in the

@@ -18,7 +18,7 @@
 //! | [`package`] | finds the packages in an upload, and reports uncertain facts |
 //! | [`download`] | splits a platform's download into uploads |
 //! | [`answers`], [`facts`] | stores the instructor's answers, stated times and past exports |
-//! | [`list`], [`member`] | the class list, and the data about one student |
+//! | [`list`], [`member`] | the student list, and the data about one student |
 //! | [`exceptions`] | reads the table of exceptions for individual students |
 //! | [`roster`] | matches uploads with students |
 //! | [`export`] | writes grades and feedback for a platform |

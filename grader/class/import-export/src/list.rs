@@ -1,4 +1,4 @@
-//! Reads the class list, which is a platform's gradebook or roster, or a table that the course
+//! Reads the student list, which is a platform's gradebook or roster, or a table that the course
 //! wrote.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ use class_late_work::time::{Calendar, Meaning};
 use class_ledger::policy::Listing;
 use jiff::Zoned;
 
-/// The part of a class list by which students were matched with uploads.
+/// The part of a student list by which students were matched with uploads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum MatchedBy {
     /// The column with this heading.
@@ -39,17 +39,17 @@ impl Display for MatchedBy {
     }
 }
 
-/// A parsed class list.
+/// A parsed student list.
 #[derive(Debug)]
 pub struct List {
-    /// The path of the class list file, as the user specified it.
+    /// The path of the student list file, as the user specified it.
     pub file: PathBuf,
-    /// The headings and rows of the class list.
+    /// The headings and rows of the student list.
     pub table: Table,
 }
 
 impl List {
-    /// Reads the class list in `file`.
+    /// Reads the student list in `file`.
     pub fn read(file: &Path) -> Result<Self> {
         let mut list = Self { file: file.to_owned(), table: Table::default() };
         list.table = Table::read(file).map_err(|reason| list.input_error(reason))?;
@@ -63,8 +63,8 @@ impl List {
         Ok(list)
     }
 
-    /// Returns the platform's class list that is stored in the summary in the output folder `out`,
-    /// if there is such a list.
+    /// Returns the platform's student list that is stored in the summary in the output folder
+    /// `out`, if there is such a list.
     ///
     /// A later invocation that exports grades needs the stored list. Without it, that invocation
     /// would match students differently than the first invocation did.
@@ -72,7 +72,7 @@ impl List {
         Self::of_summary(&Class::read(out).ok()?, out)
     }
 
-    /// Returns the stored class list like [`remembered`](Self::remembered), but takes a `summary`
+    /// Returns the stored student list like [`remembered`](Self::remembered), but takes a `summary`
     /// that has already been read.
     #[doc(hidden)]
     pub fn of_summary(summary: &Class, out: &Path) -> Option<Self> {
@@ -89,9 +89,9 @@ impl List {
         Some(Self { file: out.join(class::FILE), table })
     }
 
-    /// Returns the error that rejects this class list for the given `reason`.
+    /// Returns the error that rejects this student list for the given `reason`.
     pub(crate) fn input_error(&self, reason: impl Display) -> Error {
-        Error::input(format!("cannot use the class list `{}`: {reason:#}", self.file.display()))
+        Error::input(format!("cannot use the student list `{}`: {reason:#}", self.file.display()))
     }
 
     /// Removes rows that repeat a student, because a student in two sections is listed twice. Rows
@@ -116,7 +116,7 @@ impl List {
         table.remarks.extend(remarks);
     }
 
-    /// Removes the test account that the course staff uses, if the class list comes from a
+    /// Removes the test account that the course staff uses, if the student list comes from a
     /// platform.
     fn drop_test_accounts(&mut self) {
         let list = self.to_stored(std::iter::empty());
@@ -140,7 +140,7 @@ impl List {
         self.table.remarks.extend(lines.iter().map(remark));
     }
 
-    /// Returns `true` if the class list specifies the path of each submission.
+    /// Returns `true` if the student list specifies the path of each submission.
     ///
     /// A column with the heading `path` is always used. A column with a synonym as its heading,
     /// such as `repository`, may contain URLs. Such a column is used only if it has no URLs and
@@ -206,7 +206,7 @@ matches!(matched_by, Some(MatchedBy::Column(heading)) if *heading == table.headi
         member
     }
 
-    /// Converts the class list to the form that the summary stores. `students` yields the student
+    /// Converts the student list to the form that the summary stores. `students` yields the student
     /// ID for each row.
     pub(crate) fn to_stored(&self, students: impl Iterator<Item = String>) -> StoredList {
         let sanitize = |cells: &[String]| cells.iter().map(|cell| harmless::line(cell)).collect();
@@ -236,7 +236,7 @@ pub(crate) fn row_aliases(table: &Table, row: &Row) -> Vec<String> {
     ids.flat_map(keys).chain(names).filter(|key| !key.is_empty()).collect()
 }
 
-/// Returns the submission time, deadline and status that the class list gives for each student.
+/// Returns the submission time, deadline and status that the student list gives for each student.
 /// Each entry of `students` is an ID and the student's cells, keyed by heading.
 ///
 /// Times are read only if the class has a deadline (`due`).
@@ -257,7 +257,7 @@ pub fn listings(
             continue;
         };
         let cells = students.iter().map(|(id, columns)| {
-            let location = format!("column `{heading}` of the class list, student `{id}`");
+            let location = format!("column `{heading}` of the student list, student `{id}`");
             (location, columns.get(heading).map_or("", String::as_str))
         });
         let cells: Vec<_> = cells.collect();
@@ -278,14 +278,14 @@ pub fn listings(
         listing.status = Some(status);
         let Some((until, due)) = until.zip(due) else { continue };
         let until = calendar.resolve(&until, Meaning::Due).map_err(|reason| {
-            Error::input(format!("column `Status` of the class list, student `{id}`: {reason}"))
+            Error::input(format!("column `Status` of the student list, student `{id}`: {reason}"))
         })?;
         listing.due = listing.due.take().max(Some(until.max(due.clone())));
     }
     Ok(listings)
 }
 
-/// Returns the name of a student's group from the student's `cells` in the class list.
+/// Returns the name of a student's group from the student's `cells` in the student list.
 pub fn group_name(cells: &BTreeMap<String, String>) -> Option<String> {
     let (_, cell) = cells.iter().find(|(heading, _)| Column::of(heading) == Some(Column::Group))?;
     crate::table::is_group_name(cell).then(|| crate::names::plain(cell))

@@ -3,8 +3,8 @@
 //!
 //! A loose match ignores case and leading zeros. For names, it also ignores punctuation and
 //! accents, and `Ann Lee` matches `Lee, Ann`. A loose match can therefore be ambiguous. For
-//! example, `team111` is paired with neither `Team 1.11` nor `Team 11.1` if the class list contains
-//! both.
+//! example, `team111` is paired with neither `Team 1.11` nor `Team 11.1` if the student list
+//! contains both.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -117,7 +117,7 @@ pub(crate) struct UniqueMatch {
     pub(crate) query: usize,
 }
 
-/// Maps names to the positions of entries, such as the rows of a class list. An entry may have
+/// Maps names to the positions of entries, such as the rows of a student list. An entry may have
 /// several names.
 #[derive(Debug, Default)]
 pub(crate) struct NameIndex {

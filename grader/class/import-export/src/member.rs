@@ -1,4 +1,5 @@
-//! Represents one student of a class, with all IDs and names from the download and the class list.
+//! Represents one student of a class, with all IDs and names from the download and the student
+//! list.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,19 +8,19 @@ use std::path::PathBuf;
 use class_ledger::policy::Group;
 use reports::class::{HandedIn, Question};
 
-/// A student who is on the class list or who has uploaded something.
+/// A student who is on the student list or who has uploaded something.
 #[derive(Clone, Debug, Default)]
 pub struct Member {
-    /// The unique ID of the student. The ID comes from the platform, from the class list, or from
+    /// The unique ID of the student. The ID comes from the platform, from the student list, or from
     /// the name of a folder or archive.
     pub id: String,
-    /// The student's ID according to the class list, without regard to any upload. `None` if the
+    /// The student's ID according to the student list, without regard to any upload. `None` if the
     /// student is not on the list.
     pub listed_as: Option<String>,
     /// The student's other IDs and names, normalized for matching.
     pub aliases: BTreeSet<String>,
     pub name: Option<String>,
-    /// The remaining cells of the student's row in the class list, keyed by heading.
+    /// The remaining cells of the student's row in the student list, keyed by heading.
     pub columns: BTreeMap<String, String>,
     /// The platform's metadata about the student's upload. The `notes` in the metadata explain how
     /// the upload was assigned to the student.

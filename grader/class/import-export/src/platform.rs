@@ -14,7 +14,7 @@ use crate::table::Table;
 use crate::table::column::Column;
 use crate::upload::Upload;
 
-/// The cells of a student's row in the class list, keyed by heading.
+/// The cells of a student's row in the student list, keyed by heading.
 pub(crate) type CellsByHeading = BTreeMap<String, String>;
 
 /// The status of a submission, and the extended deadline if the student has an extension.
@@ -44,7 +44,7 @@ pub struct Platform {
     /// accept feedback on the upload.
     pub(crate) set_origins: fn(&mut [&mut Upload]),
     /// Parses the submission status from a student's cells. Returns `None` if the cells do not come
-    /// from this platform's class list.
+    /// from this platform's student list.
     pub(crate) parse_status: fn(&CellsByHeading) -> Option<StatusWithDue>,
     pub importer: Option<Importer>,
 }
@@ -71,10 +71,10 @@ pub(crate) struct NamedItem {
     pub(crate) is_folder: bool,
 }
 
-/// Information from the class list that helps to parse the file names in a download.
+/// Information from the student list that helps to parse the file names in a download.
 #[derive(Default)]
 pub(crate) struct ListHints<'a> {
-    /// The values in the column `id` of the class list.
+    /// The values in the column `id` of the student list.
     pub(crate) user_ids: BTreeSet<String>,
     pub(crate) table: Option<&'a Table>,
 }
@@ -93,7 +93,7 @@ pub(crate) struct IndexFile {
 /// How a platform identifies a student.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Identity {
-    /// The platform assigns a number to each student. Its class list has the number in the given
+    /// The platform assigns a number to each student. Its student list has the number in the given
     /// column.
     Number(Column),
     /// The platform uses an email address, and a student ID that was entered manually.
@@ -122,7 +122,7 @@ pub struct Importer {
     pub platform: class::Platform,
     /// The label of the button on the platform's website that uploads the zip file with feedback.
     pub feedback_button: &'static str,
-    /// Whether the platform's class list contains all assignments. If so, the grader must store
+    /// Whether the platform's student list contains all assignments. If so, the grader must store
     /// which of these assignments is being graded.
     pub lists_all_assignments: bool,
     /// The heading of the column for feedback comments. It is set if importing a grade file also

@@ -1,4 +1,4 @@
-//! Builds the grade table that a platform imports. The table is derived from the platform's class
+//! Builds the grade table that a platform imports. The table is derived from the platform's student
 //! list.
 
 use reports::class::{Line, List};

@@ -131,7 +131,7 @@ pub(crate) fn missing_folder(folder: &str) -> String {
     format!("the export has no folder {folder}")
 }
 
-/// Returns the row ID of a student who is known only by a `line` of the class list.
+/// Returns the row ID of a student who is known only by a `line` of the student list.
 pub(crate) fn unnamed_student(line: impl Display) -> String {
     format!("line {line}")
 }

@@ -9,7 +9,7 @@ use crate::files::line_at;
 use crate::lab::Labs;
 
 /// Formats `path` for a message, relative to the current directory if it is inside that directory.
-/// A folder gets a trailing slash, so that a short name is recognisable as a folder.
+/// A folder gets a trailing slash, so that a short name is recognizable as a folder.
 pub(super) fn display_path(path: &Path) -> String {
     let relative =
         std::env::current_dir().ok().and_then(|current_dir| path.strip_prefix(current_dir).ok());

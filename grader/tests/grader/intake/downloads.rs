@@ -216,7 +216,7 @@ error: `one.zip` is a single submission, not a whole class. Pass the folder that
 error: the download `cut.zip` cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
 error: cannot read `export/submission_metadata.yml`: line 2: expected a date and time such as `2026-03-01 23:59`, or `2026-03-01T23:59-05:00` with a time zone. Export the submissions from Gradescope again
 error: very few of the uploads in `other` match a student in the list `list.csv`. Check that both files are from the same course and assignment. Use a student list that contains the students' IDs, logins or email addresses, or add a column `path` to the list. To grade the class anyway, add `--accept-missing`
-error: --export moodle needs Moodle's grading worksheet as the class list. Set Moodle's language to English, download the assignment's grading worksheet, and pass the file to `grader class --list`
+error: --export moodle needs Moodle's grading worksheet as the student list. Set Moodle's language to English, download the assignment's grading worksheet, and pass the file to `grader class --list`
 
 "#]]
     );

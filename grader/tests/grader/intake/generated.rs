@@ -40,9 +40,9 @@ enum Disturbance {
     Resubmitted,
     /// The solution is committed on time on a branch, and that branch is merged after the deadline.
     Merged,
-    /// The student submits together with another student, and the class list records their team.
+    /// The student submits together with another student, and the student list records their team.
     Partner,
-    // For the remaining variants, the download and the class list do not determine the grade.
+    // For the remaining variants, the download and the student list do not determine the grade.
     UnlistedPartner,
     OddId,
     WithBackup,
@@ -225,7 +225,7 @@ fn write_repository(dir: &TestDir, student: &Student) {
     }
 }
 
-/// Writes the download, the class list and `grader.toml` for `students`. Returns the `grader`
+/// Writes the download, the student list and `grader.toml` for `students`. Returns the `grader`
 /// arguments that grade this class.
 fn write_class(dir: &TestDir, shape: DownloadShape, students: &[Student]) -> String {
     for folder in ["class", "class-grades"] {

@@ -113,14 +113,14 @@ error: --export canvas needs to know which assignment gets the grades. The grade
     assert_data_eq!(
         run_for_output(&dir, "report class-grades --export canvas --assignment 72", 124),
         str![[r#"
-warning: these students are left out of canvas.csv: 502 (under review), 503 (has no submission, but may own an upload that is not matched to a student yet), 504 (marked as `EX` on the platform), 505 (has no submission, but may own an upload that is not matched to a student yet), 599 (not on the platform's class list)
+warning: these students are left out of canvas.csv: 502 (under review), 503 (has no submission, but may own an upload that is not matched to a student yet), 504 (marked as `EX` on the platform), 505 (has no submission, but may own an upload that is not matched to a student yet), 599 (not on the platform's student list)
 wrote 1 grade to the column `Lab 2 (72)` of `class-grades/canvas.csv`, scaled from a maximum of 4 points to the platform's maximum of 20. Import this file into Canvas
 wrote feedback for 1 student to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
 
 "#]]
     );
     assert_eq!(read_canvas_export(&dir).1.len(), 1);
-    // `grader` remembers the class list and the assignment from the earlier calls.
+    // `grader` remembers the student list and the assignment from the earlier calls.
     let asked = run_for_output(&dir, "class class.zip --answer all=accept", 0);
     assert!(asked.contains("wrote 3 grades to the column"), "{asked}");
     let grades = ["501", "502", "503"].map(str::to_owned).into_iter().zip([20.0, 13.5, 0.0]);

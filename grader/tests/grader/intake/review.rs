@@ -63,7 +63,7 @@ fn answers_settle_rows_and_last_until_the_files_change() {
         str![[r#"
 1 question for you. Answer each question by running one of its commands:
 
-  $(bobby): The upload of $(bobby) matches no student on the class list. Which student does the upload belong to?
+  $(bobby): The upload of $(bobby) matches no student on the student list. Which student does the upload belong to?
   Answer with any ID from the list, or with several IDs separated by commas. If the student enrolled recently, download
   the list again.
     grade the upload for bob (Bob):
@@ -72,7 +72,7 @@ fn answers_settle_rows_and_last_until_the_files_change() {
       … --answer '5e595823=cy'
     grade the upload for dee (Dee):
       … --answer '5e595823=dee'
-    do not assign the upload to any student on the class list:
+    do not assign the upload to any student on the student list:
       … --answer '5e595823=accept'
 
 1 question can wait, because grading may make an answer unnecessary:
@@ -222,7 +222,7 @@ fn the_worksheet_is_a_second_witness() {
     );
     dir.write("sheet.csv", &sheet.replace("Participant ", "Participant 7"));
     assert!(
-        run_for_output(&dir, command, 2).contains("Download this assignment's class list again")
+        run_for_output(&dir, command, 2).contains("Download this assignment's student list again")
     );
 }
 

@@ -46,8 +46,8 @@ impl Checkers {
             property => property.kept_by(),
         };
         Some(format!(
-            "{LOOK_AT}two places. One is {other_place}. The other is how the state is persisted \
-             and restored, because server {server} restarted between the conflicting events"
+            "{LOOK_AT}{other_place}. Also check how the state is persisted and restored, because \
+             server {server} restarted between the conflicting events"
         ))
     }
 

@@ -19,7 +19,8 @@ pub(super) struct QuestionForm {
     /// The instructor's grading command, without any `--answer` flags.
     command: String,
     questions: Vec<QuestionView>,
-    /// The ID and name of each student on the class list. Empty if no question accepts student IDs.
+    /// The ID and name of each student on the student list. Empty if no question accepts student
+    /// IDs.
     students: Vec<[String; 2]>,
 }
 
@@ -32,7 +33,7 @@ struct QuestionView {
     rows: Vec<PendingSubmission>,
     files: Vec<Link>,
     choices: Vec<Choice>,
-    /// Whether the question accepts student IDs from the class list as an answer, in addition to
+    /// Whether the question accepts student IDs from the student list as an answer, in addition to
     /// its fixed choices.
     takes_students: bool,
 }
@@ -73,7 +74,7 @@ impl QuestionForm {
     }
 }
 
-/// Returns the ID and name of each student on the class list. Students without a submission come
+/// Returns the ID and name of each student on the student list. Students without a submission come
 /// first, because an unassigned upload most likely belongs to one of them.
 fn student_options(class: &Class) -> Vec<[String; 2]> {
     let rows = class.submissions.iter().map(|row| (row.id.as_str(), row));

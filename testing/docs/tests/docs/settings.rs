@@ -9,7 +9,7 @@ use reports::format::Format;
 
 use crate::files::repository_root;
 
-const TABLE_HEADER: &str = "| key | what it says |\n| --- | --- |\n";
+const TABLE_HEADER: &str = "| key | description |\n| --- | --- |\n";
 
 /// A struct field that corresponds to a key in a settings file.
 #[derive(Clone, Debug)]
@@ -62,7 +62,7 @@ pub(crate) fn describe_lab() -> String {
         .expect("the source");
     let source = source.replace("pub(crate) ", "pub ");
     let structs = parse_structs(&source);
-    let mut rows = vec!["| key | required | what it says |\n| --- | --- | --- |\n".to_owned()];
+    let mut rows = vec!["| key | required | description |\n| --- | --- | --- |\n".to_owned()];
     for (name, table) in [("Lab", ""), ("Starter", "starter.")] {
         for Field { key, description, has_default, .. } in &structs[name] {
             let required = if *has_default { "no" } else { "yes" };

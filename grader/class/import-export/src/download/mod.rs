@@ -43,7 +43,7 @@ pub struct Download {
     pub(crate) skipped_files: Vec<String>,
 }
 
-/// The settings and class list data that are needed to read a download.
+/// The settings and student list data that are needed to read a download.
 pub(crate) struct DownloadHints<'a> {
     /// The canonical paths of the course's files and folders. These paths are skipped.
     pub(crate) course_paths: &'a [PathBuf],
@@ -51,7 +51,7 @@ pub(crate) struct DownloadHints<'a> {
     pub(crate) pattern: Option<&'a NamePattern>,
     /// The time zone and date order for parsing the times in file names.
     pub(crate) calendar: &'a Calendar,
-    /// Information from the class list that helps to parse the file names.
+    /// Information from the student list that helps to parse the file names.
     pub(crate) list: platform::ListHints<'a>,
 }
 
@@ -277,7 +277,7 @@ fn parse_platform_names(
     named_items.into_iter().map(|item| item.parsed).collect()
 }
 
-/// Parses the name of a single `item`, without using the other items or the class list.
+/// Parses the name of a single `item`, without using the other items or the student list.
 fn parse_single_name(item: &DownloadItem) -> Option<ParsedName> {
     parse_platform_names(std::slice::from_ref(item), &platform::ListHints::default()).remove(0)
 }

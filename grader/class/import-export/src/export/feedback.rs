@@ -54,7 +54,7 @@ pub struct Feedback {
 
 /// A student whose grade is exported, and who may therefore receive feedback.
 pub(crate) struct Recipient<'a> {
-    /// The student's line in the class list.
+    /// The student's line in the student list.
     pub(crate) list_line: &'a Line,
     /// The cells of the student's line in the exported grade file.
     pub(crate) cells: &'a [String],
@@ -160,7 +160,7 @@ struct FeedbackRouter<'a> {
     importer: &'a Importer,
     /// Whether the assignment may be a group assignment.
     has_groups: bool,
-    /// The platform IDs of all students on the platform's class list.
+    /// The platform IDs of all students on the platform's student list.
     listed_ids: BTreeSet<u64>,
     /// The summary rows of each upload, keyed by upload ID. Includes rows that are not exported.
     rows_by_upload: BTreeMap<u64, Vec<&'a Row>>,

@@ -1,7 +1,7 @@
 //! Exports the grades of a class as a file that a course platform can import.
 //!
 //! An import overwrites the grades on the platform. The file is therefore built only from the
-//! platform's class list, and contains only grades that are certain. A student without a certain
+//! platform's student list, and contains only grades that are certain. A student without a certain
 //! grade gets no line, because an empty cell would erase the existing grade.
 
 mod archives;
@@ -100,18 +100,18 @@ impl Importer {
             let number = cell.strip_prefix("Participant ").unwrap_or(cell);
             let reason = match user_ids.get(&**id) {
                 _ if number.parse::<u64>().is_err() => {
-                    format!("`{cell}` in the class list is not a valid {platform} ID")
+                    format!("`{cell}` in the student list is not a valid {platform} ID")
                 }
                 Some(user) if participant_number(user) != participant_number(cell) => {
                     format!(
                         "a student has the ID {user} in the download, but the ID `{cell}` in the \
-                         class list"
+                         student list"
                     )
                 }
                 _ => continue,
             };
             return Err(Error::input(format!(
-                "--export {flag}: {reason}. Download this assignment's class list again, and do \
+                "--export {flag}: {reason}. Download this assignment's student list again, and do \
                  not save the file from a spreadsheet program"
             )));
         }
@@ -182,7 +182,7 @@ impl Importer {
         } = CheckedChanges::check(self, &sheet, changes, facts, answers);
         let Sheet { ref list, grade_column, max_points: maximum, .. } = sheet;
         left_out.extend(refused);
-        left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's class list)")));
+        left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's student list)")));
         if !left_out.is_empty() {
             warnings.push(format!(
                 "these students are left out of {}: {}",

@@ -2,10 +2,10 @@
 //! only grades that the grader exported earlier. Any other grade may have been entered by hand, or
 //! may belong to another assignment.
 //!
-//! A newer class list shows the grades on the platform, and so reveals which export the instructor
-//! imported. From then on, a grade from an older export counts as entered by hand. If a student
-//! submitted nothing and has a grade that counts as entered by hand, the export omits the student
-//! without asking.
+//! A newer student list shows the grades on the platform, and so reveals which export the
+//! instructor imported. From then on, a grade from an older export counts as entered by hand. If a
+//! student submitted nothing and has a grade that counts as entered by hand, the export omits the
+//! student without asking.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -134,7 +134,7 @@ impl GradeChange<'_> {
 
 impl ExportHistory {
     /// Loads the export history for the grade column of `sheet`, and updates the history with the
-    /// grades that the class list currently shows.
+    /// grades that the student list currently shows.
     fn load(importer: &Importer, sheet: &Sheet, facts: &Facts) -> Self {
         let mut history = match facts.contents.exports.get(&importer.file()) {
             Some(columns) => columns.get(sheet.grade_heading()).cloned().unwrap_or_default(),

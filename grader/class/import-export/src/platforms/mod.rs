@@ -27,7 +27,7 @@ pub fn importers() -> Vec<&'static Importer> {
     importers
 }
 
-/// Parses the submission status and the extended deadline from a student's `cells` in the class
+/// Parses the submission status and the extended deadline from a student's `cells` in the student
 /// list. Returns `None` if the list is not from a platform that provides a status.
 pub fn status(cells: &CellsByHeading) -> Option<(SubmissionStatus, Option<Moment>)> {
     ALL.iter().find_map(|platform| (platform.parse_status)(cells))

@@ -167,7 +167,7 @@ fn translate_to_regex(mut rest: &str) -> Result<String> {
 
 impl NamePattern {
     /// Parses each of the `names`, giving `None` for a name that does not match this pattern.
-    /// `listed` contains the normalized IDs, logins and email addresses from the class list.
+    /// `listed` contains the normalized IDs, logins and email addresses from the student list.
     pub(crate) fn parse_names(
         &self,
         names: &[String],
@@ -186,7 +186,7 @@ impl NamePattern {
 /// title. The split is ambiguous because a login may also contain those characters, as in
 /// `Lab_3_ann_lee` with the title `Lab_3_`.
 ///
-/// Tries each possible title, and counts how many of the resulting logins are in the class list
+/// Tries each possible title, and counts how many of the resulting logins are in the student list
 /// `listed`. The title with the highest count wins. On a tie, the title that is shared by more file
 /// names wins, and then the longer title.
 fn guess_assignment_title<'a>(matches: &[&Captures<'a>], listed: &BTreeSet<String>) -> &'a str {

@@ -11,7 +11,7 @@ use crate::member::Member;
 use crate::names;
 use crate::upload::Upload;
 
-/// Enrols the owners of all `uploads`, for a class that has no class list.
+/// Enrols the owners of all `uploads`, for a class that has no student list.
 pub(super) fn enrol_without_list(uploads: &[Upload], answers: &Answers) -> Enrolment {
     let mut class = Enrolment::default();
     for author in list_authors(uploads.iter().enumerate()) {

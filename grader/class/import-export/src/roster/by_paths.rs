@@ -1,4 +1,5 @@
-//! Determines the students of a class from a class list that specifies the path of each submission.
+//! Determines the students of a class from a student list that specifies the path of each
+//! submission.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -69,8 +70,8 @@ pub(super) fn enrol_with_list(
         let source = match (target, found) {
             (_, Some(found)) => Some((others[found.author()].upload.clone(), folder.clone())),
             (Some((path, is_inside)), None) => {
-                // Allow a path outside the class folder only if the class list itself specifies an
-                // outside path, such as `../late`. The instructor wrote the list, but a symlink
+                // Allow a path outside the class folder only if the student list itself specifies
+                // an outside path, such as `../late`. The instructor wrote the list, but a symlink
                 // that leads outside may come from a student.
                 let real = path.canonicalize().ok().filter(|_| !is_inside);
                 let mut upload = match (indices.get(path), &real) {
@@ -124,7 +125,7 @@ pub(super) fn enrol_with_list(
     Ok(class)
 }
 
-/// Rejects a class list that might assign one student's work to another student.
+/// Rejects a student list that might assign one student's work to another student.
 ///
 /// `paths` contains the resolved path for each row of the list. `upload_at` returns the index of
 /// the upload that contains a path.

@@ -21,16 +21,16 @@ pub const NO_UPLOAD_MESSAGE: &str = "nothing was submitted";
 /// The students of a class and their uploads.
 #[derive(Debug, Default)]
 pub struct Roster {
-    /// The students, in the order of the class list.
+    /// The students, in the order of the student list.
     pub members: Vec<Member>,
     /// The upload of each account that belongs to a student, keyed by account name.
     pub inboxes: BTreeMap<String, Inbox>,
     pub download: Download,
-    /// The class list in its stored form, which is needed to export grades.
+    /// The student list in its stored form, which is needed to export grades.
     pub list: Option<StoredList>,
-    /// The columns of the class list that were used to match students with uploads.
+    /// The columns of the student list that were used to match students with uploads.
     pub matched_by: Vec<String>,
-    /// The names of the students who uploaded something but are not on the class list.
+    /// The names of the students who uploaded something but are not on the student list.
     pub unlisted: Vec<String>,
 }
 
@@ -38,8 +38,8 @@ pub struct Roster {
 #[derive(Clone, Debug)]
 pub struct Inbox {
     pub upload: Upload,
-    /// The folder that symlinks in the upload must not leave. Only set if the class list specifies
-    /// the paths of the submissions.
+    /// The folder that symlinks in the upload must not leave. Only set if the student list
+    /// specifies the paths of the submissions.
     pub root: Option<PathBuf>,
 }
 
@@ -48,7 +48,7 @@ pub struct Inbox {
 pub(super) struct Enrolment {
     pub(super) members: Vec<Member>,
     pub(super) inboxes: BTreeMap<String, Inbox>,
-    /// For each row of the class list, the index of its student in `members`.
+    /// For each row of the student list, the index of its student in `members`.
     pub(super) member_indices: Vec<usize>,
     pub(super) matched_by: Vec<String>,
     pub(super) unlisted: Vec<String>,

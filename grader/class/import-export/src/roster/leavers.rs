@@ -1,4 +1,4 @@
-//! Handles students who were removed from the class list (*leavers*).
+//! Handles students who were removed from the student list (*leavers*).
 //!
 //! A leaver's grade cannot be exported, so a leaver gets no summary row and causes no question for
 //! the instructor. However, a student who only has a different name or ID in a new list is not a
@@ -59,7 +59,7 @@ impl Facts {
         dropped
     }
 
-    /// Returns the students who were removed from the class list.
+    /// Returns the students who were removed from the student list.
     pub fn leavers(&self) -> Vec<Member> {
         let member = |(id, Leaver { name, aliases, .. }): (&String, &Leaver)| Member {
             id: id.clone(),
@@ -71,18 +71,18 @@ impl Facts {
     }
 }
 
-/// The change from the class list in the previous summary to the current class list.
+/// The change from the student list in the previous summary to the current student list.
 struct ListChange<'a> {
     last_summary: &'a Class,
     roster: &'a Roster,
-    /// The IDs of the students on the current class list.
+    /// The IDs of the students on the current student list.
     listed_ids: &'a BTreeSet<&'a str>,
     answers: &'a Answers,
     ledger: &'a Ledger,
 }
 
 impl ListChange<'_> {
-    /// Adds the students who were removed from the class list to `left`, and removes the students
+    /// Adds the students who were removed from the student list to `left`, and removes the students
     /// who have returned.
     fn apply(&self, left: &mut BTreeMap<String, Leaver>) {
         let Some((old_list, new_list)) =

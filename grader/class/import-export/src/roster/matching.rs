@@ -1,4 +1,4 @@
-//! Matches each upload with a row of the class list. This module handles class lists that do not
+//! Matches each upload with a row of the student list. This module handles class lists that do not
 //! give the path of each student's upload.
 //!
 //! Names are compared as described in [`lookup`](crate::lookup). If matches are equally close, the
@@ -24,7 +24,7 @@ pub(crate) struct Author<'a> {
     pub(crate) person: Option<&'a Person>,
 }
 
-/// How a row of the class list is matched with an upload. Each variant contains the index of an
+/// How a row of the student list is matched with an upload. Each variant contains the index of an
 /// `Author`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LineMatch {
@@ -60,7 +60,7 @@ impl<'a> Author<'a> {
         self.platform().is_some_and(|platform| platform.group_ids == ids)
     }
 
-    /// Returns the names under which the author may appear in the class list, as a person or as a
+    /// Returns the names under which the author may appear in the student list, as a person or as a
     /// group. The most likely name comes first.
     fn candidate_names(&self, folders: &'a [String]) -> Vec<&'a str> {
         let name = self.person.and_then(|person| person.name.as_ref());
@@ -101,10 +101,10 @@ impl<'a> Author<'a> {
     }
 }
 
-/// The result of matching the rows of a class list with the authors of uploads.
+/// The result of matching the rows of a student list with the authors of uploads.
 #[derive(Debug, Default)]
 pub(crate) struct Matches {
-    /// The match for each row of the class list, or `None` if the row has no upload.
+    /// The match for each row of the student list, or `None` if the row has no upload.
     pub(crate) lines: Vec<Option<LineMatch>>,
     /// The columns that produced at least one match.
     pub(crate) matched_by: Vec<MatchedBy>,
@@ -142,7 +142,7 @@ impl Matches {
         let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
         let mut folders = folder_names(authors);
         for names in &mut folders {
-            // If the whole folder name is the name of a group or a student on the class list, do
+            // If the whole folder name is the name of a group or a student on the student list, do
             // not try parts of the name. For example, `team-1` then means the group `team-1` and
             // not the student with the ID 1.
             let whole = names.first().map(|name| letters_key(name));
@@ -218,7 +218,7 @@ impl Matches {
         });
         result.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
         // If the platform's IDs have produced any match, assume that they have matched every author
-        // who is on the class list. An author who is still unmatched has then dropped the course,
+        // who is on the student list. An author who is still unmatched has then dropped the course,
         // and must not be matched by name.
         let has_ids = !result.used_authors.is_empty();
         result.match_by_mailbox_and_name(table, authors);
@@ -277,7 +277,7 @@ impl Matches {
         }
     }
 
-    /// Returns the indices of the authors who were matched with a student on the class list.
+    /// Returns the indices of the authors who were matched with a student on the student list.
     pub(crate) fn matched_authors(&self) -> BTreeSet<usize> {
         let current = self.lines.iter().flatten().map(|found| found.author());
         current.chain(self.replaced_authors.iter().copied()).collect()

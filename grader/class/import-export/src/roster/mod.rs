@@ -2,12 +2,12 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `matching` | finds the row of the class list for each upload, by IDs and names |
+//! | `matching` | finds the row of the student list for each upload, by IDs and names |
 //! | `owners` | asks about the uploads and students that remain unmatched |
 //! | `enrolment` | collects the students and their accounts during the matching |
-//! | `by_names`, `by_paths` | enrol the students from a class list without paths or with paths |
+//! | `by_names`, `by_paths` | enrol the students from a student list without paths or with paths |
 //! | `read` | runs all these steps for a download |
-//! | [`leavers`] | handles students who were removed from the class list |
+//! | [`leavers`] | handles students who were removed from the student list |
 
 mod by_names;
 mod by_paths;

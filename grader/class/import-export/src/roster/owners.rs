@@ -13,6 +13,9 @@ use std::collections::BTreeSet;
 
 /// Maximum number of students that a question suggests as the owner of an upload.
 const MAX_SUGGESTIONS: usize = 3;
+/// Minimum similarity between an upload's label and a suggested owner's ID or name. The similarity
+/// is the share of letter pairs that both have in common (Sørensen-Dice coefficient).
+const MIN_SIMILARITY: f64 = 0.25;
 /// Maximum number of students in a team. A larger group is treated as a tutorial or section, whose
 /// members submit individually.
 pub(crate) const MAX_TEAM_SIZE: usize = 6;
@@ -24,12 +27,12 @@ const KEEP_OTHER_UPLOAD: &str = "other";
 /// Prefixes that are common in the group names that platforms and students choose.
 const GROUP_PREFIXES: [&str; 6] = ["team", "group", "gruppe", "grupo", "equipe", "projectgroup"];
 
-/// Resolves the owners of uploads with a class list and the instructor's answers.
+/// Resolves the owners of uploads with a student list and the instructor's answers.
 pub(crate) struct OwnerResolver<'a> {
     pub(crate) table: &'a Table,
-    /// The student ID for each row of the class list.
+    /// The student ID for each row of the student list.
     pub(crate) students: &'a [String],
-    /// For each row of the class list, whether the row's path already points to a submission.
+    /// For each row of the student list, whether the row's path already points to a submission.
     pub(crate) has_path: &'a [bool],
     pub(crate) authors: &'a [Author<'a>],
     pub(crate) answers: &'a Answers,
@@ -59,7 +62,7 @@ impl OwnerResolver<'_> {
             let text = format!(
                 "The upload of {} has the ID of {student} but a different name, so it may be a \
                  group's upload. Which students does the upload belong to? Answer with the IDs of \
-                 all members, separated by commas, or add a column `group` to the class list.",
+                 all members, separated by commas, or add a column `group` to the student list.",
                 author.label()
             );
             open[index] = self.ask_for_owner(index, &text, Some(line), matches);
@@ -67,7 +70,7 @@ impl OwnerResolver<'_> {
         let matched = matches.matched_authors();
         for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
             let text = format!(
-                "The upload of {} matches no student on the class list. Which student does the \
+                "The upload of {} matches no student on the student list. Which student does the \
                  upload belong to? Answer with any ID from the list, or with several IDs separated \
                  by commas. If the student enrolled recently, download the list again.",
                 self.authors[index].label()
@@ -122,7 +125,7 @@ impl OwnerResolver<'_> {
             Some(current) => {
                 answer(ACCEPT, &format!("grade the upload for {} only", self.students[current]))
             }
-            None => answer(ACCEPT, "do not assign the upload to any student on the class list"),
+            None => answer(ACCEPT, "do not assign the upload to any student on the student list"),
         });
         let stored_choice = self.answers.stored_choice(&prompt);
         let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
@@ -178,7 +181,7 @@ impl OwnerResolver<'_> {
 
     /// Looks for a matched upload whose name is a prefix of another upload's name, as `ann` is a
     /// prefix of `ann_v2`. The upload with the longer name belongs to the author at `index`.
-    /// Returns the class list row of the upload with the shorter name.
+    /// Returns the student list row of the upload with the shorter name.
     fn line_with_name_prefix(&self, index: usize, matches: &Matches) -> Option<usize> {
         let name = |index: usize| self.authors[index].upload.name.to_string_lossy();
         // Skip uploads that are named by a platform's ID, because a student cannot add a suffix to
@@ -209,7 +212,8 @@ impl OwnerResolver<'_> {
     }
 
     /// Returns the rows to suggest as owners for the author at `index`. These rows have no upload
-    /// yet, and their IDs or names are the most similar to the author's label.
+    /// yet, and their IDs or names are the most similar to the author's label. If only a few rows
+    /// have no upload, all of them are suggested, however different their names are.
     fn most_similar_lines(&self, index: usize, matches: &Matches) -> Vec<usize> {
         let author_key = letters_key(&self.authors[index].key());
         let similarity = |line: usize| {
@@ -222,6 +226,9 @@ impl OwnerResolver<'_> {
         let is_free = |line: &usize| matches.lines[*line].is_none() && !self.has_path[*line];
         let mut free: Vec<(usize, f64)> =
             (0..self.students.len()).filter(is_free).map(|line| (line, similarity(line))).collect();
+        if free.len() > MAX_SUGGESTIONS {
+            free.retain(|(_, similarity)| *similarity >= MIN_SIMILARITY);
+        }
         free.sort_by(|a, b| b.1.total_cmp(&a.1));
         free.into_iter().take(MAX_SUGGESTIONS).map(|(line, _)| line).collect()
     }
@@ -258,7 +265,7 @@ impl OwnerResolver<'_> {
 
     /// If a team has exactly one upload, assigns that upload to the team members who have none.
     ///
-    /// The instructor is asked only if the class list spells the team's name in several ways. For
+    /// The instructor is asked only if the student list spells the team's name in several ways. For
     /// each row, returns the question that the instructor still has to answer, if there is one.
     pub(crate) fn resolve_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let mut open = vec![None; self.students.len()];
@@ -326,7 +333,7 @@ fn is_group_name(letters: &str) -> bool {
     rest.is_some_and(|rest| rest.chars().count() < 2 || rest.contains(|c: char| c.is_ascii_digit()))
 }
 
-/// Returns the unanswered question about the owner of an upload, for a class that has no class
+/// Returns the unanswered question about the owner of an upload, for a class that has no student
 /// list. The instructor is asked if the upload comes from a platform, and either names no student
 /// or looks like the upload of a group.
 pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
@@ -344,7 +351,7 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
     };
     let text = format!(
         "The upload {shown} {issue}. Should the upload stay a single row in the summary? If not, \
-         assign the upload to its students with a class list (--list) that has a column `group`."
+         assign the upload to its students with a student list (--list) that has a column `group`."
     );
     let prompt = doubt(
         Topic::Student,

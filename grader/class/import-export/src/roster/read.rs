@@ -1,5 +1,5 @@
 //! Reads a download (the folder or archive with the uploads of a class), and matches the uploads
-//! with the students on the class list.
+//! with the students on the student list.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

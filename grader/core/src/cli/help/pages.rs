@@ -256,7 +256,7 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
     },
     HelpPage {
         command: "merge",
-        own_group: Some(("Join the shards", &["accept-missing"])),
+        own_group: Some(("Merge the shards", &["accept-missing"])),
         common_options: Some(&["accept-missing", "html", "json"]),
         examples: &[
             ("Join all shards, and show the report", "grader merge part-*.jsonl"),

@@ -78,7 +78,7 @@ fn canvas_hands_each_page_to_its_students_alone() {
         output_after_export(&dir, &format!("{command} --answer {question}=507"), 0),
         str![[r#"
 wrote feedback for 7 students to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
-no feedback file was written for 508: Canvas accepts feedback files only for submissions that came from a Canvas download
+no feedback file was written for 508: Canvas attaches feedback to an upload, and no upload from a Canvas download was graded
 
 "#]]
     );
@@ -121,7 +121,7 @@ this group report does not include late penalties or exceptions for individual s
         output_after_export(&dir, command, 0),
         str![[r#"
 wrote feedback for 4 students to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
-no feedback file was written for 508: Canvas accepts feedback files only for submissions that came from a Canvas download
+no feedback file was written for 508: Canvas attaches feedback to an upload, and no upload from a Canvas download was graded
 no feedback file was written for 502: the file would also reach a group member who is left out of the export
 no feedback file was written for 504: the student's report file is missing. To write the report again, run `grader class` with `--again ID`
 
@@ -219,7 +219,7 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. Upload this
         run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
     assert!(
         output.contains(
-            "no feedback file was written for any student: Canvas accepts feedback files only for"
+            "no feedback file was written for any student: Canvas attaches feedback to an upload"
         ),
         "{output}"
     );

@@ -81,8 +81,8 @@ impl GeneratedClass {
         );
     }
 
-    /// Grades the class with the class list `list`, exports the grades for `platform`, and returns
-    /// the output. Each student gets an exception whose reason contains the student's ID.
+    /// Grades the class with the student list `list`, exports the grades for `platform`, and
+    /// returns the output. Each student gets an exception whose reason contains the student's ID.
     fn grade_and_export(&self, platform: &str, list: &str) -> String {
         self.dir.write("list.csv", list);
         let lines = STUDENT_IDS.map(|id| format!("{id},1,reason-of-{id}\n"));

@@ -13,7 +13,7 @@ pub(crate) const FAILURE: u8 = 1;
 pub(crate) const HELP_TEXT: &str = "Exit codes:\n  0              the job succeeded\n  \
     1              the job or the worker failed\n  2              the command line is invalid\n  \
     129, 130, 143  stopped by SIGHUP, SIGINT (Ctrl-C) or SIGTERM\n\nSee docs/mapreduce.md for file \
-    formats, memory use and measurements.";
+    formats and memory use.";
 
 /// Returns the exit code for a command that was stopped by the signal `number`. The code follows
 /// the shell convention of 128 plus the signal number.

@@ -19,7 +19,7 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let mut list =
         class.list.as_ref().filter(|l| is_gradebook(l)).map(padded).ok_or_else(|| {
             Error::input(
-                "--export canvas needs the Canvas gradebook as the class list. Export the \
+                "--export canvas needs the Canvas gradebook as the student list. Export the \
                  gradebook from Canvas, and pass the file to `grader class --list`. If you grade \
                  repositories, add a column `github` with the students' GitHub names",
             )

@@ -20,7 +20,7 @@ pub(crate) fn is_worksheet(list: &List) -> bool {
 pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let list = class.list.as_ref().filter(|l| is_worksheet(l)).map(padded).ok_or_else(|| {
         Error::input(
-            "--export moodle needs Moodle's grading worksheet as the class list. Set Moodle's \
+            "--export moodle needs Moodle's grading worksheet as the student list. Set Moodle's \
              language to English, download the assignment's grading worksheet, and pass the file \
              to `grader class --list`",
         )

@@ -14,8 +14,8 @@ const CONFUSABLE_NAMES: [(&str, &[&[&str]]); 4] = [
     ("group", &[&["Team 1.11", "Team 11.1", "team111"], &["A-b", "Ab", "ab"], &["Owls"]]),
 ];
 
-/// Returns the folder that is matched with each row of a class list whose column `heading` contains
-/// `cells`.
+/// Returns the folder that is matched with each row of a student list whose column `heading`
+/// contains `cells`.
 fn matched_folders<'a>(heading: &str, cells: &[&str], folders: &[&'a str]) -> Vec<Option<&'a str>> {
     let lines = cells.iter().zip(900..).map(|(cell, id)| vec![id.to_string(), (*cell).to_owned()]);
     let table = Table::from_lines(&["id".to_owned(), heading.to_owned()], lines).expect("a table");
@@ -28,7 +28,7 @@ fn matched_folders<'a>(heading: &str, cells: &[&str], folders: &[&'a str]) -> Ve
 }
 
 /// Generates an index into [`CONFUSABLE_NAMES`], and two random selections of the names at that
-/// index. The first selection is for the class list, and the second is for the folders.
+/// index. The first selection is for the student list, and the second is for the folders.
 fn classes() -> impl Strategy<Value = (usize, Vec<&'static str>, Vec<&'static str>)> {
     (0..CONFUSABLE_NAMES.len()).prop_flat_map(|kind| {
         let all = CONFUSABLE_NAMES[kind].1.concat();
