@@ -22,8 +22,8 @@ impl Unbuilt<'_> {
     /// Describes the effect of the build failure, such as `all 29 tests of this lab fail …`.
     pub(crate) fn consequence(&self) -> String {
         match self.tests.len() as u64 {
-            1 => "the test of this lab fails without being run".to_owned(),
-            tests => format!("all {} of this lab fail without being run", plural(tests, "test")),
+            1 => "the only test of this lab counts as failed".to_owned(),
+            tests => format!("all {} of this lab count as failed", plural(tests, "test")),
         }
     }
 }

@@ -195,8 +195,8 @@ impl<'a> PartParser<'a> {
             self.invalid_word(
                 word,
                 &format!(
-                    "a number from 1 to {MAX_SAVES}, which is how many times the server saves its state \
-                     before the crash"
+                    "a number from 1 to {MAX_SAVES}, which is how many times the server saves its \
+                     state before the crash"
                 ),
             )
         })

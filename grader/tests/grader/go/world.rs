@@ -185,7 +185,7 @@ fn a_build_error_is_one_failure_of_its_lab() {
         page.split_once("<main").and_then(|(_, rest)| rest.split_once("</main>")).expect("main");
     for text in [&terminal, page.0, &read(&dir.path("page.md"))] {
         assert_eq!(text.matches("util.go:3:9: undefined: unknown").count(), 1, "{text}");
-        assert!(text.contains("all 2 tests of this lab fail without being run"), "{text}");
+        assert!(text.contains("all 2 tests of this lab count as failed"), "{text}");
         assert!(!text.contains("replay") && !text.contains("check failed"), "{text}");
     }
 }

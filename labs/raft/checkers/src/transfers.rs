@@ -204,8 +204,8 @@ impl Checkers {
             }
         } else if install.chunk.is_some() {
             format!(
-                "In {attempts} attempts, the chunks never formed a snapshot from which server {to} \
-                 continued (Figure 13)"
+                "In {attempts} attempts, server {to} never installed a complete snapshot from \
+                 these chunks (Figure 13)"
             )
         } else if refusals >= STUCK_ATTEMPTS && prev_index < self.servers[to].snapshot_index {
             // This is not a snapshot bug, because the server correctly ignores a snapshot that is

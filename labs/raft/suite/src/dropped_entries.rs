@@ -28,8 +28,8 @@ pub const DROPPED_STEPS: &[&str] = &[
     "2. Disconnect leader A while it replicates four commands, and submit a few more commands to \
      A, which A cannot commit",
     "3. Restart server A, which stays disconnected and has uncommitted commands in its log",
-    "4. Commit a command on the two connected servers (in round 3, again after restarting their \
-     leader). Call their leader B and the follower C",
+    "4. Commit a command on the two connected servers. In round 3, restart their leader and \
+     commit another command. Call their leader B and the follower C",
     "5. Crash server C, and reconnect server A, which must replace its conflicting entries with an \
      entry that C does not have",
     "6. Crash server B, and restart servers A and C. Server A must not restore the entries that it \
