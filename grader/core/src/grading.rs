@@ -339,7 +339,8 @@ impl<'a> Grading<'a> {
             }
         }
         unfinished.mark_given_up(&mut report);
-        // The holder has also counted the runs that the report omits, such as cancelled runs.
+        // Replace the report's CPU time with the time that `holder` has measured. That time also
+        // includes the runs that the report omits, such as cancelled runs.
         report.totals.cpu_s = 0.0;
         report.add_time(Duration::ZERO, holder.cpu_time().saturating_sub(earlier_cpu_time));
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
@@ -351,7 +352,8 @@ impl<'a> Grading<'a> {
     }
 }
 
-/// Returns whether the test `id` belongs to a lab in Go, and fails if the lab's Raft is unsafe.
+/// Returns whether the test `id` is a test of a Go lab in which a violation of Raft's safety
+/// properties makes the run fail.
 fn grades_raft(session: &Session, harness: &Harness, id: &str) -> bool {
     match session.tests.iter().position(|planned| planned.id == id) {
         Some(test) => session.grades_raft(test),
@@ -359,7 +361,8 @@ fn grades_raft(session: &Session, harness: &Harness, id: &str) -> bool {
     }
 }
 
-/// Runs the exploration test. Returns `false` if `cancel` stopped it or kept it from starting.
+/// Runs the exploration, which searches for bugs with random faults. Returns `false` if `cancel`
+/// was triggered before or during the exploration.
 fn try_to_explore(
     search: &SearchConfig,
     workers: &ExploreWorkers<'_>,

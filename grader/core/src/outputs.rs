@@ -238,8 +238,8 @@ impl Outputs {
         }
     }
 
-    /// Writes a final result without points that gives `reason`, in each format that a grading
-    /// platform requires.
+    /// Writes a final result that says that no test was run, and gives `reason` as the explanation.
+    /// The result has no points, and is written only in the formats for grading platforms.
     ///
     /// # Errors
     /// Fails if a destination cannot be written.

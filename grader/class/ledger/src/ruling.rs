@@ -20,7 +20,8 @@ pub struct Ruling {
     pub withdrawn_at: Option<Timestamp>,
 }
 
-/// The content of a [`Ruling`].
+/// What the instructor has ordered with `--use` or `--ignore`. A [`Ruling`] stores the order with
+/// its dates.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
@@ -28,31 +29,32 @@ pub enum Order {
     Use {
         student: Owner,
         hand_in: HandInId,
-        /// The digests of the student's work when the ruling was made. The instructor is asked if
-        /// other work arrives.
+        /// The hashes of all work that the student had submitted when the instructor gave this
+        /// order. If new work arrives, the instructor is asked whether the order still applies.
         known: BTreeSet<String>,
     },
-    /// Do not grade a hand-in for anybody.
+    /// Do not grade a certain submission, neither for the student nor for the student's partners.
     Ignore {
-        /// The student for whom the instructor named the hand-in.
+        /// The student that the instructor specified in `--ignore STUDENT=SUBMISSION`.
         student: Owner,
-        /// The hand-in, followed by its copies in the accounts of partners.
+        /// The ignored submission, followed by the copies of it that are stored for the student's
+        /// partners.
         hand_ins: Vec<HandInId>,
     },
-    /// Do not grade any hand-in that is only in the download with this ID, or in other ignored
-    /// downloads.
+    /// Ignore the download with this ID. A submission in that download is still graded if it is
+    /// also in a download that is not ignored.
     IgnoreDownload(String),
 }
 
 impl Ledger {
-    /// Returns the orders of the rulings that have not been withdrawn.
+    /// Returns the instructor's `--use` and `--ignore` orders that have not been withdrawn.
     pub fn orders(&self) -> impl Iterator<Item = &Order> {
         let in_force = self.rulings.iter().filter(|ruling| ruling.withdrawn_at.is_none());
         in_force.map(|ruling| &ruling.order)
     }
 
-    /// Rules that the hand-in `id` is graded for `student`. Withdraws the choice of any other
-    /// hand-in for that student.
+    /// Records the instructor's order (`--use`) to grade the submission `id` for `student`.
+    /// Withdraws any earlier order to grade another submission for that student.
     pub fn rule_use(&mut self, student: &Student, id: &HandInId, now: Timestamp) {
         if self.choice_for(student).is_some_and(|(chosen, _)| chosen == id) {
             return;
@@ -69,8 +71,9 @@ impl Ledger {
         );
     }
 
-    /// Rules that the hand-in `id` of `student` is not graded. Also ignores the copies of an upload
-    /// that the platform lists for the student's partners.
+    /// Records the instructor's order (`--ignore`) not to grade the submission `id` of `student`.
+    /// The course platform may list the same upload for the student's partners. These copies are
+    /// ignored too.
     pub fn rule_ignore(&mut self, student: &Student, id: &HandInId, now: Timestamp) {
         let Some(hand_in) = self.hand_in(id) else { return };
         if self.ignore_order(&id.account, hand_in).is_some() {
@@ -89,7 +92,8 @@ impl Ledger {
         self.add_ruling(Order::Ignore { student: student.to_owner(), hand_ins }, now);
     }
 
-    /// Rules that the download at `index` is ignored.
+    /// Records the instructor's order (`--ignore`) to ignore the download at `index` in
+    /// `downloads`.
     pub fn rule_ignore_download(&mut self, index: usize, now: Timestamp) {
         let id = self.downloads[index].id.clone();
         if !self.ignores_download(&id) {
@@ -101,8 +105,8 @@ impl Ledger {
         self.rulings.push(Ruling { order, made_at: now, withdrawn_at: None });
     }
 
-    /// Withdraws every ruling for which `is_meant` returns `true`. Returns whether there is such a
-    /// ruling, even if it was withdrawn before.
+    /// Withdraws each of the instructor's orders for which `is_meant` returns `true`. Returns
+    /// whether any order matched, including orders that were already withdrawn.
     pub fn withdraw(&mut self, now: Timestamp, is_meant: impl Fn(&Order) -> bool) -> bool {
         let mut exists = false;
         for ruling in self.rulings.iter_mut().filter(|ruling| is_meant(&ruling.order)) {
@@ -112,8 +116,8 @@ impl Ledger {
         exists
     }
 
-    /// Adds the `rulings` from another grading of the same class. A ruling that either grading has
-    /// withdrawn stays withdrawn.
+    /// Merges the instructor's `--use` and `--ignore` orders from another grading of the same class
+    /// into this ledger. An order that was withdrawn in either grading stays withdrawn.
     pub(crate) fn absorb_rulings(&mut self, rulings: Vec<Ruling>) {
         for ruling in rulings {
             let is_same =
@@ -126,8 +130,8 @@ impl Ledger {
         self.rulings.sort_by_key(|ruling| ruling.made_at);
     }
 
-    /// Returns the hand-in that the instructor has chosen for `student`, and the digests of the
-    /// work that was known at that time.
+    /// Returns the submission that the instructor has chosen for `student` with `--use`. Also
+    /// returns the hashes of all work that the student had submitted before that choice.
     pub fn choice_for(&self, student: &Student) -> Option<(&HandInId, &BTreeSet<String>)> {
         let mut latest = None;
         for order in self.orders() {
@@ -144,19 +148,24 @@ impl Ledger {
         self.orders().any(|order| matches!(order, Order::IgnoreDownload(ignored) if ignored == id))
     }
 
-    /// Returns whether a ruling ignores `hand_in` in `account`, directly or with its downloads.
+    /// Returns whether the instructor has excluded the submission `hand_in` in `account` with
+    /// `--ignore`. The instructor may have ignored the submission itself, or every download that
+    /// contained it.
     pub fn ignores(&self, account: &str, hand_in: &HandIn) -> bool {
         !self.rulings.is_empty()
             && (self.ignore_order(account, hand_in).is_some() || self.ignores_downloads_of(hand_in))
     }
 
-    /// Returns whether `hand_in` was only in downloads that are ignored.
+    /// Returns whether the instructor has ignored every download that contained `hand_in`. Returns
+    /// `false` if no download contained it.
     pub fn ignores_downloads_of(&self, hand_in: &HandIn) -> bool {
         !hand_in.downloads.is_empty()
             && hand_in.downloads.iter().all(|id| self.ignores_download(id))
     }
 
-    /// Returns whether the work `digest` in `accounts` was only in downloads that are ignored.
+    /// Returns whether the instructor has ignored every download that contained the work with the
+    /// hash `digest`. Only the submissions in `accounts` are searched. Returns `false` if the work
+    /// is not found.
     pub fn ignores_downloads_of_work<'n>(
         &self,
         accounts: impl Iterator<Item = &'n String> + Clone,
@@ -169,7 +178,8 @@ impl Ledger {
             && sources.all(|hand_in| self.ignores_downloads_of(hand_in))
     }
 
-    /// Returns the order that ignores `hand_in` in `account` directly.
+    /// Returns the instructor's order to ignore the submission `hand_in` in `account`. Orders that
+    /// ignore a whole download are not considered.
     pub fn ignore_order(&self, account: &str, hand_in: &HandIn) -> Option<&Order> {
         self.orders().find(|order| {
             let Order::Ignore { hand_ins, .. } = order else { return false };
@@ -178,7 +188,8 @@ impl Ledger {
         })
     }
 
-    /// Returns whether a ruling ignores the commit with this `id` in the repository `account`.
+    /// Returns whether the instructor has excluded the commit `id` with `--ignore`. `account` is
+    /// the name under which the commit's repository is recorded.
     pub(crate) fn ignores_commit(&self, account: &str, id: &str) -> bool {
         let mut commits = self.hand_ins([account]).filter(|hand_in| hand_in.kind() == Kind::Commit);
         !self.rulings.is_empty()
@@ -189,8 +200,11 @@ impl Ledger {
     }
 }
 
-/// Returns whether a ruling about `named` also covers `other`. An upload is recorded a second time
-/// if the starter changes, because the starter's files are part of the digest.
+/// Returns whether the two records describe the same submission, so that the instructor's order
+/// about `named` also applies to `other`.
+///
+/// One upload can have two records. Its hash includes the files of the starter code, so the upload
+/// is recorded again if the starter code changes.
 fn is_same(named: &HandIn, other: &HandIn) -> bool {
     std::ptr::eq(named, other) || (named.source == other.source && named.is_same_upload(other))
 }

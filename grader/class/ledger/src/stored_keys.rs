@@ -58,7 +58,8 @@ pub(crate) enum TimeFacts<'a> {
 }
 
 impl TimeFacts<'_> {
-    /// Returns the string that the question's ID hashes.
+    /// Returns a string that represents these facts. The question's ID is a hash that includes this
+    /// string.
     pub(crate) fn key(&self) -> String {
         match self {
             Self::TwoDueTimes { own, other, .. } => {
@@ -81,7 +82,8 @@ impl TimeFacts<'_> {
         }
     }
 
-    /// Returns the string that the question's ID hashed in earlier releases.
+    /// Returns the string that earlier releases used instead of [`key`](Self::key) to compute the
+    /// question's ID.
     pub(crate) fn former_key(&self) -> String {
         match self {
             Self::TwoDueTimes { own, other, is_other_listed } => format!(
@@ -141,13 +143,14 @@ impl TimeFacts<'_> {
     }
 }
 
-// The following keys belong to `Ledger::statements`.
+// The following functions create and parse the keys of the map `Ledger::statements`.
 
 pub fn manual_points(points: f64) -> String {
     format!("points {points}")
 }
 
-/// Returns the key whose value is the maximum score at the time when `points` were set manually.
+/// Returns the key for storing the maximum score that applied when the instructor manually set a
+/// grade to `points`.
 pub fn maximum_for_manual_points(points: f64) -> String {
     format!("maximum for points {points}")
 }
@@ -161,12 +164,14 @@ pub fn parse_submitted_time(key: &str) -> Option<Timestamp> {
     key.strip_prefix("submitted ")?.parse().ok()
 }
 
-/// Returns the suffix of a key that is about the upload in a partner's `account`.
+/// Returns the suffix that is added to a key if the upload belongs to the student's partner.
+/// `account` is the partner's account.
 pub(crate) fn partner_suffix(account: &str) -> String {
     format!(" for {account}")
 }
 
-/// Returns the prefix of the keys for later times that the list had for the work `digest`.
+/// Returns the prefix of the keys that record later submission times for unchanged work. Such a key
+/// is stored if the student list shows a new time for the work with the hash `digest`.
 pub(crate) fn relisted_prefix(digest: &str) -> String {
     format!("relisted {digest} ")
 }
@@ -174,7 +179,8 @@ pub(crate) fn relisted_prefix(digest: &str) -> String {
 /// A submission time from the student list.
 pub(crate) struct ListedTime {
     pub(crate) instant: Timestamp,
-    /// The time as the list spells it. It does not change if the class's time zone is corrected.
+    /// The local date and time in the list, without a time zone. Unlike `instant`, this value does
+    /// not change if the instructor corrects the time zone of the class.
     pub(crate) written: DateTime,
 }
 
@@ -194,7 +200,9 @@ impl ListedTime {
     }
 }
 
-/// Returns the string that the journal hashes to detect a change of `adjustment`.
+/// Returns a stable text form of `adjustment`, which is a late penalty, a bonus or a manual grade.
+/// The journal of graded submissions stores a hash of this text, to detect when the adjustment
+/// changes.
 pub fn adjustment(adjustment: &Adjustment) -> String {
     let Adjustment { days_late, cost, by_hand, bonus, why: _, why_key } = adjustment;
     let Cost { off, grace_days, is_late } = cost;
@@ -205,7 +213,8 @@ pub fn adjustment(adjustment: &Adjustment) -> String {
     )
 }
 
-/// Returns the key for the facts that the explanation of `adjustment` mentions.
+/// Returns a stable string that contains the reasons for `adjustment`, such as the number of late
+/// days. The explanation that people read mentions the same reasons, but can be reworded.
 pub(crate) fn adjustment_reason(
     adjustment: &Adjustment,
     timing: Option<&Timing<'_>>,
@@ -262,7 +271,8 @@ fn lateness(timing: &Timing<'_>) -> Option<String> {
     })
 }
 
-// The following functions repeat how messages were formatted, so that the originals can change.
+// The following functions are frozen copies of functions that format messages. The keys use these
+// copies, so that a change to the format of messages does not change any key.
 
 pub(crate) fn local_time(time: &Zoned) -> String {
     let format = if time.second() == 0 { "%Y-%m-%d %H:%M %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };

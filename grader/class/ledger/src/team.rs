@@ -19,8 +19,8 @@ pub struct Team {
     /// The name of the group in the student list. `None` for a student without a group.
     pub group: Option<String>,
     pub members: Vec<Owner>,
-    /// Whether the student list had no groups at all. The team is kept only to show which grades
-    /// change if a later list has groups.
+    /// Whether the team was recorded while the student list had no groups at all. If a later list
+    /// has groups, such a team is used only to show which grades the groups change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_provisional: bool,
 }
@@ -36,7 +36,8 @@ impl Team {
     }
 }
 
-/// Work that a student did not make, but is graded on because the instructor confirmed a new team.
+/// The work of a team that a student joined later. The student is graded on this work, because the
+/// instructor confirmed the change of teams.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SharedWork {
     pub account: String,
@@ -45,8 +46,8 @@ pub struct SharedWork {
 }
 
 impl Ledger {
-    /// Records the team of each upload and working tree that has none yet. Returns the `students`,
-    /// with their [`former_accounts`](Student::former_accounts) filled in.
+    /// Records a team for each upload and each git working tree that has no team yet. Returns the
+    /// `students`, with their [`former_accounts`](Student::former_accounts) filled in.
     pub fn assign_teams(&mut self, students: Vec<Student>) -> Students {
         let mut students = Students::new(students);
         if !has_groups(&students) {
@@ -71,8 +72,9 @@ impl Ledger {
         self.shared_work.get(student.listed_as.as_ref()?)
     }
 
-    /// Replaces the provisional teams with the groups of the student list, unless one of the
-    /// `grades` still waits for the instructor to confirm these groups.
+    /// Replaces the provisional teams, which were recorded while the student list had no groups,
+    /// with the groups of the current list. Does nothing while one of the `grades` waits for the
+    /// instructor to confirm these groups.
     pub fn confirm_groups(&mut self, students: &Students, grades: &[Grade]) {
         let is_waiting = |grade: &Grade| grade.basis.has_new_group && !grade.basis.is_final;
         if has_groups(students) && !grades.iter().any(is_waiting) {
@@ -89,7 +91,7 @@ impl Ledger {
         }
     }
 
-    /// Records the team of each upload and working tree that has none.
+    /// Records a team for each upload and each git working tree that has no team yet.
     fn record_missing_teams(&mut self, students: &Students) {
         let is_provisional = !has_groups(students);
         let mut teams = Vec::new();
@@ -115,8 +117,12 @@ impl Ledger {
         }
     }
 
-    /// Returns the recorded team if `hand_in` is not really new. Moodle lists a group's old upload
-    /// for a member who joins later, and a repository stays with its team as it gets new commits.
+    /// If `hand_in` only repeats or continues earlier work, returns the team that was recorded for
+    /// the earlier work.
+    ///
+    /// There are two such cases. If a student joins a group later, Moodle also lists the group's
+    /// old upload for that student. If a repository gets new commits, it still belongs to the same
+    /// team.
     fn team_of_original(&self, account: &str, hand_in: &HandIn, member: &Student) -> Option<&Team> {
         if hand_in.kind() == Kind::WorkingTree {
             return self.hand_ins([account]).find_map(|earlier| earlier.team.as_deref());
@@ -140,8 +146,9 @@ impl Ledger {
         accounts
     }
 
-    /// Reconstructs the teams in a ledger from version 1.3, which recorded only the last owners of
-    /// each account. `groups` maps row IDs to their groups in the last summary.
+    /// Adds teams to a ledger that version 1.3 wrote. That version recorded no teams, but only the
+    /// most recent owners of each account. `groups` maps the ID of each row in the last summary of
+    /// the grades to the row's group name.
     pub fn reconstruct_teams(&mut self, groups: &BTreeMap<&str, String>) {
         for account in self.accounts.values_mut().filter(|_| !groups.is_empty()) {
             let Some(first) = account.owners.first() else { continue };
@@ -168,8 +175,9 @@ fn has_groups(students: &Students) -> bool {
     students.iter().any(|student| student.group_name.is_some())
 }
 
-/// Returns whether a team is recorded for this kind of hand-in. A commit belongs to the team of its
-/// working tree, and a repair belongs to the team of its original.
+/// Returns whether `hand_in` stores a team of its own, as uploads and git working trees do. A
+/// commit belongs to the team of its working tree. A copy that the instructor has repaired belongs
+/// to the team of the original submission.
 fn has_team(hand_in: &HandIn) -> bool {
     matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree)
 }

@@ -123,9 +123,12 @@ impl<'a> Artifacts<'a> {
         get_or_try_init(&self.node_side, || self.build(BuildScope::Node))
     }
 
-    /// Builds the libraries in `scope`. If that fails and the cache is full or read-only, the error
-    /// names the cache. A missing compiler may only be a consequence, because the packaged judge
-    /// cannot be unpacked into such a cache.
+    /// Builds the libraries in `scope`.
+    ///
+    /// If the build fails and the cache is full or read-only, the error reports the problem with
+    /// the cache instead. The original error can mislead: `grader` cannot unpack its prebuilt test
+    /// program into such a cache, tries to compile the program, and may then report a missing
+    /// compiler.
     fn build(&self, scope: BuildScope) -> Result<Prebuilt> {
         Prebuilt::build(self, scope).map_err(cache::explain)
     }

@@ -116,8 +116,9 @@ const EDITIONS: &[&str] = &["2015", "2018", "2021", "2024"];
 type Table<'a> = DeTable<'a>;
 type Value<'a> = Spanned<DeValue<'a>>;
 
-/// Maximum number of dependencies. Far fewer crates are allowed, and each unknown crate costs a
-/// search for a similar name.
+/// Maximum number of dependencies in a submission's manifest. A valid manifest has far fewer,
+/// because only a few crates are allowed. The limit bounds the time for error messages, which
+/// search for a similar name for each unknown crate.
 const MAX_DEPENDENCIES: usize = 200;
 
 struct Reader {

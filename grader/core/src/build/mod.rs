@@ -110,8 +110,8 @@ fn harness_from_executable(
     Ok(Harness::new(program, (vec![executable], None), sandbox, catalogue))
 }
 
-/// Makes a submission's `program` available to sandboxed runs. The program stays in the cache until
-/// the result is dropped.
+/// Makes a submission's `program` available to sandboxed runs. The program cannot be evicted from
+/// the cache until the returned value is dropped.
 fn place_cached(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
     let hold = cache::hold(program.parent().unwrap_or(program));
     Ok(place(program, sandbox)?.with_lock(hold.into_lock()))

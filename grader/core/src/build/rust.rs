@@ -64,7 +64,7 @@ pub struct Programs {
     pub node: PathBuf,
     /// The judge with the submission linked in. It is only built if runs may use a single process.
     pub single_process: Option<PathBuf>,
-    /// Keeps both executables in the cache.
+    /// Guards that prevent both executables from being evicted from the cache.
     _holds: Vec<Hold>,
 }
 
@@ -222,8 +222,9 @@ impl RustBuilder<'_> {
         Ok(Programs { node, single_process: Some(program), _holds: vec![node_hold, hold] })
     }
 
-    /// Returns the path of the program whose `main` function comes from the library `host`, and the
-    /// hold on its cache entry. Calls `build` to create the program unless it is cached.
+    /// Returns the path of a program, and a guard that prevents its eviction from the cache. Calls
+    /// `build` to create the program unless it is cached. `host` is the library that provides the
+    /// program's `main` function.
     fn get_or_build(
         &self,
         parts: &ProgramInputs<'_>,
@@ -255,7 +256,8 @@ impl RustBuilder<'_> {
         let staged =
             StagedBuild { builder: self, parts, staging_dir: stage.path(), final_dir: &folder };
         if let Err(error) = build(&staged) {
-            // Check the cache while the files of the failed build still take up space.
+            // Check whether a full or read-only cache caused the failure. Do that now, before the
+            // files of the failed build are deleted and their space is free again.
             cache::check()?;
             cache::trim();
             return Err(error);

@@ -53,7 +53,8 @@ struct NodeManifest {
 }
 
 impl ServerSpec {
-    /// Describes the servers that `command`, the value of `--node`, starts in `folder`.
+    /// Creates a `ServerSpec` from the `--node` option. `command` is the value of that option, and
+    /// starts one server. The command runs in `folder`, which is the submission's folder.
     ///
     /// # Errors
     /// Fails with a one-line message if the folder does not exist or the command is invalid.
@@ -190,8 +191,9 @@ impl ServerSpec {
     }
 }
 
-/// Returns the words that version 1.1 hashed for a file that cannot be read. These strings are
-/// never shown, and must not be reworded.
+/// Returns the error message of version 1.1 for a file that cannot be read. That version included
+/// the message in the hash of a submission, so these strings must not be reworded. They are never
+/// shown.
 fn legacy_read_error(error: &Unreadable) -> String {
     match error {
         Unreadable::NoFile => "is not a regular file".to_owned(),

@@ -60,7 +60,8 @@ pub struct BaseConfig {
     pub start_date: StartDate,
     /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
-    /// Whether the output goes to the log of a GitHub job, whose readers work on other machines.
+    /// Whether the output goes to the log of a GitHub Actions job. People read that log on other
+    /// machines, where the paths of this machine do not exist.
     pub has_remote_readers: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
     pub hidden_tests: scoring::TestPatterns,
@@ -446,8 +447,9 @@ impl TestPlan {
         })
     }
 
-    /// Returns the limit of the exploration test, or `None` if the plan does not select that test
-    /// from `catalogue`.
+    /// Returns the time or the number of runs for the exploration test, which searches for bugs
+    /// with random faults. Returns `None` if that test is not among the selected tests of
+    /// `catalogue`.
     pub fn exploration_limit(&self, catalogue: &Catalogue) -> Option<ExploreLimit> {
         let suites = self.selection.apply(catalogue).unwrap_or_default();
         let explores = suites.iter().any(|suite| suite.kind == SuiteKind::Explores);

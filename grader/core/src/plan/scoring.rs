@@ -38,7 +38,8 @@ impl ScoringRules {
     pub fn points_key(&self) -> serde_json::Value {
         let Scheme { flaky, unobserved, suites, tests, skips_deductions } = &self.scheme;
         let key = serde_json::json!([flaky, *unobserved == Unobserved::Withhold, suites, tests]);
-        // Leave the key unchanged for the default, because stored classes contain its hash.
+        // Add `skips_deductions` to the key only if it is true. Classes that were graded before
+        // this setting existed have stored a hash of the key, and that hash must stay valid.
         if *skips_deductions { serde_json::json!([key, "no deductions"]) } else { key }
     }
 

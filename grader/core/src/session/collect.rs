@@ -161,7 +161,8 @@ impl<'a> Collector<'a> {
 
     fn replay_command(&self, session: &Session, job: Job, result: &RunResult) -> String {
         let test = &session.tests[job.test];
-        // After a fallback that passed, repeat the simulated attempt, which shows the problem.
+        // If a simulated run was repeated on the real clock and passed there, the command must
+        // replay the simulated attempt. Only that attempt shows the problem.
         let is_fallback = is_replaced(result) && result.clock != test.clock;
         ReplayLine {
             origin: &self.origin,

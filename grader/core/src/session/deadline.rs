@@ -10,8 +10,8 @@ use crate::exit::UNDETERMINED;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// The part of a platform's time limit that is reserved for writing the result. It is a tenth of
-/// the limit, but at most this long.
+/// Maximum time that is reserved for writing the result before a grading platform's time limit
+/// ends. The reserved time is a tenth of the limit, or this value if that is shorter.
 const MAX_WRITING_TIME: Duration = Duration::from_secs(15);
 
 /// The time by which a session must finish. A busy machine does not extend it.
@@ -48,10 +48,10 @@ impl Deadline {
         run_with_timer(timer, work)
     }
 
-    /// Calls `work`, and stops all its builds and runs through `interrupt` at the deadline.
+    /// Calls `work`. If the deadline passes first, uses `interrupt` to stop all builds and runs.
     ///
     /// If `work` still has not returned shortly before the time limit ends, the process exits. The
-    /// platform then gets the interim result that was written last.
+    /// grading platform then gets the most recent interim result.
     pub fn enforce_on_process<R>(self, interrupt: &Interrupt, work: impl FnOnce() -> R) -> R {
         let timer = |done: &Receiver<()>| {
             if !wait_for(|| self.remaining(), done) {

@@ -21,19 +21,22 @@ use runner::{Evidence, RunResult};
 use crate::terminal::WIDTH;
 use crate::trace::add_outcome;
 
-/// Maximum number of distinct failures of one test whose files are kept.
+/// Maximum number of folders with saved files for one test. Each folder belongs to a different
+/// failure.
 const MAX_FOLDERS_PER_TEST: usize = 3;
 /// Maximum total size of the files that are kept in one session, in bytes.
 const MAX_SESSION_BYTES: usize = 128 << 20;
 /// Name of the file that marks a kept folder as incomplete.
 const INCOMPLETE_FILE: &str = "INCOMPLETE.txt";
 
-/// Saves the evidence of a session's failed runs, and remembers what it has saved.
+/// Saves the event logs, the timelines and the files of a session's failed runs, and remembers what
+/// it has saved.
 #[derive(Debug, Default)]
 pub struct EvidenceStore {
     /// Whether timelines are saved.
     pub keeps_timelines: bool,
-    /// Whether the files of runs are saved. They help only a person who debugs on this machine.
+    /// Whether the files that a failed run leaves behind are saved. These files are useful only to
+    /// somebody who debugs on this machine.
     pub keeps_files: bool,
     /// The evidence that was saved for each failed run. The key is the path of the run's log.
     saved: BTreeMap<PathBuf, SavedRun>,
@@ -44,9 +47,10 @@ pub struct EvidenceStore {
 #[derive(Debug)]
 struct KeptFolder {
     test: String,
-    /// The failure's step and its message without numbers.
+    /// Identifies the failure by the test step that failed, and by the failure message with its
+    /// numbers masked.
     failure: (Option<String>, String),
-    /// Path of the log of the run whose files the folder contains.
+    /// Path of the log file of the failed run. The folder contains the files of that run.
     log: PathBuf,
     bytes: usize,
 }
@@ -58,8 +62,10 @@ struct SavedRun {
 }
 
 impl EvidenceStore {
-    /// Saves the evidence of a failed run of `test` next to the file `log`, which must contain the
-    /// run's output. If the run has a trace, the event log takes the place of that file.
+    /// Saves the event log, the timeline and the files of a failed run of `test`.
+    ///
+    /// The file `log` must already contain the run's output. If the run has a trace, any output is
+    /// moved to a file with the extension `.output`, and the event log is written to `log`.
     pub(super) fn save(&mut self, test: &str, log: &Path, result: &RunResult) -> io::Result<()> {
         let Some(evidence) = &result.evidence else { return Ok(()) };
         let mut saved = SavedRun::default();
@@ -91,8 +97,11 @@ impl EvidenceStore {
         Ok(())
     }
 
-    /// Returns whether `new` fits within the limits, and counts it if so. First removes the folder
-    /// of another run with the same failure, because the report now describes the new run.
+    /// Returns whether the folder `new` fits within the limits on the number and the size of saved
+    /// folders. If so, adds it to `kept_folders`.
+    ///
+    /// If another run of the test had the same failure, that run's folder is deleted first, because
+    /// the report now describes the new run.
     fn make_room(&mut self, new: KeptFolder) -> io::Result<bool> {
         let is_same = |old: &KeptFolder| old.test == new.test && old.failure == new.failure;
         if let Some(index) = self.kept_folders.iter().position(is_same) {

@@ -6,17 +6,20 @@ use std::sync::{Mutex, PoisonError};
 
 use super::queue::Job;
 
-/// Number of failed runs of each test that are explained.
+/// Number of failed runs of each test that are repeated with a more detailed recording, to explain
+/// their failures.
 const EXPLAINED_RUNS_PER_TEST: usize = 2;
 
-/// The test and the iteration of each run that has been admitted.
+/// The failed runs that may be repeated to explain their failures. Each run is stored as its test
+/// index and its iteration number.
 #[derive(Debug, Default)]
 pub(super) struct ExplanationBudget(Mutex<BTreeSet<(usize, u64)>>);
 
 impl ExplanationBudget {
-    /// Returns whether the failed run `job` is explained. The failed runs with the lowest
-    /// iterations are always explained, in whatever order they finish, because a report describes
-    /// those runs.
+    /// Returns whether the failed run `job` may be repeated to explain its failure.
+    ///
+    /// A report describes the failed runs with the lowest iteration numbers. These runs are
+    /// therefore always accepted, even if they finish after other failed runs.
     pub(super) fn admit(&self, Job { test, iteration }: Job) -> bool {
         let mut admitted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let earlier_count = admitted.range((test, 0)..(test, iteration)).count();

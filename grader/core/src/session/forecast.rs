@@ -21,16 +21,18 @@ use super::queue::{Job, Priority, RunOrder};
 use crate::build::exploration::TEST_ID as EXPLORATION_ID;
 use crate::explore::plan::SearchConfig;
 
-/// On a busy machine, the same work needs more CPU time, because the programs evict each other from
-/// the processor's caches. To allow for that, the delay is multiplied by this factor when deciding
-/// whether an idle machine would have finished all runs.
+/// Safety factor for the measured delay, which is the time that was lost because the machine was
+/// busy. The factor is applied when deciding whether an idle machine would have finished all runs.
+///
+/// The real loss is larger than the measured delay. On a busy machine, programs evict each other's
+/// data from the processor's caches, so the same work needs more CPU time.
 const DELAY_TOLERANCE: f64 = 1.4;
 
 /// On a busy machine, at most this fraction of the time limit is reserved for the exploration.
 const MAX_EXPLORATION_RESERVE: f64 = 0.25;
 
-/// A cancelled run may hang if it has taken this many times as long as each finished run of its
-/// test, and at least `MIN_HANG_TIME`.
+/// A cancelled run is suspected of hanging if it took at least this many times as long as the
+/// longest finished run of its test. It must also have taken at least `MIN_HANG_TIME`.
 const HANG_FACTOR: u32 = 5;
 const MIN_HANG_TIME: Duration = Duration::from_secs(1);
 
@@ -40,9 +42,11 @@ struct TestCost {
     id: String,
     planned_runs: u64,
     finished_runs: u64,
-    /// Number of finished runs that are undetermined because the load may have made them fail.
+    /// Number of finished runs that have no verdict, because they may have failed only due to the
+    /// load on the machine.
     disturbed_runs: u64,
-    /// Total weight of the finished runs and of the run that may hang. See `run_weight`.
+    /// Sum of `run_weight` over the finished runs, which measures how much of the machine's time
+    /// they needed. Also includes the run in `suspected_hang`.
     weight: f64,
     /// The time of the longest finished run. See `Forecast::run_time`.
     longest_run: Duration,
@@ -63,7 +67,8 @@ enum Progress {
     /// No run has finished, so the test cannot be judged and its time is only a guess.
     NotRun,
     Partial,
-    /// An unfinished run may hang, so the finished runs are not enough to judge the test.
+    /// A cancelled run of the test is suspected of hanging, so the finished runs are not enough to
+    /// judge the test.
     MayHang,
     Finished,
 }
@@ -87,7 +92,8 @@ pub(crate) struct Forecast<'a> {
     has_yielded: bool,
 }
 
-/// The state of a session's exploration, which is limited by either runs or time.
+/// The progress of the search for bugs with random faults, which follows the tests. The search is
+/// limited either by a number of runs or by a time.
 #[derive(Debug)]
 struct Exploration {
     cost: TestCost,
@@ -135,7 +141,8 @@ impl<'a> Forecast<'a> {
         self.finished_time = self.used_time();
     }
 
-    /// Records that the run `job` was cancelled. The run is ignored unless it may hang.
+    /// Records that the run `job` was cancelled. The run affects the forecast only if it took so
+    /// long that it is suspected of hanging.
     pub(crate) fn record_cancelled(&mut self, job: Job, run: &FinishedRun) {
         let time = self.run_time(job.test, run);
         let shares = self.session.jobs.shares_per_run(self.session.tests[job.test].load);
@@ -188,9 +195,10 @@ impl<'a> Forecast<'a> {
     /// Returns the best order for the remaining runs, or `None` if no further run of a test should
     /// start.
     ///
-    /// An idle machine finishes one test after another. A busy machine first gives each test one
-    /// run, so that every test can be judged. If only the load endangers the deadline, the other
-    /// runs are spread evenly over the tests, and the exploration gets some of the time.
+    /// On an idle machine, the tests are finished one after another. On a busy machine, each test
+    /// first gets one run, so that every test can be judged. If an idle machine would have met the
+    /// deadline, the remaining runs are then spread evenly over the tests, and some time is
+    /// reserved for the exploration.
     pub(crate) fn choose_order(&mut self) -> Option<RunOrder> {
         if self.has_yielded {
             return None;
@@ -215,7 +223,8 @@ impl<'a> Forecast<'a> {
         (!self.has_yielded).then_some(RunOrder::RoundRobin)
     }
 
-    /// Returns the work of each test, in the order in which an idle machine would have done it.
+    /// Returns the estimated time and the progress of each test, in the order in which an idle
+    /// machine would have run the tests.
     fn planned_work(&self) -> Vec<Work> {
         let exploration = self.exploration.as_ref();
         let costs = || self.tests.iter().chain(exploration.map(|exploration| &exploration.cost));
@@ -240,7 +249,8 @@ impl<'a> Forecast<'a> {
             let tests = self.tests.iter().enumerate();
             tests.filter(move |(index, _)| self.session.hang_tracker.priority(*index) == priority)
         };
-        // A test that hangs has used its time early, although its remaining runs come last.
+        // List the tests that hung first, and count only their finished runs. These runs have
+        // already used up time, whereas the remaining runs of such tests are postponed or skipped.
         let hung = tests(Priority::Skip).chain(tests(Priority::Low));
         let hung = hung.map(|(_, cost)| work(cost, cost.finished_runs));
         let normal = tests(Priority::Normal).map(|(_, cost)| work(cost, cost.planned_runs));
@@ -254,8 +264,9 @@ impl<'a> Forecast<'a> {
         hung.chain(normal).chain(exploration_work).collect()
     }
 
-    /// Removes the real-clock runs that the load left undetermined from `report`, if the report
-    /// goes to a grading platform. With such runs, the platform would get no result at all.
+    /// Removes from `report` the real-clock runs that have no verdict because the machine was too
+    /// busy. This is done only if the report goes to a grading platform, because the platform would
+    /// otherwise get no result at all.
     pub(crate) fn discard_disturbed_runs(&self, report: &mut Report) {
         let has_only_disturbed_errors = |test: &TestReport| {
             let cost = self.tests.iter().find(|cost| cost.id == test.id);
@@ -278,7 +289,7 @@ impl<'a> Forecast<'a> {
         report.add_note(&note, Subject::Deadline);
     }
 
-    /// Adds a note to `report` for each test whose cancelled run may hang.
+    /// Adds a note to `report` for each test with a cancelled run that is suspected of hanging.
     pub(crate) fn report_suspected_hangs(&self, report: &mut Report) {
         for TestCost { id, suspected_hang, .. } in &self.tests {
             let Some(iteration) = suspected_hang else { continue };
@@ -293,9 +304,11 @@ impl<'a> Forecast<'a> {
         }
     }
 
-    /// Changes `report` so that the tests that an idle machine would have finished are judged on
-    /// the runs that they had. Adds a note that explains this. Does nothing if the machine was not
-    /// busy.
+    /// Changes `report` so that runs that are missing because of a busy machine cost no points.
+    /// This applies only to the tests that an idle machine would have finished in time. Such a test
+    /// is judged on its finished runs.
+    ///
+    /// Also adds a note that explains the change. Does nothing if the machine was not busy.
     pub(crate) fn excuse_missing_runs(&self, report: &mut Report) {
         let delay = self.meter.read().delay();
         let work = self.planned_work();
@@ -314,16 +327,19 @@ impl<'a> Forecast<'a> {
         }
         let (too_slow, not_run) =
             (count(Progress::Partial) - excused.len(), count(Progress::NotRun));
-        // In an interim report, the other tests may still finish.
+        // Mention the slow tests and the tests without runs only if time has run out. In an interim
+        // report, these tests may still finish.
         let [too_slow, not_run] = if self.is_out_of_time() { [too_slow, not_run] } else { [0, 0] };
         report.add_note(&busy_note(delay, excused.len(), too_slow, not_run), Subject::Deadline);
     }
 }
 
-/// Returns a number that is proportional to the time that a run occupies on an idle machine.
-/// `shares` is the run's part of the machine.
+/// Estimates the cost of a run, as its duration on an idle machine multiplied by `shares`. `shares`
+/// says how much of the machine's capacity the run reserves. The result is used only to compare
+/// runs with each other.
 fn run_weight(result: &RunResult, shares: usize) -> f64 {
-    /// The weight is positive, so that the sum of all weights can be used as a divisor.
+    /// Minimum duration of a run. It keeps every weight positive, so that dividing by the sum of
+    /// the weights is safe.
     const MIN_SECONDS: f64 = 1e-6;
     // Prefer the CPU time of a simulated run, because it does not depend on the machine's load.
     let record = result.record.as_ref().filter(|_| result.clock == Clock::Sim);
@@ -331,8 +347,8 @@ fn run_weight(result: &RunResult, shares: usize) -> f64 {
 }
 
 /// Returns the IDs of the partly finished tests that an idle machine would have finished within
-/// `available_s` seconds. If all the `work` exceeds that time by at most `tolerance_s`, the
-/// submission gets the benefit of the doubt.
+/// `available_s` seconds. If the total time of `work` exceeds `available_s` by at most
+/// `tolerance_s`, all partly finished tests are returned.
 fn excused_tests(work: &[Work], available_s: f64, tolerance_s: f64) -> Vec<&str> {
     let total_s: f64 = work.iter().map(|work| work.seconds).sum();
     let mut left_s = if total_s <= available_s + tolerance_s { f64::INFINITY } else { available_s };
@@ -343,7 +359,11 @@ fn excused_tests(work: &[Work], available_s: f64, tolerance_s: f64) -> Vec<&str>
     fitting.filter(|work| work.progress == Progress::Partial).map(|work| work.id.as_str()).collect()
 }
 
-/// Explains how a busy machine affected the result. The counts are numbers of unfinished tests.
+/// Returns a note that explains how a busy machine affected the result.
+///
+/// The counts are numbers of unfinished tests. `excused` tests lose no points for their missing
+/// runs, `too_slow` tests would not have finished on an idle machine either, and `not_run` tests
+/// have no finished run.
 fn busy_note(delay: Duration, excused: usize, too_slow: usize, not_run: usize) -> String {
     let delay = humantime::format_duration(Duration::from_secs(delay.as_secs().max(1)));
     let tests = |count: usize| plural(count as u64, "test");

@@ -48,8 +48,8 @@ impl HangCounts {
     }
 }
 
-/// Seconds after which a simulated run that fails with `NeedsRealClock` or `TimeLimit` is treated
-/// as hung. Most such runs fail immediately.
+/// A simulated run that fails with `NeedsRealClock` or `TimeLimit` counts as hung only if it took
+/// more than this many seconds. Most runs with these failures end immediately.
 const HANG_THRESHOLD_S: f64 = 10.0;
 
 /// Returns whether a failure of this `kind` means that the run had to be stopped. Such a run would
@@ -62,7 +62,8 @@ pub(super) fn is_hang(kind: FailureKind) -> bool {
 fn has_hung(result: &RunResult) -> bool {
     result.failure().is_some_and(|failure| match failure.kind {
         FailureKind::NeedsRealClock => result.wall_s > HANG_THRESHOLD_S,
-        // A simulated run has no trace hash if its CPU time ran out before its simulated time.
+        // A missing trace hash means that the run hit its limit on CPU time, and not its limit on
+        // simulated time.
         FailureKind::TimeLimit => result.record.as_ref().is_some_and(|record| {
             record.clock == Clock::Sim
                 && record.trace_hash.is_empty()

@@ -66,8 +66,8 @@ impl LogFolder {
         self.folder.join(format!("{}.log", run_file_stem(test, seed)))
     }
 
-    /// Writes the log of a failed run of `test` to `file`. Also writes the run's evidence, and the
-    /// HTML pages that the course's tester generated, next to the log.
+    /// Writes the log of a failed run of `test` to `file`. Next to the log, also saves the run's
+    /// timeline and files (see [`EvidenceStore`]), and any HTML pages from the course's tester.
     pub fn save(&mut self, test: &str, file: &Path, result: &RunResult) {
         let write_result: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
             result.log.write_to(file)?;

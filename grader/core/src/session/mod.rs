@@ -150,9 +150,10 @@ impl PlannedTest {
     /// Raises the resource limits of a simulated test in Go. `on_real_clock` is the same test on
     /// the real clock.
     ///
-    /// The judge may start the test several times, for example to check whether a run has stalled.
-    /// Each start may need as much CPU time as on the real clock. The judge enforces that limit
-    /// itself, and must not be killed before it can report where the goroutines are.
+    /// The judge (the process that executes the test) may start the test several times, for example
+    /// to check whether a run has stalled. Each attempt may need as much CPU time as a run on the
+    /// real clock. The judge enforces the CPU limit of each attempt itself. It must not be killed
+    /// before it can report where the goroutines are stuck.
     pub fn allow_go_attempts(&mut self, on_real_clock: &Self) {
         const MAX_ATTEMPTS: u32 = 4;
         let real = &on_real_clock.allowance;
@@ -205,8 +206,8 @@ impl Session {
         (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned_runs(test)))
     }
 
-    /// Returns whether the test with the index `test` belongs to a lab in Go, and fails if the
-    /// lab's Raft is unsafe.
+    /// Returns whether a violation of Raft's safety properties makes a run fail in the test with
+    /// index `test`. Always returns `false` unless the test belongs to a lab in Go.
     pub(crate) fn grades_raft(&self, test: usize) -> bool {
         let request = || self.request(Job { test, iteration: 0 }, String::new());
         let observer = self.program_for_test(test).observer.as_ref();

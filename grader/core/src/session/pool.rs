@@ -69,9 +69,10 @@ pub struct FallbackClock<'a> {
 
 /// A run that has finished, possibly after several attempts.
 pub struct FinishedRun {
-    /// The result of the attempt that counts.
+    /// The result that is reported for the run. The results of its other attempts are discarded.
     pub result: RunResult,
-    /// CPU time of all attempts, including retries and a simulated attempt before a fallback.
+    /// Total CPU time of all attempts. This includes retries, and the simulated attempt of a run
+    /// that was then repeated on the real clock.
     pub cpu_time: Duration,
 }
 
@@ -103,7 +104,10 @@ pub fn run_all<W: RunSource>(
 }
 
 /// Waits until `holder` has reserved enough of the machine's capacity, and then executes the run
-/// `job`. A worker holds a read lock on `explanations` while it explains a failure.
+/// `job`.
+///
+/// A worker holds a read lock on `explanations` while it repeats a failed run to explain the
+/// failure. Other workers take the write lock to wait for these repetitions.
 fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
@@ -152,7 +156,8 @@ fn run_job<W: RunSource>(
         cpu_time.set(cpu_time.get().saturating_add(explanation_time));
     }
     if result.failure().is_some() && work.stops_at_failure() {
-        // Wait for the other failed runs, because the cancellation would end their explanations.
+        // This failure will cancel all other runs. First wait for the workers that are still
+        // repeating a failed run to explain it, so that their explanations are not lost.
         drop(explanations.write());
     }
     let run = FinishedRun { result, cpu_time: cpu_time.get() };
@@ -163,8 +168,11 @@ fn run_job<W: RunSource>(
     send(Message::Finished(job, Box::new(run)));
 }
 
-/// Adds an explanation to the failure in `result` if possible, and returns the CPU time for that.
-/// The time is refunded to `shares`, so that it does not count against the submission.
+/// Tries to explain the failure in `result` by repeating the run with a more detailed recording.
+/// Returns the CPU time of the repetition.
+///
+/// The elapsed time is refunded to `shares`, so that it does not count towards the submission's
+/// time limit.
 fn explain<W: RunSource>(
     work: &W,
     job: &W::Job,

@@ -37,8 +37,9 @@ pub enum RunOrder {
     /// Finishes all runs of one test before the next test. If time runs out, most tests then have
     /// all their runs, and so can earn their points.
     TestByTest,
-    /// Like `TestByTest`, but the tests do not get their first runs in advance. A slow test then
-    /// cannot take time from the tests before it.
+    /// Finishes all runs of one test before the next test starts. Unlike `TestByTest`, this order
+    /// does not begin with one run of every test. A slow test therefore cannot use up the time that
+    /// earlier tests need.
     Sequential,
 }
 

@@ -132,9 +132,12 @@ impl RetryState {
         }
     }
 
-    /// Returns the final result of a run that exceeded a limit in its `first` attempt, and passed
-    /// in its `second`. The pass counts only if it repeats with the same trace. Otherwise, the seed
-    /// does not determine the run, so the submission itself may have caused the first failure.
+    /// Returns the final result of a run that exceeded a limit in its first attempt, but passed in
+    /// its second attempt.
+    ///
+    /// The pass counts only if a third attempt passes with the same trace as the second. Otherwise,
+    /// the same seed gives different runs, so the submission itself may have caused the first
+    /// failure.
     fn confirm_pass(
         &self,
         first: RunResult,

@@ -34,7 +34,8 @@ pub struct RunOrigin {
     toolkit: Option<PathBuf>,
     /// The settings file that the build depends on, if any.
     config: Option<PathBuf>,
-    /// Whether commands leave out this machine's paths, because they are run on another machine.
+    /// Whether the replay commands omit the paths of this machine, because the reader will run the
+    /// commands on another machine.
     is_portable: bool,
     /// Whether the sandbox was turned off.
     is_sandbox_off: bool,
@@ -76,7 +77,8 @@ impl RunOrigin {
         words
     }
 
-    /// Joins `words` into a command line for the readers of this session.
+    /// Joins `words` into a command line. If `is_portable` is true, the line omits the paths of
+    /// this machine.
     fn line(&self, words: Vec<OsString>) -> String {
         let line = replay::line(words);
         if self.is_portable { replay::elsewhere(&line) } else { line }

@@ -13,13 +13,15 @@ use std::sync::{Mutex, PoisonError};
 use protocol::{Cause, Clock};
 use runner::RunResult;
 
-/// Decides which runs of one worker pool are repeated alone.
+/// Decides which runs are repeated while no other run of the worker pool executes. This is done for
+/// real-clock runs that got no verdict because the machine was busy.
 #[derive(Debug, Default)]
 pub(super) struct SoloRuns {
-    /// IDs of the tests that were already repeated. Each test is repeated only once, because no
-    /// other run can execute meanwhile.
+    /// IDs of the tests that already had a run repeated alone. Each test gets only one such
+    /// repetition, because all other runs must wait for it.
     repeated_tests: Mutex<BTreeSet<String>>,
-    /// Whether repeating a run is useless, because the load does not come from the pool's runs.
+    /// Whether repeating a run alone is useless, because the machine is busy with programs outside
+    /// this worker pool.
     is_useless: AtomicBool,
 }
 
@@ -29,16 +31,18 @@ impl SoloRuns {
         Self { is_useless: AtomicBool::new(workers == 1), ..Self::default() }
     }
 
-    /// Returns whether the run that produced `result` must be repeated alone. `test` returns the ID
-    /// of its test.
+    /// Returns whether the run with this `result` must be repeated while no other run executes. If
+    /// so, records that the run's test has had its one repetition. The callback `test` returns the
+    /// test's ID.
     pub(super) fn claim(&self, result: &RunResult, test: impl FnOnce() -> String) -> bool {
         is_disturbed(result)
             && !self.is_useless.load(Relaxed)
             && self.repeated_tests.lock().unwrap_or_else(PoisonError::into_inner).insert(test())
     }
 
-    /// Calls `repeat`, and returns its result if that is a failure that counts. Otherwise returns
-    /// `first`. The caller must have reserved the whole machine.
+    /// Calls `repeat` to run the test again, unless that is known to be useless. Returns the new
+    /// result if it is a conclusive failure, and otherwise returns `first`. The caller must have
+    /// reserved the whole machine.
     pub(super) fn final_result(
         &self,
         first: RunResult,

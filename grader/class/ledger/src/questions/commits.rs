@@ -8,9 +8,10 @@ use crate::doubt::{Doubt, Role};
 use crate::history::{Commit, short};
 use crate::stored_keys;
 
-/// The answer that selects the dates that are written in the commits.
+/// The word that the instructor gives to `--answer` to use the dates that are written in the
+/// commits.
 const WRITTEN: &str = "written";
-/// The answer that gives a commit the date of its parent.
+/// The word that the instructor gives to `--answer` to use the date of a commit's parent.
 const EARLIER: &str = "earlier";
 
 /// Which of git's two dates is used for all commits of a repository.
@@ -20,7 +21,8 @@ pub(crate) enum DateField {
     Author,
 }
 
-/// The `commit` was rebased or amended after the deadline.
+/// Creates the question for a `commit` that was rebased or amended after the deadline.
+/// `was_written_late` is true if the commit's author date is also after the deadline.
 pub(crate) fn rebased(row: &str, commit: &Commit, was_written_late: bool) -> TypedDoubt<DateField> {
     let id = short(&commit.id);
     let written = if was_written_late { "also after the deadline" } else { "before the deadline" };
@@ -46,14 +48,15 @@ pub(crate) fn rebased(row: &str, commit: &Commit, was_written_late: bool) -> Typ
         )
 }
 
-/// The date that is used for a commit whose own date may be too late.
+/// Which date is used for the late penalty if a commit's date may be later than the real work: the
+/// commit's own date, or the date of its parent.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CommitDate {
     Own,
     Parent,
 }
 
-/// The `commit` is dated in the future.
+/// Creates the question for a `commit` whose date is in the future.
 pub(crate) fn dated_in_future(repository: &str, commit: &Commit) -> TypedDoubt<CommitDate> {
     let id = short(&commit.id);
     let text = format!(
@@ -82,7 +85,7 @@ pub(crate) enum InvertedDate {
     LatestAncestor,
 }
 
-/// The `commit` has an earlier date than one of its ancestors.
+/// Creates the question for a `commit` that has an earlier date than one of its ancestors.
 pub(crate) fn older_than_parent(repository: &str, commit: &Commit) -> TypedDoubt<InvertedDate> {
     let id = short(&commit.id);
     let text = format!(
@@ -104,7 +107,8 @@ pub(crate) fn older_than_parent(repository: &str, commit: &Commit) -> TypedDoubt
         )
 }
 
-/// The `commit` is or may be a late squash merge, and the original commits are unknown.
+/// Creates the question for a `commit` that looks like a squash merge after the deadline. The clone
+/// does not contain the original commits, so their dates are unknown.
 pub(crate) fn squashed(repository: &str, commit: &Commit) -> TypedDoubt<CommitDate> {
     const ADVICE: &str = "Was the work finished on time? To let `grader` check the original \
         commits, fetch them in each clone. For GitHub, run \
@@ -131,14 +135,15 @@ pub(crate) fn squashed(repository: &str, commit: &Commit) -> TypedDoubt<CommitDa
         .shared_as(&["squashed"], &for_many)
 }
 
-/// Who the unknown author of a late commit is.
+/// Whether a late commit by an unknown author is the work of the student or of the course staff.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Author {
     Student,
     Staff,
 }
 
-/// The author of the late `commit` made no commit before the deadline.
+/// Creates the question for a late `commit` whose author made no commit before the deadline. The
+/// author may be a member of the course staff.
 pub(crate) fn unknown_author(repository: &str, commit: &Commit) -> TypedDoubt<Author> {
     const QUESTION: &str = "Is this author a member of your course staff? If so, you can also add \
                             the e-mail address to `staff` in the `[class]` table of `grader.toml`.";
@@ -163,14 +168,16 @@ pub(crate) fn unknown_author(repository: &str, commit: &Commit) -> TypedDoubt<Au
         .shared_as(&["staff", author, email], &for_many)
 }
 
-/// The dates that are used for commits that replaced a late commit.
+/// Which dates are used if a student rewrote the git history after a late commit was graded: the
+/// dates of the new commits, or the date of the replaced commit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RewrittenDates {
     Own,
     OfReplacedCommit,
 }
 
-/// A graded commit from `replaced_at` has been replaced by commits with earlier dates.
+/// Creates the question for a rewritten git history, in which commits with earlier dates have
+/// replaced a graded commit. `replaced_at` is the date of the replaced commit.
 pub(crate) fn history_rewritten(row: &str, replaced_at: Timestamp) -> TypedDoubt<RewrittenDates> {
     let text = "The repository's history was rewritten after a late commit was graded, and the new \
                 commits have earlier dates. Which dates should be used for the late penalty?";
@@ -188,14 +195,15 @@ pub(crate) fn history_rewritten(row: &str, replaced_at: Timestamp) -> TypedDoubt
         )
 }
 
-/// How files without any commit date are treated.
+/// Whether a student's files count as on time if the repository has no readable commit.
 #[derive(Clone, Copy)]
 pub(crate) enum UndatedFiles {
     OnTime,
     TooLate,
 }
 
-/// Git cannot read any commit of the repository. `digest` identifies the working tree.
+/// Creates the question for a repository in which git cannot read any commit. `digest` is the hash
+/// of the files in the working tree.
 pub(crate) fn no_readable_commit(row: &str, digest: &str) -> TypedDoubt<UndatedFiles> {
     let text = "The student's repository contains no readable commit, so the submission time is \
                 unknown. Should the files be graded as on time? If not, clone the repository \
@@ -212,7 +220,8 @@ pub(crate) enum PartialClone {
     SingleBranch,
 }
 
-/// The clone may be missing the work that should be graded. `oldest` is its oldest commit.
+/// Creates the question for an incomplete clone, which may lack the commit that should be graded.
+/// `oldest` identifies the oldest commit in the clone.
 pub(crate) fn partial_clone(
     row: &str,
     clone: PartialClone,

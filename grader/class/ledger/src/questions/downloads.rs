@@ -8,8 +8,13 @@ use super::TypedDoubt;
 use crate::doubt::{Doubt, Role};
 use crate::download::{Download, label};
 
-/// The downloads fall into several series. `current` contains the series of the current download,
-/// and `others` contains the remaining downloads. Each download comes with its index.
+/// Creates the question for a download of the class's submissions that may belong to another
+/// assignment.
+///
+/// Downloads with similar content form a *series*. A download starts a new series if nearly all
+/// students have different work in it. `current` contains the downloads in the series of the
+/// current download, and `others` contains all other downloads. Each download comes with its index
+/// in `Ledger::downloads`.
 pub(crate) fn other_assignment(
     current: &[(usize, &Download)],
     others: &[(usize, &Download)],
@@ -46,16 +51,18 @@ pub fn describe(index: usize, download: &Download, zone: &TimeZone) -> String {
     format!("{} (`{file_name}`, first graded {time})", label(index))
 }
 
-/// The upload to grade if the download has gone back to an earlier upload.
+/// Which upload is graded if the current download contains an older upload of a student than a
+/// previous download did.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CurrentOrLater {
     /// The upload in the current download.
     Current,
-    /// The later upload, which only an earlier download contained.
+    /// The student's newer upload. A previous download contained it, but the current one does not.
     Later,
 }
 
-/// The download contains the work `current`, although the student had submitted `later` since.
+/// Creates the question for a download that contains an older upload of a student than a previous
+/// download did. `current` identifies the older upload, and `later` identifies the newer upload.
 pub(crate) fn went_back(row: &str, current: &str, later: &str) -> TypedDoubt<CurrentOrLater> {
     const EXPLANATION: &str = "Either somebody made the earlier upload active again on the \
                                platform, or the download is outdated. Which upload should be \
@@ -79,15 +86,18 @@ pub(crate) fn went_back(row: &str, current: &str, later: &str) -> TypedDoubt<Cur
         .shared_as(&["went-back"], &for_many)
 }
 
-/// Whether a ruling or the usual rules select the graded work after new work has arrived.
+/// Which submission is graded if the instructor chose one with `--use` (a *ruling*), and the
+/// student then submitted new work: the instructor's choice, or the one that the usual rules
+/// select.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RulingOrRules {
     Ruling,
     UsualRules,
 }
 
-/// The instructor chose the hand-in `chosen` with `--use`. The work with the `new` digests has
-/// arrived since then.
+/// Creates the question for a student who submitted new work after the instructor had chosen a
+/// submission with `--use`. `chosen` identifies the chosen submission, and `new` contains the
+/// hashes of the new work.
 pub(crate) fn new_work_after_ruling(
     row: &str,
     chosen: &str,

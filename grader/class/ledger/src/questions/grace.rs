@@ -8,14 +8,16 @@ use crate::doubt::{Doubt, Role};
 use crate::policy::{GraceDoubt, GraceProblem};
 use crate::stored_keys;
 
-/// The number to use after an earlier lab was regraded.
+/// Whether the old or the new number of used grace days applies, after the regrading of an earlier
+/// lab has changed that number. A grace day is a late day without a penalty.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum GraceCount {
     Old,
     New,
 }
 
-/// The earlier labs had used `old` grace days when this lab was graded, and now use `new`.
+/// Creates the question for a student whose number of grace days used in earlier labs has changed.
+/// The number was `old` when this lab was graded, and is `new` now.
 pub(crate) fn count_changed(student: &str, old: u64, new: u64) -> TypedDoubt<GraceCount> {
     let text = format!(
         "When this submission was graded, the student had used {} in earlier labs. That number is \
@@ -33,8 +35,9 @@ pub(crate) fn count_changed(student: &str, old: u64, new: u64) -> TypedDoubt<Gra
         .with_accept(GraceCount::New, "use the new number of grace days, and recompute the grade")
 }
 
-/// The grace days that a student may have used, if an earlier lab is uncertain. The two extremes
-/// show whether the uncertainty can affect the grade.
+/// How many grace days a student is assumed to have used, if the grades of an earlier lab do not
+/// show that reliably. The grade is also computed with `Zero` and `All`, to find out whether the
+/// number matters.
 #[derive(Clone, Copy)]
 pub(crate) enum GraceUsed {
     AsShown,
@@ -42,7 +45,8 @@ pub(crate) enum GraceUsed {
     All,
 }
 
-/// An earlier lab does not show reliably how many grace days the student has used.
+/// Creates the question for an earlier lab whose grades do not show reliably how many grace days
+/// the student has used.
 pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoubt<GraceUsed> {
     let lab = &cause.display_name;
     let reason = match cause.problem {

@@ -31,7 +31,8 @@ pub(crate) mod work;
 
 use crate::doubt::{Choice, Doubt, Role};
 
-/// A [`Doubt`] in which every choice stands for a value of the type `T`.
+/// A possible question to the instructor (a [`Doubt`]), together with a value of type `T` for each
+/// of its choices.
 pub(crate) struct TypedDoubt<T> {
     pub(crate) doubt: Doubt,
     /// The value of each entry of `doubt.choices`.
@@ -52,21 +53,24 @@ impl<T: Copy> TypedDoubt<T> {
         Self { doubt, values: Vec::new() }
     }
 
-    /// Adds a `value` that the instructor selects by typing `answer`.
+    /// Adds a choice that stands for `value`. The instructor selects the choice by typing the word
+    /// in `answer`.
     fn with_answer(mut self, value: T, answer: &str, meaning: &str, role: Role) -> Self {
         self.doubt = self.doubt.with_answer(answer, meaning, role);
         self.values.push(value);
         self
     }
 
-    /// Adds a `value` that the instructor cannot answer with. See [`Doubt::with_possibility`].
+    /// Adds a choice that stands for `value`, but is not offered to the instructor. The choice is
+    /// only used to find out whether the grade could change, and thus whether to ask the question.
     fn with_possibility(mut self, value: T, role: Role) -> Self {
         self.doubt = self.doubt.with_possibility(role);
         self.values.push(value);
         self
     }
 
-    /// Adds the provisional `value`, which has the answer `accept`.
+    /// Adds the default choice, which stands for `value` and is used until the instructor answers.
+    /// The instructor confirms this choice with the answer `accept`.
     fn with_accept(mut self, value: T, meaning: &str) -> Self {
         self.doubt = self.doubt.with_accept(meaning);
         self.values.push(value);
@@ -78,14 +82,14 @@ impl<T: Copy> TypedDoubt<T> {
         self.doubt.choices.last_mut().expect("a choice was added")
     }
 
-    /// See [`Doubt::shared_as`].
+    /// Merges this question with the same question about other students. See [`Doubt::shared_as`].
     fn shared_as(mut self, key: &[&str], text: &str) -> Self {
         self.doubt = self.doubt.shared_as(key, text);
         self
     }
 
-    /// Passes the doubt to `choose`, and returns the value of the choice whose index `choose`
-    /// returns. If `choose` returns `None`, returns the provisional value.
+    /// Calls `choose` to get the index of the selected choice, and returns the value of that
+    /// choice. If `choose` returns `None`, returns the value of the default (provisional) choice.
     pub(crate) fn resolve(self, choose: impl FnOnce(Doubt) -> Option<usize>) -> T {
         let provisional =
             self.doubt.choices.iter().position(|choice| choice.role == Role::Provisional);
@@ -95,8 +99,9 @@ impl<T: Copy> TypedDoubt<T> {
 }
 
 impl TypedDoubt<Completeness> {
-    /// Creates a doubt that is asked if missing work could improve the grade. `if_accepted`
-    /// describes the effect of the answer `accept`.
+    /// Creates a question about work that may be missing. The instructor is asked only if the
+    /// missing work could improve the grade. `if_accepted` describes the effect of the answer
+    /// `accept`.
     fn about_missing_work(doubt: Doubt, if_accepted: &str) -> Self {
         Self::new(doubt)
             .with_possibility(Completeness::WorkIsMissing, Role::IfBetter)

@@ -13,7 +13,8 @@ pub(crate) enum ManualGrade {
     Outdated,
 }
 
-/// The instructor set `points` manually, and the student has submitted the new work `digest` since.
+/// Creates the question for a student who submitted new work after the instructor had set the grade
+/// to `points` manually. `digest` is the hash of the new work.
 pub(crate) fn work_changed_after_manual_grade(
     row: &str,
     points: f64,
@@ -37,8 +38,8 @@ pub(crate) enum ManualScale {
     SamePercentage,
 }
 
-/// The instructor set `points` manually when the maximum score was `old`. The maximum is now `new`,
-/// and the same percentage would be `scaled` points.
+/// Creates the question for a manual grade of `points`, after the maximum score has changed from
+/// `old` to `new`. `scaled` is the number of points that would keep the same percentage.
 pub(crate) fn maximum_changed(
     row: &str,
     points: f64,
@@ -63,21 +64,25 @@ pub(crate) fn maximum_changed(
         .with_accept(ManualScale::SamePoints, &format!("give {points} of {new} points"))
 }
 
-/// How to interpret a test result that raised a question.
+/// The possible interpretations of an uncertain test result, about which the instructor may be
+/// asked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Interpretation {
     AsReported,
     /// Tests that passed only on the real clock count as failed.
     SimulatedClock,
-    /// A run that gave no verdict, or that did not take place, would have passed.
+    /// Assumes that the runs without a verdict, and the runs that never started, would have passed.
     MightHavePassed,
-    /// The tests in which the checkers could not follow the Raft would have had violations.
+    /// The safety checkers could not observe the student's Raft in some tests. Assumes that they
+    /// would have found a violation in each of these tests.
     MightBeUnsafe,
-    /// The checkers would have found no violation in the Raft that they could not follow.
+    /// The safety checkers could not observe the student's Raft in some tests. Assumes that they
+    /// would have found no violation.
     MightBeSafe,
 }
 
-/// Converts a `question` that the test runs raised. The text was stored with the test result.
+/// Converts a `question` about an uncertain test result into a [`TypedDoubt`]. The question's ID
+/// and text were stored with the test result, and are reused here.
 pub(crate) fn about_result(question: &Question) -> TypedDoubt<Interpretation> {
     let mut doubt = Doubt::new(question.topic, &[&question.id], &question.text);
     doubt.id.clone_from(&question.id);

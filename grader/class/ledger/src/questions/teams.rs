@@ -8,18 +8,21 @@ use super::TypedDoubt;
 use crate::doubt::{Doubt, Role};
 use crate::policy::Student;
 
-/// The teams that determine whose work is graded for a student.
+/// Whether a student is graded with the recorded team, or with the team in the current student
+/// list.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Teams {
-    /// The teams that the ledger has recorded.
+    /// The teams that were recorded earlier, usually when the work was first graded.
     AsMade,
     /// The teams in the current student list.
     AsListed,
 }
 
-/// The current list and the recorded teams disagree about some work of `student`. `contested`
-/// contains the account and the recorded group of that work. `has_moved` is true if the student has
-/// changed teams, and false if a partner has.
+/// Creates the question for uploads whose recorded team differs from the team in the current
+/// student list.
+///
+/// `contested` contains the account name and the recorded group name of each such upload.
+/// `has_moved` is true if `student` has changed teams, and false if a partner has.
 pub(crate) fn changed(
     student: &Student,
     contested: &BTreeSet<(&str, Option<&str>)>,
@@ -39,7 +42,7 @@ pub(crate) fn changed(
             "The student list now has this student {group}, but the student was in a different \
              team, or in none, when the work was submitted. {QUESTION}"
         );
-        // This question is not shared, because each student may need a different answer.
+        // Ask about each student separately, because each student may need a different answer.
         TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
             .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
             .with_accept(Teams::AsMade, "grade the earlier team's work, if there is any")
@@ -66,7 +69,8 @@ pub(crate) fn changed(
     }
 }
 
-/// The student list has groups now, but had none when the work of `student` was first graded.
+/// Creates the question for a student list that has groups now, but had none when the work of
+/// `student` was first graded.
 pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
     const QUESTION: &str = "Did these groups work together in this lab? If not, run the command \
                             again with the correct --list.";
@@ -80,9 +84,12 @@ pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
         .shared_as(&["groups-added"], &for_many)
 }
 
-/// The instructor confirmed that `student` is graded on a new team's work in `account`, but the
-/// current list does not have the student in that team. `current_work` is a hash of the student's
-/// current uploads, so that a new upload raises the question again.
+/// Creates the question for a student who has left a team again. The instructor confirmed earlier
+/// that `student` is graded on the work of that team, which is stored in `account`. The current
+/// student list no longer has the student in the team.
+///
+/// `current_work` is a hash of the student's current uploads. It is part of the question's ID, so
+/// the question is asked again after a new upload.
 pub(crate) fn left_confirmed_team(
     student: &Student,
     account: &str,

@@ -16,8 +16,8 @@ pub(crate) enum DueTime {
     Other,
 }
 
-/// When an upload without a reliable time may have arrived. The two extremes show whether the
-/// missing time can affect the grade.
+/// The assumed arrival time of an upload whose real time is not known reliably. The grade is also
+/// computed with `OneDayLater` and `TooLate`, to find out whether the time matters.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Arrival {
     AsAssumed,
@@ -25,7 +25,8 @@ pub(crate) enum Arrival {
     TooLate,
 }
 
-/// The explanation for a list that shows a later time for unchanged files.
+/// The possible reasons why the student list now shows a later submission time, although the
+/// student's files have not changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relisting {
     /// The student uploaded new work, which the download does not contain yet.
@@ -43,21 +44,22 @@ pub(crate) enum TimeSource {
     Download,
 }
 
-/// Whether an upload that the student never submitted is graded.
+/// Whether to grade a draft, which the student uploaded to the course platform but never submitted.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Draft {
     Graded,
     NotGraded,
 }
 
-/// The source that decides lateness if the platform's status contradicts the submission time.
+/// Whether the submission time or the course platform's status (such as "late") decides if an
+/// upload is late, when the two disagree.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LatenessSource {
     Time,
     Status,
 }
 
-/// The facts that identify an upload in a doubt about its time.
+/// The facts about an upload that go into the ID of a question about its submission time.
 #[derive(Clone, Copy)]
 pub(crate) struct TimedUpload<'a> {
     pub(crate) row: &'a str,
@@ -65,18 +67,20 @@ pub(crate) struct TimedUpload<'a> {
     pub(crate) digest: &'a str,
     /// The deadline of the class.
     pub(crate) due: Option<Timestamp>,
-    /// The submission time from the exceptions or the student list.
+    /// The submission time from the `--exceptions` file or the student list.
     pub(crate) stated_time: Option<Timestamp>,
 }
 
 impl TimedUpload<'_> {
-    /// Creates a doubt without choices, with the IDs that it has now and had in earlier releases.
+    /// Creates a question that has no choices yet. The question also gets the IDs that earlier
+    /// releases used for it, so that stored answers still apply.
     fn doubt(self, topic: Topic, facts: &TimeFacts<'_>, text: &str) -> Doubt {
         let Self { row, digest, .. } = self;
         let due = self.due.map(|due| due.to_string()).unwrap_or_default();
         let stated = self.stated_time.map(|time| time.to_string()).unwrap_or_default();
         let key = facts.key();
-        // The answer about a draft stays valid if a time changes.
+        // Leave the times out of the ID of a question about a draft. The instructor's answer then
+        // stays valid if the deadline or the submission time changes.
         let id_facts = match facts {
             TimeFacts::Draft { .. } => [row, &key, digest, "", ""],
             _ => [row, &key, digest, &due, &stated],
@@ -87,7 +91,9 @@ impl TimedUpload<'_> {
             .with_former_id(&[row, &former_key])
     }
 
-    /// The student's deadline is `own`, but the student list or `grader.toml` specifies `other`.
+    /// Creates the question for a student with two different deadlines. `own` is the deadline that
+    /// is used for the student. `other` comes from the student list if `is_other_listed` is true,
+    /// and otherwise from `grader.toml`.
     pub(crate) fn has_two_deadlines(
         self,
         own: &Zoned,
@@ -107,7 +113,8 @@ impl TimedUpload<'_> {
             .with_accept(DueTime::Own, "yes, use the first of the two deadlines")
     }
 
-    /// A table still shows the `time` that it showed for the student's previous upload.
+    /// Creates the question for a student whose files have changed, although the student list or
+    /// the `--exceptions` file still shows the `time` of the previous upload.
     pub(crate) fn has_time_of_other_files(self, time: &Zoned) -> TypedDoubt<Arrival> {
         let text = format!(
             "The uploaded files have changed, but the submission time is still {}. Does this time \
@@ -122,10 +129,12 @@ impl TimedUpload<'_> {
         )
     }
 
-    /// The student list shows a `later` time than before, although the files are unchanged.
+    /// Creates the question for a student whose files have not changed, although the student list
+    /// now shows a later submission time.
     ///
-    /// In a platform's list, the student has probably uploaded the same files again. A list that a
-    /// person maintains has probably been corrected.
+    /// The default answer depends on `is_platform_list`. If the list comes from a course platform,
+    /// the student has probably uploaded the same files again. If a person maintains the list, that
+    /// person has probably corrected the time.
     pub(crate) fn has_later_time(
         self,
         later: &Zoned,
@@ -156,8 +165,9 @@ impl TimedUpload<'_> {
         }
     }
 
-    /// The student list has the time `listed`, but the download indicates `by_platform`.
-    /// `uploaded` is the exact time in the download, if there is one.
+    /// Creates the question for an upload with two different submission times. `listed` comes from
+    /// the student list. `by_platform` comes from the download, and may be just "late" or "on
+    /// time". `uploaded` is the exact time in the download, if there is one.
     pub(crate) fn has_two_times(
         self,
         listed: &Zoned,
@@ -181,8 +191,9 @@ impl TimedUpload<'_> {
             .with_accept(TimeSource::List, "yes, use the submission time from the student list")
     }
 
-    /// The `platform` marks the upload of `student` as late, but reports no time. `is_late` is
-    /// false if the student has an extension.
+    /// Creates the question for an upload that the course platform marks as late without reporting
+    /// a time. `is_late` is false if `grader` assumes that the upload is on time, because the
+    /// student has an extension.
     pub(crate) fn is_marked_late(
         self,
         student: &str,
@@ -207,7 +218,8 @@ impl TimedUpload<'_> {
         arrival(doubt, if_accepted).shared_as(&["marked", platform, &is_late.to_string()], &text)
     }
 
-    /// The upload has no time, although times are expected in this class.
+    /// Creates the question for an upload without a submission time, in a class whose uploads
+    /// normally have a time.
     pub(crate) fn has_no_time(self) -> TypedDoubt<Arrival> {
         let text = "The submission time of this upload is unknown, although other uploads have a \
                     time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
@@ -216,7 +228,7 @@ impl TimedUpload<'_> {
         arrival(doubt, "yes, treat the upload as on time")
     }
 
-    /// The `platform` lists the upload as a draft.
+    /// Creates the question for an upload that the course platform lists as a draft.
     pub(crate) fn is_draft(self, platform: &str) -> TypedDoubt<Draft> {
         let text = format!(
             "{platform} lists the upload as a draft that the student did not submit. Should the \
@@ -227,7 +239,8 @@ impl TimedUpload<'_> {
             .with_accept(Draft::Graded, "yes, grade the draft")
     }
 
-    /// The status on the `platform` contains `remarks` that could not be parsed.
+    /// Creates the question for `remarks` in the student's status on the course platform that
+    /// `grader` cannot parse.
     pub(crate) fn has_unknown_remarks(
         self,
         platform: &str,
@@ -244,7 +257,8 @@ impl TimedUpload<'_> {
         time_or_status(doubt, "yes, ignore the remark")
     }
 
-    /// The upload's time is late, but the platform does not mark the upload as late.
+    /// Creates the question for an upload that arrived after the deadline, although the course
+    /// platform does not mark it as late.
     pub(crate) fn is_late_but_not_marked(self, timing: Timing<'_>) -> TypedDoubt<LatenessSource> {
         let platform = timing.platform;
         let text = format!(
@@ -261,7 +275,8 @@ impl TimedUpload<'_> {
             .shared_as(&["unmarked", platform], &for_many)
     }
 
-    /// The `platform` marks the upload as late, but the upload's time is before the deadline.
+    /// Creates the question for an upload that arrived before the deadline, although the course
+    /// platform marks it as late.
     pub(crate) fn is_marked_but_on_time(self, platform: &str) -> TypedDoubt<LatenessSource> {
         let text = format!(
             "{platform} marks the upload as late, but `grader` treats the upload as on time. Was \
@@ -276,8 +291,9 @@ impl TimedUpload<'_> {
             .shared_as(&["overdue", platform], &for_many)
     }
 
-    /// The download has no upload, although a table shows a submission. `is_submitted` is true if
-    /// the evidence is the platform's status, and false if it is a submission time.
+    /// Creates the question for a student who seems to have submitted work, but has no upload in
+    /// the download. `is_submitted` is true if the course platform's status says that work was
+    /// submitted. It is false if only a submission time in a table suggests that.
     pub(crate) fn is_missing(self, is_submitted: bool) -> TypedDoubt<Completeness> {
         let evidence = if is_submitted {
             "The grading worksheet shows that the student submitted work"
@@ -294,7 +310,8 @@ impl TimedUpload<'_> {
         )
     }
 
-    /// The download has no upload, because the submission was reopened on the `platform`.
+    /// Creates the question for a submission that was reopened on the course platform. The download
+    /// then lacks the student's earlier attempt.
     pub(crate) fn was_reopened(self, platform: &str) -> TypedDoubt<Completeness> {
         let text = format!(
             "The student's submission was reopened on {platform}, and the download does not \
@@ -305,7 +322,8 @@ impl TimedUpload<'_> {
         TypedDoubt::about_missing_work(doubt, "yes, give 0 points")
     }
 
-    /// The student has no package yet, but has an extension until `due`.
+    /// Creates the question for a student who has no work to grade yet, but has an extension until
+    /// `due`.
     pub(crate) fn has_running_extension(self, due: &Zoned) -> TypedDoubt<Completeness> {
         let text = format!(
             "The student has no work to grade yet, but has an extension until {}. Should the \

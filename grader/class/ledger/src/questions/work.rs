@@ -8,7 +8,8 @@ use super::{Completeness, TypedDoubt};
 use crate::doubt::{Doubt, Role};
 use crate::stored_keys;
 
-/// The answer that selects a repair although the student has submitted new work.
+/// The word that the instructor gives to `--answer` to grade a repair instead of the student's
+/// newer work. A repair is a copy of a submission that the instructor has fixed.
 const REPAIR: &str = "repair";
 
 /// An upload that may be the latest upload of a team.
@@ -17,8 +18,9 @@ pub(crate) struct TiedUpload<'a> {
     pub(crate) digest: &'a str,
 }
 
-/// Several members of a team uploaded work, and the order is unknown. The value is the account
-/// whose upload is the latest. The first of `uploads` is the provisional choice.
+/// Creates the question for a team in which several members uploaded work, in an unknown order.
+/// Each choice stands for the account of one of the `uploads`. The first upload is graded until the
+/// instructor answers.
 pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a str> {
     let facts: Vec<&str> =
         uploads.iter().flat_map(|upload| [upload.account, upload.digest]).collect();
@@ -33,8 +35,9 @@ pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a s
     doubt.with_accept(uploads[0].account, "keep grading the first upload listed above")
 }
 
-/// The student had `score` in the `--take-over` folder, and now has no package. `digest` identifies
-/// the files that the student has instead.
+/// Creates the question for a student who had `score` in an earlier grading (the `--take-over`
+/// folder), but now has nothing that can be graded. `digest` is the hash of any other files that
+/// the student has uploaded.
 pub(crate) fn graded_before_take_over(
     row: &str,
     score: Score,
@@ -61,7 +64,8 @@ pub(crate) enum MissingUpload {
     Replaced,
 }
 
-/// The download no longer contains anything from a student whose work `digest` was graded.
+/// Creates the question for a student who was graded earlier, but has no files in the current
+/// download. `digest` is the hash of the work that was graded.
 pub(crate) fn upload_is_gone(
     row: &str,
     digest: &str,
@@ -85,7 +89,8 @@ pub(crate) fn upload_is_gone(
         .shared_as(&["upload-gone"], &for_many)
 }
 
-/// The facts about a repair that its questions mention.
+/// The facts about a repair that are needed for questions to the instructor. A repair is a copy of
+/// a submission that the instructor has fixed.
 pub(crate) struct RepairFacts<'a> {
     pub(crate) name: &'a str,
     pub(crate) folder: &'a str,
@@ -95,7 +100,8 @@ pub(crate) struct RepairFacts<'a> {
     pub(crate) current: &'a str,
 }
 
-/// The version to grade if a student has submitted new work after a repair.
+/// Which version is graded if a student submitted new work after the instructor had repaired a copy
+/// of the older work.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RepairOrCurrent {
     Repair,
@@ -103,8 +109,8 @@ pub(crate) enum RepairOrCurrent {
 }
 
 impl RepairFacts<'_> {
-    /// The repair is not based on the student's current work. `score` is the repair's test score,
-    /// if the repair has been tested.
+    /// Creates the question for a repaired copy that is not based on the student's current work.
+    /// `score` is the test score of the repaired copy, if the copy has been tested.
     pub(crate) fn is_outdated(&self, score: Option<Score>) -> TypedDoubt<RepairOrCurrent> {
         let text = if self.original.is_empty() {
             "The unpacked copy of the submission was edited, which counts as a repair. The student \
@@ -133,7 +139,8 @@ impl RepairFacts<'_> {
         typed.with_accept(RepairOrCurrent::Current, "grade the student's current submission")
     }
 
-    /// The repair contains no package, for this `reason`. `digest` identifies the repair's files.
+    /// Creates the question for a repaired copy that contains nothing to grade. `reason` explains
+    /// why, and `digest` is the hash of the copy's files.
     pub(crate) fn is_empty(
         &self,
         row: &str,

@@ -56,7 +56,8 @@ pub(in crate::build) fn unpack_if_compatible(
             memo.store(&built, Vec::new(), &[], built.library_files());
             Some(built)
         }
-        // If the cache is full or read-only, the build reports that cause.
+        // Print no warning if the cache is full or read-only. The build from source, which comes
+        // next, reports the problem with the cache.
         Err(_) if backend::cache::check().is_err() => None,
         Err(error) => {
             terminal::warn(&format!(

@@ -100,7 +100,9 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
         let archive = open_archive().ok()?.filter(|_| sources_match())?;
         let file = unpack_folder(toolkit).join("judge");
         if let Err(error) = unpack_judge(archive, &file).and_then(|()| check_judge_starts(&file)) {
-            // Do not mention Rust if the cache is the cause. The build then reports that cause.
+            // Skip the warning below if the cache is full or read-only, because installing Rust
+            // would not help. The build from source, which comes next, reports the problem with the
+            // cache.
             cache::check().ok()?;
             terminal::warn(&format!(
                 "cannot use the prebuilt test program in `grader`: {error}. The test program will \

@@ -15,7 +15,8 @@ const GLOBAL_HEADING: &str = "Global options";
 /// The global options that `-h` shows.
 const COMMON_GLOBAL_OPTIONS: [&str; 2] = ["verbose", "quiet"];
 
-/// Returns the top-level `command` with the help of all its subcommands arranged.
+/// Groups the options under headings and adds examples, in the help of every subcommand. `command`
+/// is the top-level command.
 pub(super) fn arrange_help(command: Command) -> Command {
     // Replace clap's own help flag, which would be listed before all groups.
     let help_flag = Arg::new("help")
@@ -45,7 +46,8 @@ fn arrange_subcommand(mut command: Command) -> Command {
         let Some(id) = find_option(&command, name).map(|option| option.get_id().clone()) else {
             continue;
         };
-        // `mut_arg` moves the option to the end. That determines the order of the headings.
+        // `mut_arg` moves the option to the end of clap's list. clap prints the headings in the
+        // order of that list, so this loop also sorts the headings.
         command = command.mut_arg(id, |option| {
             move_env_var_to_long_help(option)
                 .help_heading(heading)

@@ -1,9 +1,11 @@
 //! Groups the options of all commands by task, for the headings of `--help`.
 
-/// Each heading with the long names of its options, in the order in which `--help` shows them.
+/// The headings in `--help`, in display order. Each heading comes with the long names of its
+/// options.
 ///
-/// The table applies to every command. A command's `HelpPage` can move an option to the command's
-/// own group, which comes first. Every visible option must be in one of the two places.
+/// The table applies to every command. A command's `HelpPage` can also define one group of its own,
+/// which is shown first and can take options from this table. Every visible option must be in this
+/// table or in its command's own group.
 pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
     (
         "Choose and repeat tests",

@@ -5,8 +5,8 @@
 pub(super) struct HelpPage {
     /// Name of the command.
     pub(super) command: &'static str,
-    /// The heading and the long names of the options for the command's own task. This group comes
-    /// before those of `OPTION_GROUPS`.
+    /// A group of options that is specific to this command, given as a heading and the long names
+    /// of the options. The help shows this group before the groups in `OPTION_GROUPS`.
     pub(super) own_group: Option<(&'static str, &'static [&'static str])>,
     /// Long names of the options that `-h` shows. If `None`, it shows all options of the command.
     pub(super) common_options: Option<&'static [&'static str]>,
