@@ -23,8 +23,8 @@ use crate::plan::ClassPlan;
 use crate::publish::is_entry_for_grade;
 use crate::terminal;
 
-/// At least one in this many expected submissions must be in the download. If there are fewer, the
-/// instructor probably passed the wrong folder.
+/// The download must contain at least one of every `MAX_EXPECTED_PER_FOUND` expected submissions.
+/// If it contains fewer, the instructor probably passed the wrong folder.
 const MAX_EXPECTED_PER_FOUND: usize = 4;
 
 /// Returns whether the current download contains something from `member` that looks like a
@@ -79,8 +79,8 @@ pub(crate) fn check_roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -
     }
 }
 
-/// Fails if the download contains too few of the submissions that were already graded. `grades`
-/// contains the grades that are recorded in the grades folder `out`.
+/// Fails if too many of the already graded submissions are missing from the current download.
+/// `grades` contains the grades that are recorded in the grades folder `out`.
 pub(crate) fn check_graded_are_present(
     members: &[Member],
     ledger: &Ledger,
@@ -90,9 +90,10 @@ pub(crate) fn check_graded_are_present(
 ) -> Result<()> {
     let with_upload = members.iter().filter(|member| has_upload(member, ledger));
     let ids: names::Ids<'_> = with_upload.clone().map(|member| &*member.id).collect();
-    // Also match by account names and by the cells of the student list. An upload's ID may have
-    // changed since it was graded, because the instructor answered a question about the upload or
-    // the ID now comes from another column.
+    // A graded submission also counts as present if its ID equals an account name or any value in a
+    // student's line of the student list. The ID may have changed since the grading. For example,
+    // the instructor may have assigned the upload to another student, or the IDs may now come from
+    // another column of the list.
     let other_ids: BTreeSet<&String> =
         with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
     let graded = grades.rows().filter(|entry| {

@@ -26,7 +26,8 @@ use crate::state::ClassState;
 use crate::upgrade::{self, Conversion};
 use crate::{answers, checks, downloads, export, policy, rulings, terminal};
 
-/// A class whose download has been read and recorded in the ledger.
+/// A class whose downloaded submissions have been read and recorded in the ledger (the stored
+/// record of all submissions).
 pub struct LoadedClass {
     pub plan: ClassPlan,
     pub(crate) state: ClassState,
@@ -67,8 +68,9 @@ impl LoadedClass {
         let mut state = ClassState::open(&plan)?;
         downloads::upgrade_ledger(&plan, &mut state.ledger);
         rulings::apply_to_downloads(&plan, &mut state.ledger)?;
-        // `--take-over` is needed only once and has already copied the answers, so its ledger must
-        // be saved even by a preview.
+        // A preview (`--no-run`) normally does not save the ledger. With `--take-over`, it must
+        // save the imported ledger. The instructor passes that flag only once, and the answers from
+        // the old grades folder have already been copied.
         if plan.is_preview && plan.take_over.is_some() {
             state.save(&plan.out_folder)?;
         }
@@ -119,8 +121,9 @@ impl LoadedClass {
         self.recorder.has_servers.load(Ordering::Relaxed)
     }
 
-    /// Adds the recorded results in `grades`, the instructor's tables, the repairs and the new
-    /// answers to the ledger. Then computes the grades and saves the state of the class.
+    /// Adds these inputs to the ledger: the test results in `grades`, the student list, the
+    /// exceptions table, the repairs (submissions edited by the instructor) and the instructor's
+    /// new answers. Then computes the grades and saves the state of the class.
     pub(crate) fn decide(
         self,
         grades: &mut RecordedGrades,
@@ -254,8 +257,9 @@ impl DecidedClass {
     pub(crate) fn save(&mut self) -> Result<()> {
         let ClassState { ledger, facts, .. } = &mut self.state;
         if self.plan.is_preview {
-            // Without this mark, the next invocation would take the saved answers for a class of
-            // version 1.1, and compute other digests and question IDs.
+            // Record that the current grader version created this grades folder. Otherwise, the
+            // next invocation would conclude from the saved answers that version 1.1 created the
+            // folder. It would then compute different digests and question IDs.
             if self.recorder.finder.digests.legacy_write_time.is_none() {
                 facts.mark_as_current_version()?;
             }
@@ -284,8 +288,8 @@ impl DecidedClass {
     }
 }
 
-/// Adds the test result in `entry` to `ledger`. Skips an unverified result of 0 points, such as a
-/// failed build, because the grading machine may have caused that result.
+/// Adds the test result in `entry` to `ledger`. Skips a result of 0 points, such as a failed build,
+/// if the grader has not yet ruled out a fault of the grading machine as the cause.
 pub(crate) fn record_result(ledger: &mut Ledger, entry: &JournalEntry) {
     if let Some(account) = entry.account.as_ref().filter(|_| !entry.is_unverified_zero()) {
         ledger.account_mut(account).results.insert(entry.digest.clone(), entry.to_test_result());

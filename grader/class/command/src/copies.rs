@@ -26,15 +26,16 @@ use crate::folders::LEDGER_FOLDER;
 use crate::snapshot::{Snapshot, root_folder};
 use crate::terminal;
 
-/// The list of the files in one copy.
+/// The list of the files in one stored copy of a submission.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Manifest {
-    /// Maps the path of each file to its name in the store and to whether it is executable.
+    /// Maps the path of each file in the submission to a pair: the name of the stored file (a hash
+    /// of its content), and whether the file is executable.
     pub(crate) files: BTreeMap<String, (String, bool)>,
     /// The target of each symlink.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     links: BTreeMap<String, String>,
-    /// `None` if version 1.3 stored the files.
+    /// The package from which the copy was made. `None` if grader version 1.3 stored the copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     origin: Option<Origin>,
 }
@@ -46,7 +47,7 @@ pub(crate) struct Origin {
     pub(crate) digest: String,
     /// The package's folder within the copy.
     pub(crate) package: String,
-    /// Whether the package is rejected before it is compiled.
+    /// Whether the grader rejects the package as invalid before compiling it.
     pub(crate) is_rejected: bool,
 }
 
@@ -54,11 +55,12 @@ pub(crate) struct Origin {
 pub(crate) struct CopyStore {
     /// The folder of the stored files.
     pub(crate) folder: PathBuf,
-    /// Names of the files that this invocation has written, or has checked against their names.
+    /// Names of the stored files that are known to be undamaged. This process has either written
+    /// each of these files, or verified that the hash of its content equals its name.
     intact_names: Mutex<BTreeSet<String>>,
 }
 
-/// Reads the files of the submission `source` that `rules` accept.
+/// Reads the files of the submission `source`. `rules` determines which files are included.
 pub(crate) fn read_source_files(source: &Source, rules: Rules<'_>) -> Files {
     let mut files = Files::read(root_folder(source), rules);
     if let Some(servers) = source.servers() {
@@ -67,7 +69,8 @@ pub(crate) fn read_source_files(source: &Source, rules: Rules<'_>) -> Files {
     files
 }
 
-/// Returns whether `name` is an XXH3 hash, with which version 1.3 named the stored files.
+/// Returns whether `name` looks like an XXH3 hash. Grader version 1.3 used these hashes as the
+/// names of the stored files.
 pub(crate) fn is_xxh3_name(name: &str) -> bool {
     name.len() == 32 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
@@ -106,7 +109,8 @@ impl CopyStore {
     }
 
     /// Returns whether the copy `name` is undamaged, and was made from a package with this
-    /// `digest`. A copy of version 1.3 never qualifies, because it may contain a wrong file.
+    /// `digest`. Returns `false` for every copy that grader version 1.3 stored, because such a copy
+    /// may contain another student's file.
     pub(crate) fn is_trusted(&self, name: &str, digest: &str) -> bool {
         self.read_manifest(name).is_ok_and(|Manifest { files, origin, .. }| {
             origin.is_some_and(|origin| origin.digest == digest)
@@ -129,7 +133,8 @@ impl CopyStore {
 
         let workspace = self.workspace(name);
         let folder = workspace.path();
-        // Several threads may restore the same copy, and none may remove the folder of another.
+        // Several threads may restore the same copy at once. The lock prevents one thread from
+        // removing the folder while another thread is filling it.
         let _lock = self.lock();
         if folder.is_dir() && !snapshot.matches(folder) {
             fs::remove_dir_all(folder).map_err(|error| self.write_error(&error))?;
@@ -185,7 +190,8 @@ impl CopyStore {
         self.store_bytes(&serde_json::to_vec(manifest).expect("its keys are texts"))
     }
 
-    /// Reads the stored file `name`. Fails if its content does not have that hash.
+    /// Reads the stored file `name`. Fails if the hash of the file's content is not equal to
+    /// `name`.
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let bytes = files::bytes(&self.path(name), Rules::default().bytes, Links::Followed)
             .map_err(|error| self.read_error(name, &error.to_string()))?;

@@ -20,7 +20,8 @@ use crate::exit::Result;
 use crate::restore::copy_names;
 use crate::state::ClassState;
 
-/// Saves `state` to the grades folder `out`. Also converts the copies of version 1.3 in `store`.
+/// Saves `state` to the grades folder `out`. If `store` contains copies of submissions from grader
+/// version 1.3, also converts those copies to the current format.
 pub(crate) fn convert_and_save(
     store: &CopyStore,
     state: &mut ClassState,
@@ -46,7 +47,8 @@ pub(crate) fn convert_and_save(
     Ok(())
 }
 
-/// Gives each copy in `ledger` a SHA-256 name, unless the copy is damaged.
+/// Renames each stored copy of a submission from its XXH3 hash to its SHA-256 hash, and updates the
+/// names in `ledger`. A damaged copy keeps its old name.
 fn convert_copies(store: &CopyStore, ledger: &mut Ledger) -> Result<()> {
     let mut new_names = BTreeMap::new();
     for account in ledger.accounts.keys() {
@@ -60,7 +62,8 @@ fn convert_copies(store: &CopyStore, ledger: &mut Ledger) -> Result<()> {
                 Some(name) => Some(name.clone()),
                 None => convert_copy(store, old_name)?,
             };
-            // The key includes the digest, because two works share a name after a hash collision.
+            // The key includes the digest, because an XXH3 collision can give the copies of two
+            // different packages the same old name.
             new_names.insert((account.clone(), work.digest.clone(), old_name.clone()), new_name);
         }
     }
@@ -89,7 +92,8 @@ fn convert_copy(store: &CopyStore, old_name: &str) -> Result<Option<String>> {
     store.store_manifest(&manifest).map(Some)
 }
 
-/// Flushes the files with SHA-256 names to disk, so that a power cut cannot lose both versions.
+/// Flushes the new files (those with SHA-256 names) to disk. The old files are deleted afterwards,
+/// so without the flush a power failure could lose both the old and the new files.
 fn sync_files(store: &CopyStore) -> io::Result<()> {
     let new_names = store.names().filter(|name| !is_xxh3_name(name));
     let files = new_names.map(|name| store.folder.join(name)).filter(|path| path.is_file());

@@ -11,8 +11,8 @@ use protocol::harmless;
 use crate::plan::ClassPlan;
 use crate::terminal;
 
-/// Reconstructs the downloads and the teams if `ledger` comes from version 1.3, which recorded
-/// neither. Call this function before recording the current download.
+/// Adds the list of earlier downloads and the student teams to a `ledger` from grader version 1.3,
+/// which did not record them. Call this function before recording the current download.
 pub(crate) fn upgrade_ledger(plan: &ClassPlan, ledger: &mut Ledger) {
     if !ledger.downloads.is_empty() {
         return;

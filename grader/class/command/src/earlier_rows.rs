@@ -15,7 +15,9 @@ use reports::class::{Class, Row, Topic};
 /// `@`), and the student's name.
 pub(crate) type StudentKeys = [BTreeSet<StudentKey>; 3];
 
-/// A normalized identifier. An exact identifier also has its column, and matches only that column.
+/// A normalized identifier of a student. An exact identifier includes the column of the student
+/// list that it came from, and matches only identifiers from the same column. The column is `None`
+/// for a possible login and for a name.
 type StudentKey = (Option<Column>, String);
 
 /// The positions of the exact identifiers and of the name in `StudentKeys`.
@@ -52,7 +54,8 @@ impl<'a> StudentRows<'a> {
         self.rows.iter().filter_map(|row| row.grace).map(|days| days.used).max().unwrap_or(0)
     }
 
-    /// Returns the extra grace days that the exceptions of the lab state for the student.
+    /// Returns the number of extra grace days that the lab's exceptions table grants to the
+    /// student.
     pub(crate) fn extra_days(&self) -> Option<u64> {
         self.rows.iter().filter_map(|row| row.grace?.extra).max()
     }
@@ -65,7 +68,8 @@ impl<'a> StudentRows<'a> {
         })
     }
 
-    /// Returns whether any hand-in of the student was late, even a hand-in that does not count.
+    /// Returns whether any version that the student submitted was late, even a version that is not
+    /// used for the grade.
     pub(crate) fn has_late_work(&self) -> bool {
         self.rows.iter().any(|row| {
             let of_hand_ins = row.hand_ins.iter().map(|hand_in| hand_in.days_late);
@@ -83,15 +87,19 @@ impl<'a> StudentRows<'a> {
     }
 }
 
-/// The result of matching the members of a class to the students of an earlier lab.
+/// The result of matching the students of the current lab (the members) to the students of an
+/// earlier lab.
 pub(crate) struct Matching {
-    /// For each member, the index of the matching student in the earlier lab.
+    /// For each student of the current lab, the index of the same student in the earlier lab.
+    /// `None` if no match was found.
     pub(crate) students: Vec<Option<usize>>,
-    /// The students of the earlier lab who resemble a member, but could not be matched.
+    /// Indices of the earlier lab's unmatched students who share an identifier or a name with a
+    /// student of the current lab.
     pub(crate) doubtful: BTreeSet<usize>,
 }
 
-/// Returns the keys of each of `members`.
+/// Returns, for each of `members`, the identifiers by which the student can be found in another
+/// lab.
 pub(crate) fn member_keys(members: &[Member]) -> Vec<StudentKeys> {
     let prefix =
         shared_prefix(members.iter().filter(|member| member.is_author).map(|member| &*member.id));
@@ -108,13 +116,15 @@ pub(crate) fn match_students(members: &[StudentKeys], students: &[StudentRows<'_
     match_keys(members, &keys)
 }
 
-/// Compares one tier of keys for the whole class before it tries the next, less reliable tier. A
-/// member and a student are matched if each is the other's only candidate.
+/// Matches the students of the current lab (`members`) to the `students` of an earlier lab, in
+/// three rounds (tiers). The first round compares exact identifiers, the second compares possible
+/// logins, and the third compares names. A member and a student are matched if each is the other's
+/// only candidate.
 fn match_keys(members: &[StudentKeys], students: &[StudentKeys]) -> Matching {
     let mut matches = vec![None; members.len()];
     let mut doubtful = BTreeSet::new();
-    // For each student, the members who fitted at the best tier so far. A later tier can only
-    // choose among these members.
+    // For each student of the earlier lab, the members who were candidates in the previous rounds.
+    // A later round uses less reliable keys, so it can only choose among these members.
     let mut rivals = BTreeMap::<usize, BTreeSet<usize>>::new();
     for tier in EXACT_TIER..=NAME_TIER {
         let mut index = BTreeMap::<&StudentKey, Vec<usize>>::new();
@@ -154,7 +164,8 @@ fn match_keys(members: &[StudentKeys], students: &[StudentKeys]) -> Matching {
     Matching { students: matches, doubtful }
 }
 
-/// Returns whether both students have a login, a number or an address, and the values differ.
+/// Returns whether the keys must belong to two different people. This is the case if both have a
+/// login, both have a student number or both have an email address, and the two values differ.
 fn contradicts(first: &StudentKeys, second: &StudentKeys) -> bool {
     [Column::Login, Column::Number, Column::Email].into_iter().any(|column| {
         let [first, second] = [first, second].map(|keys| {

@@ -14,8 +14,9 @@ use crate::plan::ClassPlan;
 use crate::terminal::{self, Screen};
 use crate::{feedback, questions};
 
-/// Raises the questions of the previous invocation's exports again, so that the `--answer` flags of
-/// this invocation can answer them.
+/// Repeats the previous invocation's gradebook exports in memory, so that they ask their questions
+/// for the instructor again. The `--answer` flags of this invocation can then answer those
+/// questions.
 pub(crate) fn repeat_export_questions(plan: &ClassPlan, facts: &Facts, answers: &Answers) {
     let Some(class) = &plan.summary else { return };
     answers.ask_again(class.submissions.iter().flat_map(|row| &row.questions), || {
@@ -78,7 +79,8 @@ impl Exports {
         self.successful().any(|export| !export.questions.is_empty())
     }
 
-    /// Puts each row of `class` under review if an export raised a question about it.
+    /// Attaches the exports' questions for the instructor to the affected rows of `class`, and
+    /// marks those rows for the instructor's review.
     pub(crate) fn put_under_review(&self, class: &mut Class) {
         for row in &mut class.submissions {
             if let Some(question) =

@@ -35,8 +35,9 @@ pub(crate) fn bring_back(out: &Path, id: &str) -> Result<()> {
     if current == target { Ok(()) } else { move_folder(&current, &target) }
 }
 
-/// Archives the report folder of each row in `grades` that is not in `current_ids`, and brings back
-/// the folders of the other rows.
+/// Moves the report folders of removed summary rows from `OUT/reports` to the archive. A removed
+/// row is in `grades` but not in `current_ids`. Also moves any archived folder of a row in
+/// `current_ids` back to `OUT/reports`.
 pub(crate) fn update_folders(
     out: &Path,
     grades: &RecordedGrades,
@@ -44,13 +45,14 @@ pub(crate) fn update_folders(
 ) -> Result<()> {
     for id in grades.rows().map(|entry| &*entry.row.id).filter(|id| !current_ids.contains(id)) {
         let folder = out.join(reports_of(id));
-        // In a class of version 1.0, the folder is a link that every invocation creates again.
+        // Skip symlinks. If grader version 1.0 graded the class, `folder` is a symlink, and every
+        // invocation would create it again.
         if folder.is_dir() && !folder.is_symlink() {
             move_folder(&folder, &archive_folder(out, id))?;
         }
     }
-    // Do this last. If the file system ignores case, the former row `Ann` has the same folder as
-    // the current row `ann`.
+    // Restore the folders of the current rows only after archiving the others. If the file system
+    // ignores case, archiving the removed row `Ann` also moves the folder of the current row `ann`.
     current_ids.iter().try_for_each(|id| bring_back(out, id))
 }
 

@@ -20,7 +20,8 @@ use crate::plan::ClassPlan;
 use crate::term::{self, EarlierLab, GraceBalance, Term};
 use crate::terminal;
 
-/// The grace days of one student in the earlier labs that have been read so far.
+/// One student's use of grace days (days that a student may submit late without a penalty). It
+/// covers the earlier labs that have been read so far.
 #[derive(Clone, Default)]
 struct GraceHistory {
     labs: Vec<DaysInLab>,
@@ -29,14 +30,16 @@ struct GraceHistory {
 
 #[derive(Clone)]
 struct DaysInLab {
-    /// The [`EarlierLab::number`] of the lab.
+    /// Identifies the earlier lab by its [`EarlierLab::number`].
     lab: usize,
     used: u64,
     extra: Option<u64>,
 }
 
 impl GraceHistory {
-    /// Returns the student's balance after the labs whose numbers `is_included` accepts.
+    /// Returns the total number of grace days that the student used, and the most recently granted
+    /// number of extra days. Considers a lab only if `is_included` returns true for the lab's
+    /// number.
     fn balance(&self, is_included: impl Fn(usize) -> bool) -> GraceBalance {
         let mut labs = self.labs.iter().filter(|days| is_included(days.lab));
         let used = labs.clone().fold(0, |sum: u64, days| sum.saturating_add(days.used));
@@ -44,7 +47,8 @@ impl GraceHistory {
         GraceBalance { used, extra: latest_with_extra.and_then(|days| days.extra).unwrap_or(0) }
     }
 
-    /// Returns whether the student has used more days than the student ever had.
+    /// Returns whether the student has used too many grace days. The limit is `allowed` plus the
+    /// highest number of extra days that any earlier lab granted to the student.
     fn is_over_limit(&self, allowed: u64) -> bool {
         let extra = self.labs.iter().filter_map(|days| days.extra).max().unwrap_or(0);
         self.balance(|_| true).used > allowed.saturating_add(extra)
@@ -150,8 +154,9 @@ fn add_days_of_lab(
     }
 }
 
-/// Returns whether the days that `student` used in `lab` may change if `lab` is graded again,
-/// because the labs before `lab` have changed.
+/// Returns whether `lab` was graded with outdated grace days for `student`. This happens if the
+/// student's grace days in the labs before `lab` changed afterwards. Grading `lab` again may then
+/// change the number of days that the student uses in `lab`.
 fn is_outdated(student: &StudentRows<'_>, lab: &EarlierLab, history: &GraceHistory) -> bool {
     let Some(balances) = &lab.grace_before_lab else { return false };
     let then = balances.get(student.id).or_else(|| balances.get(&student.rows[0].id));
@@ -161,15 +166,17 @@ fn is_outdated(student: &StudentRows<'_>, lab: &EarlierLab, history: &GraceHisto
     student.has_late_work() && (then.used != now.used || has_other_extra_days)
 }
 
-/// Returns the extra grace days for the student `id`. `extra_days` is keyed by the IDs in the
-/// exceptions. A line for one of the student's packages also applies to the student.
+/// Returns the extra grace days that the exceptions table grants to the student `id`. The keys of
+/// `extra_days` are the IDs in that table. An entry for one of the student's packages, such as
+/// `ann/raft`, also applies to the student.
 pub(crate) fn stated_extra_days(extra_days: &BTreeMap<String, u64>, id: &str) -> Option<u64> {
     let is_for_student = |name: &str| names::means(name, id) || names::is_in(name, id);
     extra_days.iter().filter(|(name, _)| is_for_student(name)).map(|(_, days)| *days).max()
 }
 
-/// Returns the lines of the overview that give the number of grace days and the labs that are
-/// counted. Returns `None` if the course has no grace days.
+/// Returns the text about grace days that is printed before grading. It states how many grace days
+/// each student has, and from which earlier labs the used days are subtracted. Returns `None` if
+/// the course has no grace days.
 pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
     let mut text =
         format!("each student has {} for the term", plural(plan.grace_days?, "grace day"));

@@ -51,8 +51,8 @@ pub(crate) struct SubmissionGrader<'a> {
 }
 
 impl SubmissionGrader<'_> {
-    /// Builds and tests `job` within the time limit in `turn`. Writes the reports to the job's
-    /// [storage folder](results).
+    /// Builds and tests `job` within the time limit that `turn` specifies. Writes the reports to
+    /// the folder in which the job's test result is stored (see [`results`]).
     ///
     /// # Errors
     /// Fails on a problem that the submission did not cause. For example, the reports cannot be
@@ -140,9 +140,9 @@ impl SubmissionGrader<'_> {
                            time. Run the command again when the machine is less busy";
             return Err(Stop::new(SETUP, message));
         }
-        // After an interrupt, discard the report if it has simulated failures that the real clock
-        // did not confirm. The interrupt may have stopped the real-clock runs that would confirm
-        // them.
+        // After an interrupt, discard the report if some tests failed with the simulated clock, and
+        // no run with the real clock confirmed the failure. The interrupt may have stopped the
+        // real-clock runs too early.
         let interrupt = self.interrupt;
         let was_cut_short = interrupt.signal().is_some() && report.disputes().is_some();
         if was_cut_short { Err(interrupt.stop()) } else { Ok(report) }

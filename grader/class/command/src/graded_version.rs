@@ -28,7 +28,8 @@ pub(crate) struct GradedVersion {
 }
 
 impl GradedVersion {
-    /// Returns `None` if nothing was submitted for `grade`.
+    /// Describes the upload or commit on which `grade` is based. Returns `None` if the student
+    /// submitted nothing.
     pub(crate) fn from_grade(class: &DecidedClass, grade: &Grade) -> Option<Self> {
         let counted = grade.counted.as_deref()?;
         let hand_in = class.state.ledger.hand_in(&counted.hand_in)?;
@@ -77,8 +78,9 @@ fn is_uploader(class: &DecidedClass, member: &Member, account: &str) -> bool {
         && (member.is_author || class.policy.students.indices_for(account).len() == 1)
 }
 
-/// Returns the part of the upload's `name` that the student chose, if the platform shows `member` a
-/// file with that name. Otherwise returns an empty string.
+/// Returns the original name of the file that `member` uploaded, without the prefix that the course
+/// platform adds. Returns an empty string if the original name is unknown, or if the upload's full
+/// `name` does not end with it.
 fn chosen_file_name<'a>(name: &str, member: &'a Member) -> &'a str {
     let file_name = member.handed_in.origin.as_ref().map_or("", |origin| &origin.file_name);
     if name.ends_with(file_name) { file_name } else { "" }

@@ -488,7 +488,8 @@ fn opening_message(
     }
     let rescored = match rescored {
         0 => String::new(),
-        // If another version graded the class, the cause may be a new rule and not a new setting.
+        // Do not mention new settings if another grader version graded the class. The points may
+        // have changed because the current version has different scoring rules.
         count if !class.policy.takes_runs => format!(
             "recomputed the points of {}, without running any tests\n",
             plural(count, "submission")

@@ -30,12 +30,13 @@ use class_ledger::ledger::TestResult;
 const SCHEMA: &str = "lab-class-journal/2";
 
 /// The schema identifier of the first journal format. In that format, lines have no test counts,
-/// and the reports are next to the journal file. Lines in the current format are appended to such a
-/// journal.
+/// and the reports are next to the journal file. When the grader continues such an old journal, it
+/// writes the new lines in the current format.
 const SCHEMA_1: &str = "lab-class-journal/1";
 
-/// Names of the settings that must match the journal even if another version of the grader created
-/// it, because they affect the class summary. The other settings matter only for new test runs.
+/// Names of the settings that select the tests and their runs. They affect the class summary, so
+/// they must always equal the settings in the journal. The other settings matter only for new test
+/// runs, and may differ if another version of the grader created the journal.
 const SELECTION_SETTINGS: [&str; 6] =
     ["suite", "test", "count", "explore", "clock", stored_keys::COURSE_TESTS_SETTING];
 
@@ -66,11 +67,11 @@ pub struct GradingParams {
 /// was last written for that result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct JournalEntry {
-    /// The content digest of the submission. An entry with an empty digest withdraws all results of
-    /// `account`.
+    /// The content digest of the submission. An empty digest is a special marker that discards all
+    /// earlier test results of `account`.
     pub(crate) digest: String,
-    /// The ledger account that contains the submission. `None` in lines written by version 1.2 or
-    /// earlier.
+    /// The name under which the submission was uploaded (its account in the ledger). `None` in
+    /// lines written by grader version 1.2 or earlier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) account: Option<String>,
     /// Whether the entry only records a test result and is not displayed as a summary row.
@@ -99,7 +100,8 @@ pub struct JournalEntry {
     /// The time zone of the class. `None` if the class has no due date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) time_zone: Option<String>,
-    /// The upload or commit that the row's reports name. `None` if nothing was submitted.
+    /// The line in the row's reports that states which upload or commit was graded. `None` if
+    /// nothing was submitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) graded_version: Option<GradedVersion>,
     /// A hash of the settings and other inputs from which the points and reports were generated. If
@@ -228,9 +230,10 @@ pub struct Journal {
 }
 
 impl GradingParams {
-    /// Checks that the class in `folder`, which was graded with `self`, can continue with `params`.
-    /// Copies the seed of `self` to `params` unless `seed_given` is true. On a mismatch, the error
-    /// message ends with `advice`.
+    /// Checks that grading of the class in `folder` can continue with the new parameters `params`.
+    /// `self` contains the parameters with which the class was graded so far. Copies the seed of
+    /// `self` to `params` unless `seed_given` is true. On a mismatch, the error message ends with
+    /// `advice`.
     fn check_compatible(
         &self,
         params: &mut Self,
@@ -426,8 +429,8 @@ impl Journal {
         let content = JournalContent::read(&path)?;
         journal.file.set_len(content.end_offset).map_err(|error| io_error("truncate", error))?;
         journal.end_offset = content.end_offset;
-        // If every submission has a zero that a broken machine may have caused, the journal has no
-        // grade worth keeping.
+        // The journal has no grade worth keeping if every submission got 0 points, and a broken
+        // grading machine may have caused all these results.
         let handed_in = || content.grades.rows().filter(|entry| entry.has_work());
         let is_all_unverified =
             handed_in().next().is_some() && handed_in().all(JournalEntry::is_unverified_zero);

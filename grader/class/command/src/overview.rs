@@ -145,7 +145,8 @@ impl UploadFormat {
         }
     }
 
-    /// Describes `count` uploads in this form. `other_platform` is the name of the pattern.
+    /// Returns a phrase that describes `count` uploads in this format, such as "3 archives". For
+    /// `Pattern`, `other_platform` names the platform whose pattern the file names follow.
     fn describe(&self, count: u64, other_platform: &str) -> String {
         let uploads = plural(count, "upload");
         match self {

@@ -42,7 +42,8 @@ pub struct ClassPlan {
     pub download: PathBuf,
     /// The kind of submission that the lab accepts.
     pub lab: SubmissionKind,
-    /// Path of the course's own starter, if one is configured.
+    /// Path of the course's own starter code (the package that students begin with), if one is
+    /// configured.
     pub(crate) starter: Option<PathBuf>,
     /// Canonical paths of the course's own files and folders. They may be located among the
     /// submissions.
@@ -53,8 +54,9 @@ pub struct ClassPlan {
     pub(crate) late: Option<Late>,
     pub(crate) grace_days: Option<u64>,
     pub(crate) grace_days_per_lab: Option<u64>,
-    /// The grades folders of the other labs of the semester, from which the used grace days are
-    /// read. `None` selects the folders that an earlier invocation stored.
+    /// The grades folders of the earlier labs of the semester. The grader reads from them how many
+    /// grace days each student has used. If this is `None`, the grader uses the list of folders
+    /// that an earlier invocation stored.
     pub(crate) earlier_labs: Option<Vec<PathBuf>>,
     /// Whether the latest or the best version of a student's work is graded. `None` selects the
     /// default rules.
@@ -63,9 +65,11 @@ pub struct ClassPlan {
     pub(crate) staff: Vec<String>,
     /// The instructor's answers to questions, from `--answer`.
     pub(crate) answers: Vec<String>,
-    /// The students whose submitted versions are all tested and listed, from `--explain`.
+    /// The students from `--explain`. For each of them, the grader tests and lists every submitted
+    /// version.
     pub(crate) explain: Vec<String>,
-    /// The instructor's new rulings, from `--use`, `--ignore` and `--withdraw`.
+    /// The instructor's new decisions about which submissions or downloads to grade, from `--use`,
+    /// `--ignore` and `--withdraw`.
     pub(crate) rulings: RulingArgs,
     /// Whether this invocation only looks at the download and records nothing (`--no-run`).
     pub is_preview: bool,

@@ -18,11 +18,13 @@ impl EarlierScores {
         Self(grades.rows().map(|entry| (entry.row.id.clone(), entry.row.score)).collect())
     }
 
-    /// Returns a warning that lists each row of `class` that has another score in `grades` now.
-    /// Returns `None` if there is no such row.
+    /// Returns a warning that lists each row of `class` whose score has changed. `self` contains
+    /// the old scores, and `grades` contains the new scores. Returns `None` if no score has
+    /// changed.
     pub(crate) fn warning(&self, class: &DecidedClass, grades: &RecordedGrades) -> Option<String> {
         let changes = class.decision.grades.iter().filter_map(|grade| {
-            // A student's row has the ID from the student list until an upload is matched.
+            // Also look up the old score under the ID from the student list. A student's row has
+            // that ID until the student's first upload arrives.
             let listed_id = class.roster.members[grade.student].listed_as.as_ref();
             let old = self.0.get(&grade.row).or_else(|| self.0.get(listed_id?))?;
             let new = &grades.get(&grade.row)?.row.score;

@@ -100,8 +100,8 @@ pub(crate) fn rename_member(roster: &mut Roster, index: usize, id: &str) {
     }
 }
 
-/// Handles each member who has no gradable submission in the current download. Marks that member's
-/// submissions as withdrawn if they have disappeared from the download.
+/// Marks a student's earlier submissions as withdrawn if they are missing from the current
+/// download. Skips each student who has a gradable submission in that download.
 pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
     for member in members {
         if ledger.present(&member.accounts).any(|hand_in| hand_in.work().is_package()) {
@@ -164,9 +164,9 @@ pub(crate) fn build(
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
-        // Move the student's records of specified submission times and manual grades to the
-        // student's current ID. Until the student's first upload, these records were stored under
-        // the ID from the student list.
+        // The ledger records which submission times and manual grades the instructor has specified
+        // for a student. Before the student's first upload, these records were stored under the ID
+        // from the student list. Move them to the student's current ID.
         let statements = &mut state.ledger.statements;
         if let Some(moved_statements) = member
             .listed_as
@@ -196,8 +196,9 @@ pub(crate) fn build(
     })
 }
 
-/// Records the maximum score for each manual grade that an earlier version applied. Those versions
-/// stored the maximum only in the student's row.
+/// For each grade that the instructor set by hand, records in `ledger` the maximum score that
+/// applied at that time. Older grader versions stored this maximum only in the student's summary
+/// row.
 fn remember_maxima(students: &[Student], grades: &RecordedGrades, ledger: &mut Ledger) {
     for student in students {
         let Some(points) = student.exception.points else { continue };
@@ -249,8 +250,8 @@ fn checked_exceptions(
         let folders = works.filter_map(|work| work.folder.as_ref());
         ids.extend(folders.map(|folder| format!("{}/{folder}", member.id)));
     }
-    // Accept the instructor's exception for a row that no longer exists, unless the ID of that row
-    // is an alias of a current student.
+    // The exceptions table may also refer to a summary row that no longer exists. Leave out such a
+    // row if its ID is now another name (an alias) of a current student.
     let gone_ids: Vec<&String> =
         grades.rows().map(|entry| &entry.row.id).filter(|id| !current_ids.cover(id)).collect();
     let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
@@ -283,8 +284,9 @@ fn checked_exceptions(
         .summary
         .as_ref()
         .map(|class| class.submissions.iter().map(|row| &*row.id).collect::<names::Ids<'_>>());
-    // An exception that was applied earlier must still be listed, but only if the student had a row
-    // in the previous summary. A student who left the class and returned had no row in between.
+    // Fail if an exception that was applied earlier has disappeared from the exceptions table.
+    // Check only the students who had a row in the previous summary, so that a student who left the
+    // class and later returned is not checked.
     let had_row =
         |id: &str| previous_ids.as_ref().is_none_or(|previous_ids| previous_ids.cover(id));
     let is_needed = |id: &&String| {

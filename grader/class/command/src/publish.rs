@@ -149,7 +149,8 @@ impl<'a> Publisher<'a> {
         let mut handed_in = submission_metadata(member, counted, old_entry);
         if counted.is_some_and(|counted| student.former_accounts.contains(&counted.hand_in.account))
         {
-            // The roster's notes describe the upload of the current team, which is not graded.
+            // The graded submission comes from the student's earlier team. Remove the notes of
+            // `member`, because they describe the current team's upload.
             handed_in.notes.retain(|note| !member.handed_in.notes.contains(note));
             handed_in.notes.push("submitted with the student's earlier team".to_owned());
         }
@@ -258,8 +259,8 @@ impl<'a> Publisher<'a> {
     }
 }
 
-/// Removes the report folder of the row `id`. If the row's test result is still valid, first
-/// archives the reports in the storage folder of that result.
+/// Removes the report folder of the row `id`. If the row's test result is still valid, first copies
+/// the reports to the result's own folder (see [`results::storage_folder`]).
 pub(crate) fn archive_and_clear(
     id: &str,
     grades: &RecordedGrades,

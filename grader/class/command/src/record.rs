@@ -100,9 +100,9 @@ impl Recorder {
         Ok(())
     }
 
-    /// Reads the commits and uploads that `needs` requests, and records the results in `ledger`. A
-    /// request for an upload contains assumed answers to questions about which files to use.
-    /// Requests for test runs are ignored.
+    /// Reads the commits and uploads that are listed in `needs`, and records their contents in
+    /// `ledger`. If it is unclear which files of an upload to grade, the upload's `Need` specifies
+    /// which choice to assume. Ignores each `Need` for a test run.
     pub(crate) fn record_needed(&self, needs: &BTreeSet<&Need>, ledger: &mut Ledger) -> Result<()> {
         let mut requests: Vec<(HandInId, Option<HandIn>, &Assumptions)> = Vec::new();
         let no_assumptions = Assumptions::new();
@@ -168,8 +168,8 @@ impl Recorder {
             let earlier_attempt = (attempt + 1 < uploads.len()).then_some(attempt as u64);
             let contents =
                 self.open_upload(account, upload, earlier_attempt, &Assumptions::new())?;
-            // Do not store `origin` in the ledger, because the address for feedback is always taken
-            // from the latest download.
+            // Do not store `origin` in the ledger. It tells the course platform which upload the
+            // feedback belongs to, and must always come from the latest download.
             let mut handed_in = HandedIn { origin: None, ..upload.handed_in.clone() };
             handed_in.time = contents.attempt.time.or(handed_in.time);
             handed_in.is_late = contents.attempt.is_late.or(handed_in.is_late);
@@ -241,8 +241,9 @@ impl Recorder {
         Ok(History { name, path: folder.to_string_lossy().into_owned(), ..history })
     }
 
-    /// Reads `hand_in` of `account` from the current download, and returns the packages found in
-    /// it. `assumptions` contains the assumed answers to questions about which files to use.
+    /// Reads `hand_in` (an upload, a commit or a repair of `account`), and returns the packages
+    /// found in it. An upload or a commit is read from the current download. If it is unclear which
+    /// files to grade, `assumptions` specifies which choice to assume.
     pub(crate) fn read_hand_in(
         &self,
         account: &str,
@@ -280,8 +281,8 @@ impl Recorder {
         })
     }
 
-    /// Unpacks or checks out `hand_in`, and returns its contents. `assumptions` contains the
-    /// assumed answers to questions about which files to use. The inner error is the reason why git
+    /// Unpacks or checks out `hand_in`, and returns its contents. If it is unclear which files to
+    /// grade, `assumptions` specifies which choice to assume. The inner error is the reason why git
     /// cannot provide the files of a commit.
     fn open_hand_in(
         &self,
@@ -358,8 +359,9 @@ impl Recorder {
         )?)
     }
 
-    /// Reads `folder` as if it were an upload. If `folder` contains only loose files, they are
-    /// copied over the starter in the workspace folder `name`.
+    /// Reads `folder` as if it were an upload. If `folder` contains only source files and no
+    /// package, combines these files with a copy of the starter code. The combined package is
+    /// written to the workspace folder `name`.
     fn open_folder(
         &self,
         folder: &Path,
@@ -377,9 +379,10 @@ impl Recorder {
         )?)
     }
 
-    /// Converts `contents` to the `Reading` that the ledger stores. If `row_per_package` is true
-    /// and there are several packages, each package records its folder, which becomes part of its
-    /// row ID.
+    /// Converts the `contents` of an upload to a `Reading`, the form in which the ledger stores
+    /// them. If `row_per_package` is true and the upload has several packages, also records the
+    /// folder of each package. That folder becomes part of the package's row ID in the class
+    /// summary.
     fn build_reading(
         &self,
         account: &str,

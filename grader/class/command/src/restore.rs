@@ -11,7 +11,8 @@ use crate::copies::{CopyStore, Origin};
 use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::Finder;
 
-/// Returns the names of the copies that `account` has of the package with this `digest`.
+/// Returns the names of the stored copies of one package. The package has this `digest`, and was
+/// submitted under `account`.
 pub(crate) fn copy_names<'a>(
     ledger: &'a Ledger,
     account: &'a str,
@@ -21,8 +22,8 @@ pub(crate) fn copy_names<'a>(
     works.filter(move |work| work.digest == digest).filter_map(|work| work.copy.as_ref())
 }
 
-/// Restores the package with this `digest` from the first good copy that `account` has. Fails if
-/// there is no copy, or if every copy is damaged or contains another package.
+/// Restores the package with this `digest` from the first usable copy that is stored for `account`.
+/// Fails if there is no copy, or if every copy is damaged or contains another package.
 pub(crate) fn restore_package(
     store: &CopyStore,
     finder: &Finder,
@@ -54,12 +55,12 @@ fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) ->
                 && package.path() == folder.join(&origin.package)
                 && (is_like_origin(package, origin) || has_digest(finder, package, digest))
         }
-        // Version 1.3 may have stored another student's file in place of the right one. Only the
-        // digest can show that this did not happen.
+        // Grader version 1.3 stored this copy. After a hash collision, the copy may contain another
+        // student's file, so the digest of the restored package must be checked.
         None => has_digest(finder, package, digest),
     };
-    // Do not combine the copy with the starter. That was done before the package was stored, and
-    // the starter may have changed since.
+    // Do not add the starter code to the restored files. The copy already includes the starter
+    // files that the package needed, and the starter code may have changed since then.
     let found = finder.all(&folder, &folder, DEPTH).found;
     found.into_iter().flat_map(|found| found.package).find(is_original).ok_or_else(|| {
         Stop::new(
@@ -75,7 +76,8 @@ fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) ->
     })
 }
 
-/// Returns whether `package` has this `digest`, or had it in a class of version 1.1 or earlier.
+/// Returns whether `digest` is the digest of `package`. Also accepts the digest that grader version
+/// 1.1 or earlier computed for the package.
 fn has_digest(finder: &Finder, package: &Package, digest: &str) -> bool {
     let current = build::digest(Ok(package));
     let is_legacy = || {
@@ -86,7 +88,8 @@ fn has_digest(finder: &Finder, package: &Package, digest: &str) -> bool {
 }
 
 /// Returns whether the restored `package` may be tested even if its digest differs from the digest
-/// in `origin`. The SHA-256 names already prove that its files were stored for that digest.
+/// in `origin`. Each stored file is named after its SHA-256 hash, which already proves that the
+/// restored files are the files that were stored.
 ///
 /// A correct copy can have another digest for these reasons:
 ///

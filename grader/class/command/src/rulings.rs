@@ -26,7 +26,8 @@ use crate::terminal;
 /// Minimum number of characters that identify a commit. This is the length of git's short IDs.
 const MIN_COMMIT_CHARS: usize = 7;
 
-/// The values of the options that make or withdraw rulings.
+/// The values of `--use`, `--ignore` and `--withdraw`. With these options, the instructor makes or
+/// cancels a ruling (a decision about which submission or download to grade).
 #[derive(Debug, Default)]
 pub(crate) struct RulingArgs {
     uses: Vec<String>,
@@ -60,8 +61,9 @@ impl RulingArgs {
         Self { uses, ignores, withdrawals }
     }
 
-    /// Returns each value with its action. Withdrawals come first, so that one command can withdraw
-    /// a ruling and replace it.
+    /// Returns each command-line value together with its option (`--withdraw`, `--ignore` or
+    /// `--use`). The `--withdraw` values come first, so that one command can cancel an earlier
+    /// decision and make a new one.
     fn values(&self) -> impl Iterator<Item = (Action, &str)> {
         let by_action = [
             (Action::Withdraw, &self.withdrawals),
@@ -78,7 +80,9 @@ impl RulingArgs {
     }
 }
 
-/// Applies the values that name downloads. Fails if a value has neither of the two forms.
+/// Applies each value of `--ignore` and `--withdraw` that refers to a whole download, such as
+/// `download-2`. Skips values of the form `STUDENT=SUBMISSION`. Fails on any other value, and on a
+/// download that is passed to `--use`.
 pub(crate) fn apply_to_downloads(plan: &ClassPlan, ledger: &mut Ledger) -> Result<()> {
     let now = Timestamp::now();
     for (action, value) in plan.rulings.values().filter(|(_, value)| !value.contains('=')) {
@@ -118,7 +122,8 @@ pub(crate) fn list_downloads(plan: &ClassPlan, ledger: &Ledger) -> String {
     format!("The grades folder has recorded {}", harmless::line(&downloads.join(", ")))
 }
 
-/// Returns the error for an invocation whose own download is ignored, or `None` if it is not.
+/// Returns an error if the instructor has excluded the current download from grading with
+/// `--ignore`. Otherwise returns `None`.
 pub(crate) fn refuse_ignored_download(plan: &ClassPlan, ledger: &Ledger) -> Option<Stop> {
     let index = ledger.download_index(&ledger.current_download)?;
     let label = download::label(index);
@@ -132,7 +137,8 @@ pub(crate) fn refuse_ignored_download(plan: &ClassPlan, ledger: &Ledger) -> Opti
     })
 }
 
-/// Applies the values that name hand-ins. Returns whether there were any.
+/// Applies each value of `--use`, `--ignore` and `--withdraw` that refers to one submission, such
+/// as `ann=1a2b3c4d`. Returns whether there was such a value.
 pub(crate) fn apply_to_hand_ins(class: &mut DecidedClass) -> Result<bool> {
     let plan = class.plan.clone();
     let mut chosen = Vec::new();
@@ -162,8 +168,9 @@ fn find_students(class: &DecidedClass, action: Action, names: &str) -> Result<BT
     Ok(grades.iter().filter(|grade| ids.contains(&grade.row)).map(|grade| grade.student).collect())
 }
 
-/// Finds the hand-in of `student` that has this `label`. The label can also be the ID of any commit
-/// in the student's clone. The inner error explains why no hand-in was found.
+/// Finds the submission of `student` that has the short ID `label`. `label` can also be the ID of
+/// any commit in the student's git repository. The inner error explains why no submission was
+/// found.
 fn find_hand_in(
     class: &mut DecidedClass,
     student: &Student,
@@ -196,7 +203,8 @@ fn find_recorded(ledger: &Ledger, student: &Student, label: &str) -> Option<Hand
             }
         }
     }
-    // A class from an earlier release may contain a commit twice. Prefer the current entry.
+    // If an older grader version graded the class, the ledger may contain the same commit twice.
+    // Prefer the entry that is present in the current download.
     found.into_iter().max().map(|(_, id)| id)
 }
 
@@ -214,7 +222,7 @@ fn find_commit(ledger: &Ledger, student: &Student, label: &str) -> Option<Need> 
     None
 }
 
-/// Returns the folder of the repository that is graded, if `hand_in` is a commit.
+/// If `hand_in` is a commit, returns which folder within the repository is graded.
 fn graded_folder(hand_in: &HandIn) -> Option<String> {
     if let Source::Commit { folder, .. } = &hand_in.source { Some(folder.clone()) } else { None }
 }
@@ -223,7 +231,8 @@ fn is_abbreviation(label: &str, commit: &str) -> bool {
     label.len() >= MIN_COMMIT_CHARS && commit.starts_with(label)
 }
 
-/// Makes or withdraws a ruling about the hand-in `id`. The error explains why that is impossible.
+/// Applies `--use`, `--ignore` or `--withdraw` to the submission `id` of `student`. On failure,
+/// returns the reason as a message for the instructor.
 fn apply(
     action: Action,
     student: &Student,
@@ -264,7 +273,9 @@ fn apply(
     Ok(())
 }
 
-/// Warns if the instructor has `chosen` a hand-in for a student, but not for a partner.
+/// Warns if the instructor chose a submission with `--use` for one student, but a team partner is
+/// graded on different work. `chosen` contains pairs of a student's index and the chosen
+/// submission.
 fn warn_about_partners(class: &DecidedClass, chosen: &[(usize, HandInId)]) {
     let ledger = &class.state.ledger;
     for (index, id) in chosen {
@@ -293,7 +304,8 @@ fn warn_about_partners(class: &DecidedClass, chosen: &[(usize, HandInId)]) {
     }
 }
 
-/// Returns one line for each ruling that has not been withdrawn, with the option that withdraws it.
+/// Returns one line for each `--use` or `--ignore` decision of the instructor that still applies.
+/// Each line includes the `--withdraw` option that cancels the decision.
 pub(crate) fn describe_all(plan: &ClassPlan, ledger: &Ledger) -> String {
     let zone = &plan.calendar.zone;
     let label = |id: &HandInId| ledger.hand_in(id).map(|hand_in| hand_in.label(&id.account));

@@ -114,8 +114,10 @@ impl JobRunner<'_> {
                 needed_runs(class, grade, self.selection.explain_ids.contains(&grade.row));
             for need in row_needs.into_iter().take(if for_grades { 1 } else { usize::MAX }) {
                 let Need::Run { hand_in, assumptions, digest } = need else { continue };
-                // A result is stored under the account of its hand-in, and serves every student who
-                // has that account. Teammates may also have accounts that they do not share.
+                // Avoid testing a team's submission twice. A test result is stored under the
+                // account that uploaded the submission, and all students of that account share it.
+                // Check every account of this student, because teammates may share only some of
+                // their accounts.
                 let mut accounts = class.policy.students[grade.student].all_accounts();
                 if !accounts.any(|account| tried.contains(&(account.clone(), digest.clone())))
                     && tried.insert((hand_in.account.clone(), digest.clone()))

@@ -21,19 +21,21 @@ use crate::files::{self, Links, SETTINGS_CAP};
 const DOCUMENT_EXTENSIONS: [&str; 9] =
     ["pdf", "doc", "docx", "pptx", "png", "jpg", "jpeg", "mp4", "mov"];
 
-/// The new target of a symlink that was broken or pointed outside the submission. No test follows
-/// such a link, so the copy gets a broken link.
+/// The placeholder target for a symlink that was broken or pointed outside the submission. No test
+/// follows such a symlink, so the stored copy can contain a broken symlink instead.
 const MISSING_TARGET: &str = "the target of this link was not handed in";
 
-/// The subfolder for a Rust package that needs a workspace manifest above it.
+/// Name of the subfolder into which a Rust package is moved if it inherits its edition from a Cargo
+/// workspace. The workspace's `Cargo.toml` is created next to this subfolder.
 const WORKSPACE_MEMBER: &str = "package";
 
 /// The content of a submission's copy, in memory. All paths are relative to the copy's folder.
 #[derive(Debug, Default)]
 pub(crate) struct Snapshot {
     pub(crate) files: Files,
-    /// The target of each symlink. Links stay links, because Rust and Go submissions are rejected
-    /// if a source file is a link.
+    /// The target of each symlink. Symlinks are not replaced by the files that they point to. A
+    /// Rust or Go submission is rejected if a source file is a symlink, and its copy must be
+    /// rejected too.
     pub(crate) links: BTreeMap<PathBuf, PathBuf>,
     /// The folder of the package that is tested.
     pub(crate) package: PathBuf,
@@ -52,7 +54,9 @@ impl Snapshot {
         snapshot
     }
 
-    /// Replaces the files that were read through a symlink below `root` by that symlink.
+    /// Restores the symlinks below `root` in the snapshot. Reading the submission followed the
+    /// symlinks, so this method removes the files that were reached through a symlink, and records
+    /// the symlink instead.
     fn keep_links(&mut self, root: &Path) {
         let paths = self.files.taken.keys().chain(self.files.left_out.keys());
         let is_link = |path: &&Path| !path.as_os_str().is_empty() && root.join(path).is_symlink();
@@ -70,7 +74,8 @@ impl Snapshot {
                     let way_up: PathBuf = link.iter().skip(1).map(|_| "..").collect();
                     Path::new(".").join(way_up).join(path)
                 }
-                // The link points into an omitted folder, so its files must stay.
+                // The snapshot does not contain the symlink's target. Keep the files that were read
+                // through the symlink, because they would otherwise be lost.
                 None if has_files(&link) => continue,
                 None => MISSING_TARGET.into(),
             };
@@ -137,7 +142,8 @@ pub(crate) fn root_folder(source: &Source) -> &Path {
     source.go_package().and_then(|package| package.root.as_deref()).unwrap_or(source.path())
 }
 
-/// Reads the files of `source`, without the documents and the clutter that no test needs.
+/// Reads the files of `source`. Omits files that no test needs, such as PDF documents, images and
+/// build output.
 fn read_needed_files(source: &Source) -> Files {
     if let Some(servers) = source.servers() {
         // These files include the folders that the server's command needs, such as `node_modules`.
@@ -146,7 +152,8 @@ fn read_needed_files(source: &Source) -> Files {
         servers.add_venv_packages(&mut files);
         return files;
     }
-    // A module of the student may have a name that otherwise means clutter, such as `target`.
+    // Always keep the Rust source files. A student's module may be in a folder whose name is
+    // normally skipped, such as `target`.
     let rust_sources = source.package().and_then(|package| Sources::read(&package.path).ok());
     let rust_files = rust_sources.iter().flat_map(|sources| &sources.files);
     let rust_paths: BTreeSet<&Path> = rust_files.flat_map(|(path, _)| path.ancestors()).collect();

@@ -23,7 +23,8 @@ use crate::term::{StoredTerm, Term};
 
 pub(crate) const LEDGER_FILE: &str = "ledger.json";
 const SCHEMA: &str = "lab-class-ledger/2";
-/// The format that version 1.3 wrote. Its copies of submissions are named by XXH3 hashes.
+/// The schema identifier of the ledger files that grader version 1.3 wrote. That version named the
+/// stored copies of submissions after their XXH3 hashes.
 const SCHEMA_1: &str = "lab-class-ledger/1";
 
 #[derive(Default, Serialize, Deserialize)]

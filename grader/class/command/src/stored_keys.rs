@@ -10,10 +10,12 @@ use reports::model::TestReport;
 /// Part of the ID of the question about a submission that does not build or start.
 pub(crate) const DOES_NOT_START: &str = "does not start";
 
-/// Takes the place of the folder in the key of a commit that an earlier version graded.
+/// A placeholder for the folder name in the ledger key of a commit. It marks a commit that an older
+/// grader version graded, and keeps that record separate from the current record of the same
+/// commit.
 pub(crate) const AS_GRADED: &str = "as graded";
 
-/// The key of the course's tests among the settings in the journal.
+/// Name of the setting in the journal that identifies the course's own tests.
 pub(crate) const COURSE_TESTS_SETTING: &str = "the course's tests";
 
 pub(crate) fn repair_folder(name: &str) -> String {
@@ -24,8 +26,9 @@ pub(crate) fn attempt_folder(account: &str, number: u64) -> String {
     format!("{account} attempt {number}")
 }
 
-/// Returns the string that version 1.0 hashed for the question about the disputed tests of
-/// `report`. Returns `None` if there is no such question.
+/// Returns the text from which the ID of a question for the instructor is hashed, exactly as in
+/// grader version 1.0. The question is about tests in `report` that failed with the simulated
+/// clock, but were not seen to fail with the real clock. Returns `None` if there is no such test.
 pub(crate) fn dispute(report: &Report) -> Option<String> {
     let list = |is_selected: fn(&TestReport) -> bool, label: &str| {
         let tests = report.tests().filter(|test| is_selected(test)).map(|test| test.id.as_str());

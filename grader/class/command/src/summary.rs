@@ -66,8 +66,9 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
         };
         rows.push(with_explanation(row, grade, publisher, grades)?);
     }
-    // A student's row IDs change when the student goes from one submitted package to several, or
-    // back. If there is no student list, keep the earlier rows until the student has a new row.
+    // A student has one row per submitted package, so the row IDs change between `ann` and, for
+    // example, `ann/raft` when the number of packages changes. If there is no student list, keep
+    // showing the rows with the old IDs until the student has a row with a new ID.
     let shown_ids: names::Ids<'_> =
         rows.iter().map(|row| row.id.split('/').next().unwrap_or_default()).collect();
     let without_row: names::Ids<'_> =
@@ -83,9 +84,9 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
     Ok(Class { waiting, ..with_rows(&class.plan, &class.roster, rows) })
 }
 
-/// Adds two things from `grade` to `row`: the unanswered questions for the instructor, and the
-/// submitted versions. A version or a possible answer that has a test result also gets the path of
-/// its report.
+/// Adds two things from `grade` to `row`: the unanswered questions for the instructor, and the list
+/// of versions that the student submitted. Each tested version gets the path of its test report. A
+/// possible answer to a question also gets that path if the answer selects a tested version.
 fn with_explanation<'a>(
     mut row: Row,
     grade: &'a Grade,

@@ -86,8 +86,8 @@ pub(crate) fn library_source(passes: usize, version: usize) -> String {
     format!("pub const VERSION: u32 = {version};\n{}", "// passes\n".repeat(passes))
 }
 
-/// Invents the test results of a submission. Every implementation is an [`Examiner`] for which all
-/// submissions build and start.
+/// Produces fake test results for a submission. Each type that implements this trait also
+/// implements [`Examiner`], and reports that every submission builds and starts.
 pub(crate) trait FakeRuns: Sync {
     fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report>;
 

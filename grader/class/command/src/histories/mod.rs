@@ -26,9 +26,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
 use course::{Course, NAMES, Platform, Student, Upload};
 
-/// Number of branches into which a test history splits at each step. Histories share their first
-/// steps to save time. One `grader class` invocation takes over ten milliseconds, and most bugs
-/// appear only after several steps.
+/// Number of branches into which a test history (a random sequence of course events) splits at each
+/// step. The branches share the steps before the split, which saves time. One `grader class`
+/// invocation takes over ten milliseconds, and most bugs appear only after several steps.
 const FORKS_PER_STEP: [u64; 4] = [1, 1, 2, 5];
 
 #[derive(Clone, Copy, Debug)]
@@ -477,8 +477,8 @@ impl History {
                 .collect()
         };
         let (history, fresh) = (&self.without_leavers(history), &self.without_leavers(fresh));
-        // Ignore the email domain when comparing IDs, because a row keeps the ID that it got from
-        // an earlier upload.
+        // Ignore the email domain when comparing IDs. In `history`, a row keeps the ID from the
+        // student's earlier upload, so only one of the two IDs may include the domain.
         let id = |row: &Row| row.id.trim_end_matches("@example.edu").to_owned();
         let ids = |class: &Class| class.submissions.iter().map(id).collect();
         let (history_ids, fresh_ids): (Vec<String>, Vec<String>) = (ids(history), ids(fresh));

@@ -25,7 +25,9 @@ pub(super) struct ExpectedMemory {
     leaver: Option<(usize, usize)>,
 }
 
-/// Returns a key that distinguishes the questions of one row and does not depend on their IDs.
+/// Returns a key that tells `question` apart from the other questions about the same summary row.
+/// The key is the description of the last possible answer, so it stays the same if the question's
+/// ID changes.
 fn question_kind(question: &Question) -> String {
     question.answers.last().map(|answer| answer.meaning.clone()).unwrap_or_default()
 }
@@ -122,8 +124,9 @@ impl History {
                 }
             }
             Step::HandIn | Step::MakeException | Step::ShardAndMerge => {}
-            // When a student leaves, the answers must stay valid, except on Moodle. A new Moodle
-            // worksheet also updates the submission times of other students.
+            // After a student leaves, the grader must not repeat any answered question. Moodle is
+            // an exception, because its new student list also updates the submission times of other
+            // students.
             Step::Leave if self.course.platform != Platform::Moodle => {}
             _ => memory.answered.clear(),
         }
@@ -135,8 +138,9 @@ impl History {
             }
             Step::EditGradebook => memory.imported.retain(|index| !changed.contains(index)),
             Step::Leave => {
-                // Skip a student if the owner of the upload was uncertain, because the upload may
-                // still belong to another student.
+                // Do not record the student as having left if the grader had asked who owns the
+                // student's upload. That upload may belong to another student, so the grader may
+                // keep asking about it.
                 let is_certain = |index: &&usize| {
                     earlier_questions().all(|(row, question)| {
                         before.owner_index(row) != **index || question.topic != Topic::Student

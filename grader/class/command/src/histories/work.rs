@@ -228,8 +228,9 @@ impl History {
         Class::read(out.as_ref()).expect("a summary")
     }
 
-    /// Tries each answer to `question` in a copy of the grades folder. Checks that the row `id`
-    /// gets the points that the answer displays, and that the answers give different grades.
+    /// Tries each answer to `question` in a copy of the grades folder. The description of an answer
+    /// predicts the points for the summary row `id`. Checks that the prediction is correct, and
+    /// that the answers do not all give the same points.
     fn check_question(&mut self, question: &Question, id: &str) {
         let student = id.split('/').next().expect("a student");
         let mut grades = Vec::new();
@@ -245,8 +246,9 @@ impl History {
         }
         let is_untested =
             |meaning: &str| meaning.ends_with("or more)") || meaning.ends_with("(not graded)");
-        // A question may be about a file that is not a version of any tested file. The grader
-        // offers no separate answer for such a file, so the question may have only one answer.
+        // Equal points are acceptable in two cases. First, the version that an answer selects was
+        // not tested. Second, the question has only one answer, because it is about an extra file
+        // that cannot replace any tested file.
         let was_not_run = question.answers.iter().any(|answer| is_untested(&answer.meaning))
             || question.answers.len() <= question.files.len().min(1);
         let grades_differ = grades.iter().any(|points| points.total_cmp(&grades[0]).is_ne());

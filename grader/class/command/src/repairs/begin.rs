@@ -301,9 +301,10 @@ fn edited_subfolder(
     subfolders.find(is_changed).map(Path::to_owned)
 }
 
-/// Applies the instructor's edits to `original` if the upload consists of individual files. The
-/// grader has copied such files over the starter code. Returns the resulting files and the edited
-/// paths. Returns `None` if no change in `edit` can be applied this way.
+/// Applies the instructor's edits to `original` if the student uploaded individual source files
+/// instead of a package. The grader has combined such files with the starter code to form a
+/// package. Returns the files of the edited package, and the edited paths. Returns `None` if no
+/// change in `edit` can be applied this way.
 fn apply_loose_file_edits<'a>(
     original: &OriginalWork<'_>,
     edit: &'a Edit,

@@ -30,9 +30,9 @@ const SCHEMA: &str = "lab-class-repairs/1";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Repair {
-    /// The result rows that the repair belongs to, keyed by row ID. Each value contains the cells
-    /// of the student list that give the upload time. Only toolkit version 1.2 recorded these
-    /// cells.
+    /// The summary rows that the repair belongs to, keyed by row ID. Each value contains the upload
+    /// time as it was written in the student list, keyed by column. Only toolkit version 1.2
+    /// recorded these times.
     pub(super) rows: BTreeMap<String, BTreeMap<String, String>>,
     /// The digest of the original submission. Empty if the original is not known.
     pub(super) upload: String,
@@ -57,8 +57,9 @@ pub(super) struct Repair {
 struct RepairsFile {
     /// The metadata of each repair, keyed by the name of the repair's folder.
     repairs: BTreeMap<String, Repair>,
-    /// A hash of every version that a repair has had in this grades folder. An import from another
-    /// grades folder skips these versions, so that an old version does not come back.
+    /// A hash of every version of every repair that this grades folder has contained. An import
+    /// from another grades folder skips these versions, so that it cannot undo a later edit or
+    /// deletion.
     states: BTreeSet<String>,
 }
 

@@ -15,20 +15,21 @@ use crate::state::LEDGER_FILE;
 /// The formats of `ledger.json` that contain a `StoredTerm`.
 const SCHEMAS: [&str; 2] = ["lab-class-ledger/1", "lab-class-ledger/2"];
 
-/// The fields of `ledger.json` that later labs read.
+/// The fields of a lab's `ledger.json` that are needed to grade the later labs of the semester.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct StoredTerm {
-    /// Identifies the lab. Copies of the grades folder and regradings with `--take-over` have the
-    /// same ID.
+    /// A unique ID of the lab. The ID stays the same if the grades folder is copied, or if the lab
+    /// is graded again into a new folder with `--take-over`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) lab_id: Option<String>,
     /// The labs that were named with `--earlier` or in the settings. `None` if there was never such
     /// a list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) earlier_labs: Option<Vec<StoredLink>>,
-    /// The balance that the earlier labs showed for each student when this lab was last graded.
-    /// Empty balances are omitted. `None` if the balances were not recorded.
+    /// Each student's used and extra grace days from the earlier labs, at the time when this lab
+    /// was last graded. Students with no used and no extra days are omitted. `None` if these
+    /// numbers were not recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
 }
@@ -47,9 +48,12 @@ pub(super) enum StoredLink {
     /// An absolute path, as version 1.3.0 stored it.
     Absolute(PathBuf),
     Movable {
-        /// The path from the grades folder that contains the link.
+        /// The path of the earlier lab's grades folder, relative to the grades folder that stores
+        /// this link.
         relative: PathBuf,
-        /// The path to use if only the grades folder that contains the link was moved.
+        /// The absolute path of the earlier lab's grades folder. It is used if `relative` no longer
+        /// leads there, because the later lab's folder was moved and the earlier lab's folder was
+        /// not.
         absolute: PathBuf,
         lab_id: Option<String>,
     },
@@ -63,12 +67,14 @@ pub(super) struct Link {
 }
 
 impl StoredTerm {
-    /// Returns whether the instructor has ever named the earlier labs, even as `none`.
+    /// Returns whether the instructor has ever specified the list of earlier labs. `--earlier none`
+    /// counts as an empty list.
     pub(crate) fn states_earlier_labs(&self) -> bool {
         self.earlier_labs.is_some()
     }
 
-    /// Reads the stored fields of the grades folder `folder`, without building its ledger.
+    /// Reads only the fields of `StoredTerm` from `ledger.json` in the grades folder `folder`.
+    /// Skips the rest of the ledger.
     pub(super) fn read(folder: &Path) -> Result<Self> {
         // `StoredTerm` is not flattened into this struct, because serde would then copy the whole
         // ledger into a buffer.
@@ -138,12 +144,13 @@ impl Link {
         Ok(Self { lab_id: StoredTerm::read(folder)?.lab_id, folder: canonical(folder) })
     }
 
-    /// Returns whether the link leads to `folder`, or to another grading of the lab `lab_id`.
+    /// Returns whether the link leads to `folder`, or to another grades folder of the lab with the
+    /// ID `lab_id`.
     pub(super) fn is_lab(&self, folder: &Path, lab_id: Option<&str>) -> bool {
         self.folder == folder || (lab_id.is_some() && self.lab_id.as_deref() == lab_id)
     }
 
-    /// Returns the form in which the grades folder `owner` stores the link.
+    /// Converts the link to a `StoredLink`, to be saved in the grades folder `owner`.
     pub(super) fn to_stored(&self, owner: &Path) -> StoredLink {
         let ancestor = common_ancestor(owner, [&*self.folder]);
         let steps_up = owner.components().count() - ancestor.components().count();
@@ -163,8 +170,10 @@ pub(super) fn new_lab_id(folder: &Path) -> String {
     hash(format!("{} {}", folder.display(), jiff::Timestamp::now()).as_bytes())
 }
 
-/// Derives the ID of a lab that version 1.3.0 or earlier graded. A copy of the folder has the same
-/// summary, and a regrading contains the summary that it took over.
+/// Computes an ID for a lab that has no stored ID, because grader version 1.3.0 or earlier graded
+/// it. The ID is the hash of the class summary, so a copy of the grades folder gets the same ID. If
+/// the folder was created with `--take-over`, the summary of the original folder is hashed instead,
+/// so both folders get the same ID.
 fn id_from_summary(folder: &Path) -> Option<String> {
     let read =
         |folder: &Path| files::bytes(&folder.join(class::FILE), JOURNAL_CAP, Links::Followed);
@@ -175,8 +184,10 @@ fn hash(bytes: &[u8]) -> String {
     format!("{:016x}", xxh3_64(bytes))
 }
 
-/// Returns the position of `owner` in a list that version 1.3.0 stored. Such a list may contain all
-/// labs of the term. Only the ends of the paths are compared, because the term may have been moved.
+/// Returns the position of the grades folder `owner` in its own list of earlier labs. A list from
+/// grader version 1.3.0 may contain all labs of the semester, including `owner`. If no path is
+/// equal to `owner`, compares only the ends of the paths, because the folder that contains all labs
+/// may have been moved.
 fn own_position_in_old_list(stored: &[StoredLink], owner: &Path) -> Option<usize> {
     let paths = stored.iter().map(|link| match link {
         StoredLink::Absolute(path) => Some(path.as_path()),
@@ -194,8 +205,9 @@ fn own_position_in_old_list(stored: &[StoredLink], owner: &Path) -> Option<usize
         .or_else(|| paths.iter().position(is_owner))
 }
 
-/// Returns the folder among `known` that the absolute `old_path` would lead to, if it had been
-/// moved or copied together with `owner`.
+/// Finds the new location of an earlier lab's grades folder, assuming that it was moved or copied
+/// together with the grades folder `owner`. `old_path` is the old absolute path. Returns only a
+/// folder that is listed in `known`.
 fn find_moved(old_path: &Path, owner: &Path, known: &[PathBuf]) -> Option<PathBuf> {
     let parents = owner.ancestors().zip(old_path.ancestors()).skip(1);
     parents

@@ -16,15 +16,15 @@ use crate::plan::ClassPlan;
 pub(crate) use links::{GraceBalance, StoredTerm};
 use links::{Link, canonical};
 
-/// The position of this lab in the term.
+/// The lab that is being graded, and the labs that came before it in the term (semester).
 pub(crate) struct Term {
     /// The fields to store in this lab's `ledger.json`.
     pub(crate) stored: StoredTerm,
-    /// The earlier labs. Each lab comes after the labs that it counted. Empty if this lab has no
-    /// grace days.
+    /// The earlier labs, sorted so that each lab comes after its own earlier labs. Empty if the
+    /// current lab has no grace days.
     pub(crate) labs: Vec<EarlierLab>,
-    /// Maps the name of each folder that is not counted to the name of the folder that is used for
-    /// the same lab.
+    /// A lab may have several grades folders, and only one of them is used. Maps the name of each
+    /// ignored folder to the name of the folder that is used instead.
     pub(crate) duplicates: BTreeMap<String, String>,
 }
 
@@ -34,17 +34,20 @@ pub(crate) struct EarlierLab {
     pub(crate) number: usize,
     /// The canonical path of the grades folder.
     pub(crate) folder: PathBuf,
-    /// The end of the folder's path, long enough to tell the labs of the term apart.
+    /// The lab's name in messages. It is the last part of the folder's path, and is long enough to
+    /// differ from the names of the other labs.
     pub(crate) display_name: String,
     /// Whether the lab was graded with the setting `grace-days`.
     pub(crate) has_grace_days: bool,
-    /// The numbers of all labs that this lab counts, directly or indirectly.
+    /// The `number` of each lab that comes before this lab. This includes the labs in
+    /// `named_numbers`, their earlier labs, and so on.
     pub(crate) earlier_numbers: BTreeSet<usize>,
     /// See [`StoredTerm::grace_before_lab`].
     pub(crate) grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
     lab_id: Option<String>,
     suites: BTreeSet<String>,
-    /// The numbers of the labs that were named when this lab was graded.
+    /// The `number` of each lab that the instructor listed as an earlier lab of this lab, with
+    /// `--earlier` or in the settings.
     named_numbers: Vec<usize>,
 }
 
@@ -52,7 +55,8 @@ pub(crate) struct EarlierLab {
 struct LabSearch {
     /// The labs, indexed by their numbers. The lab that is being graded has the number `THIS_LAB`.
     labs: Vec<EarlierLab>,
-    /// Maps each folder that is not counted to the number of the lab that is used instead.
+    /// Maps each ignored, duplicate grades folder of a lab to the number of the lab that is used
+    /// instead.
     duplicates: BTreeMap<PathBuf, usize>,
 }
 
@@ -91,8 +95,9 @@ impl Term {
 }
 
 impl LabSearch {
-    /// Returns the links to the `folders` that the instructor has named. If the list contains this
-    /// lab, the rest of the list is dropped, because it contains later labs.
+    /// Returns a link for each of the `folders` that the instructor listed as earlier labs. If the
+    /// list contains the current lab, drops that entry and all following entries, because they are
+    /// later labs.
     fn links_to_named(&mut self, folders: &[PathBuf]) -> Result<Vec<Link>> {
         let mut links = Vec::new();
         for folder in folders {
@@ -103,7 +108,8 @@ impl LabSearch {
                 }
                 links.push(link);
             } else if links.is_empty() && link.folder != self.labs[THIS_LAB].folder {
-                // Another grading of this lab stands for the labs that it counted.
+                // The first listed folder is another grades folder of the current lab. Use the list
+                // of earlier labs that is stored in that folder.
                 return StoredTerm::read(folder)?.links(&link.folder, &[]);
             } else {
                 break;
@@ -136,8 +142,9 @@ impl LabSearch {
         Ok(())
     }
 
-    /// Adds the labs that the lab `owner` has `links` to. If two links lead to the same lab, the
-    /// last link is used.
+    /// Adds the labs that `links` lead to, and records them as earlier labs of the lab with the
+    /// number `owner`. If two links lead to different folders of the same lab, the last link is
+    /// used.
     fn add_labs(&mut self, owner: usize, links: Vec<Link>) -> Result<()> {
         for link in links.into_iter().rev() {
             let number = match self.find(&link) {
@@ -173,8 +180,9 @@ impl LabSearch {
         Ok(number)
     }
 
-    /// Appends the lab `number` to `order`, after its earlier labs, and fills in their
-    /// `earlier_numbers`. `path` lists the labs through which the lab was reached.
+    /// Sorts the labs topologically. Appends the earlier labs of the lab `number` to `order`, and
+    /// then the lab itself. Also fills in `earlier_numbers` for these labs. `path` lists the labs
+    /// that the recursion is currently visiting, and is used to detect a cycle.
     fn sort(&mut self, number: usize, path: &[usize], order: &mut Vec<usize>) -> Result<()> {
         if let Some(start) = path.iter().position(|other| *other == number) {
             let cycle = path[start..].iter().chain([&number]);
@@ -200,9 +208,13 @@ impl LabSearch {
         Ok(())
     }
 
-    /// Returns the named lab that replaces the unnamed `lab`, if the instructor has graded `lab`
-    /// again from scratch. The two folders then have different IDs. They are recognized because
-    /// they have the same suites, and no earlier lab treats them as two labs.
+    /// Detects that the instructor has graded `lab` again from scratch into a new folder, and
+    /// returns the number of that new grading. The two folders have different lab IDs, so they are
+    /// matched by these conditions:
+    ///
+    /// - The instructor listed the new folder, but not `lab`, as an earlier lab of the current lab.
+    /// - Both folders were graded with the same test suites.
+    /// - No earlier lab counts the grace days of both folders, as if they were two different labs.
     fn replacement_for(&self, lab: &EarlierLab) -> Option<usize> {
         let named = &self.labs[THIS_LAB].named_numbers;
         if named.contains(&lab.number) || lab.suites.is_empty() {
@@ -218,7 +230,8 @@ impl LabSearch {
         })
     }
 
-    /// Sorts and names the labs that were found.
+    /// Builds the `Term` from the labs that were found. Drops each lab that a newer grading
+    /// replaces, sorts the labs from first to last, and sets their display names.
     fn into_term(mut self, stored: StoredTerm) -> Result<Term> {
         self.sort(THIS_LAB, &[], &mut Vec::new())?;
         let replacements = self.labs.iter().map(|lab| self.replacement_for(lab));
