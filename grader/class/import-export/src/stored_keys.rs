@@ -71,7 +71,9 @@ pub(crate) fn untested(problem: UntestedProblem, file_names: &[&str]) -> String 
     }
 }
 
-/// Identifies a version of a package in which the `replacements` take the place of `tested` files.
+/// Returns the key for an alternative version of a student's package. In this version, the files
+/// named in `replacements` replace the files named in `tested`. For example, `raft_old.py` may
+/// replace `raft.py`.
 pub(crate) fn version(replacements: &[&str], tested: &[String]) -> String {
     protocol::harmless::line(&format!(
         "{} in place of the package's {}",
@@ -131,7 +133,8 @@ pub(crate) fn missing_folder(folder: &str) -> String {
     format!("the export has no folder {folder}")
 }
 
-/// Returns the row ID of a student who is known only by a `line` of the student list.
+/// Returns an ID for a student who has no ID or name in the student list. `line` is the student's
+/// line number in the list.
 pub(crate) fn unnamed_student(line: impl Display) -> String {
     format!("line {line}")
 }

@@ -37,12 +37,13 @@ pub struct Part {
     /// The name that the student gave to the file or folder.
     pub(crate) name: String,
     pub(crate) attempt: Attempt,
-    /// A number that is probably higher for a newer file. This is the platform's file ID or the
-    /// copy number in the file name.
+    /// A number that is probably higher for a newer file. This is the platform's file ID, or the
+    /// number that marks the file as a copy, such as the 2 in `raft (2).go`.
     pub(crate) rank: u64,
     /// Whether the file is a receipt that the platform generated for the upload attempt.
     pub(crate) is_receipt: bool,
-    /// The hash of the part as it was handed in, if its copy on disk omits the toolkit.
+    /// The hash of this file or folder as the student submitted it. Only set if unneeded files,
+    /// such as the toolkit, were removed from the copy on disk.
     pub(crate) original_hash: Option<String>,
 }
 
@@ -157,9 +158,12 @@ impl Upload {
         numbered_parts.map(|part| part.rank).max().unwrap_or(0)
     }
 
-    /// Groups the parts of the upload by attempt. Omits a receipt with unrecognized content if its
-    /// attempt has other parts. Omits the attempts that contain only documents, unless no attempt
-    /// would remain.
+    /// Groups the parts of the upload by attempt, and omits what cannot be a solution:
+    ///
+    /// - A receipt (a file that the platform generates) is omitted if its content is not recognized
+    ///   and the attempt has other parts.
+    /// - An attempt that contains only documents, such as a PDF report, is omitted unless no
+    ///   attempt would remain.
     pub(crate) fn attempts(&self) -> BTreeMap<Attempt, Vec<&Part>> {
         let mut attempts = BTreeMap::<Attempt, Vec<&Part>>::new();
         for part in &self.parts {

@@ -6,25 +6,29 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::local;
 
-/// The line of work that the instructor chose in one repository.
+/// The instructor's answer to the question of what to grade in one repository: the checked-out
+/// commits, the working tree, or another branch.
 ///
-/// Other answers stop applying when the ID of their question changes. This answer survives new
-/// commits. The instructor is asked again only about work that was not among the choices.
+/// Other answers stop applying when the ID of their question changes. This answer still applies
+/// after the student adds commits. The instructor is asked again only about work that was not among
+/// the choices.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BranchAnswer {
     /// The name of the repository.
     pub repository: String,
     pub chosen: Line,
-    /// The digests and the branch tips of all lines that the instructor could choose from.
+    /// Identifies the work that the instructor could choose from. Contains the hashes of the files
+    /// in these versions, and the ID of the last commit on each branch.
     #[serde(rename = "weighed")]
     pub offered: BTreeSet<String>,
-    /// The value of the setting `branch`, if the choice was only between that branch and later work
-    /// on the checked-out branch. Such an answer applies only while the setting has this value.
+    /// The value of the setting `branch` when the instructor answered. Only set if there were just
+    /// two choices: the configured branch, and later work on the checked-out branch. If set, the
+    /// answer applies only while the setting keeps this value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configured_branch: Option<String>,
 }
 
-/// A line of work in a repository.
+/// The part of a Git repository that is graded, such as a branch or the working tree.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Line {
@@ -38,7 +42,7 @@ pub enum Line {
 }
 
 impl Line {
-    /// Returns whether this line is the local or remote branch that is called `branch`.
+    /// Returns whether `self` is the local or remote branch with the name `branch`.
     pub(crate) fn is_branch(&self, branch: &str) -> bool {
         matches!(self, Self::Branch { name, .. } if local(name) == local(branch))
     }

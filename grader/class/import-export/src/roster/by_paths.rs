@@ -16,9 +16,9 @@ use crate::table::column::Column;
 use crate::upload::Upload;
 use crate::{Result, names};
 
-/// Enrols the students on `list`, with the submissions at the paths that the list specifies. An
-/// upload that is not on the list is added only if it may belong to a student who has no
-/// submission.
+/// Enrols the students on a `list` that specifies the path of each student's submission. An upload
+/// whose path is not on the list is added only if a listed student has no submission and may be its
+/// owner.
 pub(super) fn enrol_with_list(
     download: &Download,
     list: &List,

@@ -23,7 +23,8 @@ pub const NO_UPLOAD_MESSAGE: &str = "nothing was submitted";
 pub struct Roster {
     /// The students, in the order of the student list.
     pub members: Vec<Member>,
-    /// The upload of each account that belongs to a student, keyed by account name.
+    /// The students' uploads, keyed by account name. An account is the name under which work
+    /// arrives: a platform's user, a folder or a repository.
     pub inboxes: BTreeMap<String, Inbox>,
     pub download: Download,
     /// The student list in its stored form, which is needed to export grades.
@@ -34,7 +35,7 @@ pub struct Roster {
     pub unlisted: Vec<String>,
 }
 
-/// The upload that the current download contains for one account.
+/// The upload of one account (a platform's user, a folder or a repository) in the current download.
 #[derive(Clone, Debug)]
 pub struct Inbox {
     pub upload: Upload,
@@ -123,10 +124,11 @@ impl Enrolment {
         member
     }
 
-    /// Appends a hash to student IDs that look identical, so that all IDs are distinct. For
-    /// example, one folder's name may equal the escaped name of another folder.
+    /// Makes all student IDs distinct, by appending a hash to IDs that look identical on screen.
+    /// For example, two folder names may look identical after special characters are escaped.
     ///
-    /// Without this step, two summary rows with the same ID would replace each other forever.
+    /// The class summary needs a distinct ID for each row. Two rows with the same ID would keep
+    /// overwriting each other.
     pub(super) fn disambiguate_ids(&mut self) {
         loop {
             let mut count = BTreeMap::<String, usize>::new();
@@ -141,8 +143,8 @@ impl Enrolment {
             {
                 let path = member.upload_paths.first().map(|path| path.as_os_str().as_bytes());
                 let mut hash = xxh3_64(path.unwrap_or_default());
-                // Increment the hash on a collision. Students with the same name have the same path
-                // if they are in one group or have no submission.
+                // Increment the hash until it is unique. Two students with the same name get the
+                // same hash if they share a group's upload, or if neither has a submission.
                 while !hashes.insert(hash) {
                     hash = hash.wrapping_add(1);
                 }
@@ -172,8 +174,9 @@ pub(super) fn add_author_details(member: &mut Member, author: &Author<'_>) {
         if person.email.is_some() { person.school_id.clone() } else { Some(person.id.clone()) };
 }
 
-/// Returns one `Author` for each student that an upload identifies, or one `Author` without a
-/// person if the upload identifies no student. `uploads` yields each upload with its index.
+/// Lists the authors of the `uploads`, which are given with their indices. An upload has one
+/// `Author` for each student who owns it. If its owners are unknown, the upload has a single
+/// `Author` whose `person` is `None`.
 pub(super) fn list_authors<'a>(
     uploads: impl Iterator<Item = (usize, &'a Upload)>,
 ) -> Vec<Author<'a>> {

@@ -100,8 +100,9 @@ impl ListChange<'_> {
         let is_gone =
             |aliases: &BTreeSet<String>| !aliases.iter().any(|alias| new_keys.contains(alias));
         left.retain(|_, leaver| is_gone(&leaver.aliases));
-        // A newly listed student without an upload may be a removed student under a new ID.
-        // Different names rule this out only if both lists have the same format.
+        // A student who seems to be removed may only have a new ID. The student then appears as a
+        // new student without an upload. Names can show that these are two different people, but
+        // only if the new student has a name and both lists have the same format.
         let is_same_kind = new_list.headings.first() == old_list.headings.first();
         let mut absent = newcomers.iter().filter(|member| member.accounts.is_empty());
         let may_be_renamed = absent.any(|member| !is_same_kind || member.name.is_none());
@@ -118,12 +119,14 @@ impl ListChange<'_> {
         }
     }
 
-    /// Returns the IDs of the uploads of the student `id`, who has left the class and has the given
-    /// `aliases`.
+    /// Returns the IDs of the uploads of a student who has left the class. `id` and `aliases`
+    /// identify the student.
     ///
-    /// The result is empty if it was uncertain who owns an upload, or if a group partner who is
-    /// still in the class would be left without a submission. That cannot happen if the ledger has
-    /// recorded the partner's team.
+    /// The caller removes these uploads, so the result is empty in two cases:
+    ///
+    /// - There is an unanswered question about who owns one of the uploads.
+    /// - A partner who is still in the class would be left without a submission. This case does not
+    ///   apply if the ledger has recorded the partner's team.
     fn leaver_uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
         let (rows, members) = (&self.last_summary.submissions, &self.roster.members);
         let leaver_rows: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();

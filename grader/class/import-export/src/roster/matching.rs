@@ -50,12 +50,14 @@ impl<'a> Author<'a> {
         platforms::for_upload(&self.upload.handed_in)
     }
 
-    /// Returns `true` if the upload's platform identifies students by the given kind of `identity`.
+    /// Returns `true` if `identity` is the way in which the upload's platform identifies students,
+    /// for example by email address.
     pub(crate) fn is_identified_by(&self, identity: Identity) -> bool {
         self.platform().is_some_and(|platform| platform.identity == identity)
     }
 
-    /// Returns `true` if the upload's platform gives this kind of `ids` to the uploads of groups.
+    /// Returns `true` if the upload's platform assigns IDs to group uploads in the given way. For
+    /// example, `GroupIds::OfMember` means that a group's upload has the ID of one member.
     pub(crate) fn has_group_ids(&self, ids: GroupIds) -> bool {
         self.platform().is_some_and(|platform| platform.group_ids == ids)
     }
@@ -80,13 +82,16 @@ impl<'a> Author<'a> {
         name.map_or(id.clone(), |name| format!("{id} ({name})"))
     }
 
-    /// Returns `true` if `label` is the [`label`](Self::label) of an author with this `id`. The
-    /// released interface of `classroom` has only the labels of unlisted authors, and no IDs.
+    /// Returns `true` if `label` is the [`label`](Self::label) of an author with this `id`.
+    ///
+    /// This check is needed because `Roster::unlisted` contains only labels and no IDs. That field
+    /// is in the public API of the `classroom` crate, so it cannot change.
     pub(crate) fn is_label_of(label: &str, id: &str) -> bool {
         label == id || label.starts_with(&format!("{id} ("))
     }
 
-    /// Returns the [stored key](stored_keys) that identifies the author.
+    /// Returns a string that identifies the author in saved files. Unlike the label, its format
+    /// must never change (see [`stored_keys`]).
     pub(crate) fn key(&self) -> String {
         let (id, name) = self.id_and_name();
         stored_keys::author(&id, name)
@@ -217,9 +222,9 @@ impl Matches {
             email.filter(|_| !has_numbers || person.school_id.is_none()).map(Name::from_mailbox)
         });
         result.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
-        // If the platform's IDs have produced any match, assume that they have matched every author
-        // who is on the student list. An author who is still unmatched has then dropped the course,
-        // and must not be matched by name.
+        // If at least one author was matched by ID, assume that IDs work for every student on the
+        // list. An author who is still unmatched has then probably dropped the course, and must not
+        // be matched by name.
         let has_ids = !result.used_authors.is_empty();
         result.match_by_mailbox_and_name(table, authors);
         let others: Vec<Vec<Name>> = authors.iter().map(pattern_ids).collect();
@@ -302,8 +307,8 @@ impl Matches {
             passes.iter().flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.matched_by)));
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_key(|(pair, _)| pair.distance);
-        // Reject an inexact match if another column produces a conflicting match that is equally
-        // close.
+        // Reject an approximate match if another column gives an equally good match that
+        // contradicts it, for example by pairing the same author with a different row.
         let (mut lines, mut authors, mut disputed) =
             (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
         for &(UniqueMatch { distance, position, query }, _) in &pairs {
@@ -319,8 +324,8 @@ impl Matches {
                 self.record_match(position, LineMatch::Author(query), label);
             }
         }
-        // Put the column with the most matches first, because that column provides the IDs of the
-        // students who have no upload.
+        // Put the column with the most matches first. Students who have no upload get their IDs
+        // from the first column in `matched_by`.
         let rank = |label: &MatchedBy| passes.iter().position(|pass| pass.matched_by == *label);
         self.matched_by[old_len..].sort_by_key(rank);
     }
@@ -333,8 +338,8 @@ impl Matches {
     }
 
     /// If an upload is named after a group, assigns the upload to the group members who have no
-    /// upload yet. Being in the same group as an author is not enough, because the group may be a
-    /// tutorial group.
+    /// upload yet. An upload that is named after one student is not shared with that student's
+    /// group, because the group may be a tutorial class whose members submit individually.
     fn match_groups(&mut self, table: &Table, authors: &[Author<'_>], names: &[Vec<&str>]) {
         let groups: Vec<_> = table.groups(names::plain).into_iter().collect();
         if groups.is_empty() {
@@ -423,9 +428,9 @@ pub(crate) fn find_misdirected_path<'t>(
     })
 }
 
-/// Returns the possible IDs of an author who is identified by the upload's file name. Words of the
-/// author's name that look like IDs are included, because some schools add a login or a student
-/// number to the name.
+/// Returns the possible IDs of an author whose details were parsed from the upload's file name. The
+/// result includes any word in the author's name that looks like an ID, because some schools add a
+/// login or a student number to the name.
 fn pattern_ids(author: &Author<'_>) -> Vec<Name> {
     let is_from_pattern = author.is_identified_by(Identity::FileName);
     let Some(person) = author.person.filter(|_| is_from_pattern) else { return Vec::new() };
@@ -440,11 +445,12 @@ fn pattern_ids(author: &Author<'_>) -> Vec<Name> {
         .collect()
 }
 
-/// Returns the candidate names for each author that no platform identifies. The first candidate is
-/// the name of the upload.
+/// Returns, for each author, the names to look up in the student list. The first name is the name
+/// of the uploaded folder or archive. An author gets no names if a platform already identifies the
+/// student.
 ///
-/// The other candidates omit prefixes and suffixes that many uploads share. For example, both
-/// `lab3-ann` and `ann_lab3a-handin` give `ann`.
+/// The other names omit prefixes and suffixes that many uploads share. For example, both `lab3-ann`
+/// and `ann_lab3a-handin` give `ann`.
 fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
     let name =
         |author: &Author<'_>| author.person.is_none().then(|| names::of_path(&author.upload.name));

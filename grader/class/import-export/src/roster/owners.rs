@@ -130,8 +130,8 @@ impl OwnerResolver<'_> {
         let stored_choice = self.answers.stored_choice(&prompt);
         let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
         let is_valid = |choice: &str| choice == ACCEPT || lines(choice).is_some();
-        // Pass the listed students, so that a stored answer that assigns the upload to no student
-        // expires when a new student enrols.
+        // The instructor may answer that the upload belongs to no student on the list. That answer
+        // must expire when a new student enrols, so pass the IDs of the listed students.
         let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
         listed.sort_unstable();
         let listed = if matched_line.is_none() { &listed[..] } else { &[] };
@@ -158,9 +158,12 @@ impl OwnerResolver<'_> {
         open
     }
 
-    /// Builds the question that asks which of two uploads to grade for the student in the row
-    /// `line`. `given` and `rival` are author indices. The instructor assigned the upload of
-    /// `given` to the student, who already had the upload of `rival`.
+    /// Builds a question for the instructor: which of two uploads should be graded for the student
+    /// in row `line`?
+    ///
+    /// `given` and `rival` are indices into `authors`. `given` is the author of the upload that the
+    /// instructor assigned to the student. `rival` is the author of the upload that the student
+    /// already had.
     fn two_uploads_question(&self, line: usize, given: usize, rival: usize) -> Question {
         let (student, authors) =
             (&self.students[line], [given, rival].map(|index| self.authors[index]));
@@ -179,9 +182,9 @@ impl OwnerResolver<'_> {
         prompt
     }
 
-    /// Looks for a matched upload whose name is a prefix of another upload's name, as `ann` is a
-    /// prefix of `ann_v2`. The upload with the longer name belongs to the author at `index`.
-    /// Returns the student list row of the upload with the shorter name.
+    /// Checks whether the upload of the author at `index` looks like a second version of another
+    /// upload, judging by their names. For example, `ann_v2` looks like a version of `ann`. If so,
+    /// returns the row of the student list that is matched with the other upload (`ann`).
     fn line_with_name_prefix(&self, index: usize, matches: &Matches) -> Option<usize> {
         let name = |index: usize| self.authors[index].upload.name.to_string_lossy();
         // Skip uploads that are named by a platform's ID, because a student cannot add a suffix to
@@ -257,8 +260,9 @@ impl OwnerResolver<'_> {
         let words = listed.split(|c: char| c.is_ascii() && !c.is_ascii_alphanumeric());
         let shared_words = words.filter(|word| forms(word).iter().any(is_part)).count();
         let is_whole = name_keys(&listed).iter().any(|whole| name.ends_with(whole));
-        // Require two matching words if a group's upload may have one member's ID, because groups
-        // often name themselves after their members.
+        // On some platforms, a group's upload has the ID of one member. Require two matching words
+        // of the name on these platforms, because a group's name often includes one word from each
+        // member's name.
         let needed = if author.has_group_ids(GroupIds::OfMember) { 2 } else { 1 };
         is_whole || (shared_words >= needed && !is_group_name(&name))
     }

@@ -76,8 +76,9 @@ const HEADINGS: [(Column, &str); 15] = [
     (Column::Reason, "reason why note notes comment comments"),
 ];
 
-/// The standard heading of the column that gives a student more grace days. The column has no
-/// variant in [`Column`], because that enum is released and exhaustive.
+/// The standard heading of the column that gives a student more grace days (days by which work may
+/// be late without a penalty). [`Column`] has no variant for this column, because adding a variant
+/// to that public enum would be a breaking change.
 pub(crate) const EXTRA_GRACE_DAYS: &str = "extra-grace-days";
 
 /// Returns `true` if `heading` means [`EXTRA_GRACE_DAYS`]. A plain `grace days` is not accepted,
@@ -136,8 +137,8 @@ pub fn times(
     times_near(cells, calendar, meaning, None)
 }
 
-/// Parses a column like [`times`]. A date without a year gets the year that puts the date closest
-/// to the deadline of the class (`due`).
+/// Parses a column like [`times`], but also accepts dates without a year. The year is chosen so
+/// that the date is as close as possible to `due`, the deadline of the class.
 pub(crate) fn times_near(
     cells: &[(String, &str)],
     calendar: &Calendar,

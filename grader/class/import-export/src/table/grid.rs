@@ -79,8 +79,8 @@ fn parse_csv(text: &str, separator: u8) -> Result<Grid> {
     let mut grid = Grid::default();
     for record in reader.from_reader(text.as_bytes()).records() {
         let record = record?;
-        // Add the empty lines before the record to the line number, because the reported position
-        // points to the first of those empty lines.
+        // If empty lines precede the record, the CSV parser reports the position of the first empty
+        // line. Add the number of empty lines to get the record's real line number.
         let (line, start) = record
             .position()
             .map_or((0, 0), |position| (position.line(), position.byte() as usize));

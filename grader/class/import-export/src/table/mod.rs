@@ -267,9 +267,9 @@ impl Table {
     }
 }
 
-/// Returns `true` if a line whose `first` cell has this text is a comment or a Markdown code fence.
-/// `is_alone` means that the line has no other filled cell. In a line with other filled cells, the
-/// `#` must be followed by a space, because an ID may start with `#`.
+/// Returns `true` if a line is a comment or a Markdown code fence. `first` is the text of the
+/// line's first cell, and `is_alone` means that no other cell is filled. If other cells are filled,
+/// a comment must start with `#` and a space, because an ID may also start with `#`.
 fn is_comment(first: &str, is_alone: bool) -> bool {
     first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
 }
@@ -278,8 +278,9 @@ fn is_canvas_remark(cell: &str) -> bool {
     cell.is_empty() || cell == "Muted" || cell.starts_with("Manual Posting")
 }
 
-/// Returns `false` for the group cell of a student without a group. A Moodle worksheet has a
-/// sentence in that cell.
+/// Returns `true` if a `cell` in the group column contains the name of a group. For a student
+/// without a group, the cell is blank, or contains a sentence from Moodle that ends with "unable to
+/// make submissions".
 pub(crate) fn is_group_name(cell: &str) -> bool {
     let letters = crate::lookup::letters_key(cell);
     !letters.is_empty() && !letters.ends_with("unabletomakesubmissions")

@@ -19,7 +19,8 @@ use crate::files::Links;
 use crate::stored;
 use handin::clutter::is_clutter;
 
-/// Name of the folder to which edited folders are moved. The folder is next to the workspace.
+/// Name of the folder that preserves manual edits. If someone has edited an unpacked folder, that
+/// folder is moved here. This folder is next to the workspace.
 pub(crate) const EDITS_FOLDER: &str = "edits";
 pub(crate) const SCHEMA: &str = "lab-class-edit/1";
 
@@ -28,7 +29,8 @@ pub(crate) const SCHEMA: &str = "lab-class-edit/1";
 pub type Hashes = BTreeMap<String, String>;
 
 /// The files that a folder contained right after it was unpacked, each with its hash and its change
-/// time (`ctime`). The inventory is the second JSON value in the folder's record file.
+/// time (`ctime`). The inventory is stored as the second JSON value in the folder's record file
+/// (see [`record_path`]).
 type Inventory = BTreeMap<String, (String, FileTime)>;
 type FileTime = (i64, i64);
 
@@ -94,8 +96,9 @@ fn written_at(metadata: &Metadata) -> FileTime {
     (metadata.mtime(), metadata.mtime_nsec())
 }
 
-/// Reads the stamp and the inventory from the record file of `folder`. Returns `None` if the folder
-/// was not unpacked completely.
+/// Reads the record file of `folder` (see [`record_path`]). Returns the version identifier of the
+/// unpacked archive, and the hashes of the unpacked files if they were recorded. Returns `None` if
+/// the folder was not unpacked completely.
 fn read_record(folder: &Path) -> Option<(String, Option<Inventory>)> {
     let bytes = fs::read(record_path(folder)).ok()?;
     let mut values = serde_json::Deserializer::from_slice(&bytes);
@@ -126,7 +129,8 @@ fn newer_than_record(folder: &Path) -> Vec<String> {
     // class folder was copied, only `mtime` is meaningful.
     let is_copy = changed_at(&record) != written_at(&record);
     let time = if is_copy { written_at } else { changed_at };
-    // The `ctime` of a shared file also changes whenever another upload gets a link to the file.
+    // Use `mtime` for a file that several uploads share through hard links. Its `ctime` changes
+    // whenever a link is added, even if nobody edits the file.
     let file_time = |file: &Metadata| {
         if file.is_file() && file.nlink() > 1 { written_at(file) } else { time(file) }
     };
@@ -175,11 +179,12 @@ impl Edit {
         fs::rename(&self.kept, target)
     }
 
-    /// Returns whether the subfolder `inside` of the edited folder had, before the edit, the same
-    /// files as the folder `today` has now.
+    /// Returns whether two folders have the same files. The first is the subfolder `inside` of the
+    /// edited folder, as it was before the edit. The second is the folder `today`, as it is now.
     ///
-    /// If no hashes were recorded before the edit, returns `true` only if `today` is the path of
-    /// that subfolder and the stamp (version identifier) of the source is unchanged.
+    /// If no hashes were recorded before the edit, the files cannot be compared. The result is then
+    /// `true` only if both folders have the same path and were unpacked from the same version of
+    /// the source.
     pub fn began_as(&self, inside: &Path, today: &Path) -> bool {
         let Some(before) = &self.before else {
             let has_same_source =

@@ -74,8 +74,8 @@ pub(crate) struct Extraction {
     pub(crate) refusal: Option<Refusal>,
     /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,
-    /// The [hash](super::content::hash) of the unpacked item before its archives were
-    /// [slimmed](super::slim). It is `None` if no archive was changed.
+    /// The [hash](super::content::hash) of the unpacked file or folder, taken before [unneeded
+    /// files](super::slim) were removed from the archives in it. `None` if no archive was changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) original_hash: Option<String>,
     /// The links and special files that were not unpacked.
@@ -233,7 +233,8 @@ impl Extraction {
         listing.ok().map(|()| bytes)
     }
 
-    /// Returns `true` if the entry at `path` of a student's archive is skipped without a note.
+    /// Returns `true` if unpacking silently skips the entry at `path` in a student's archive.
+    /// Examples are build output and Git history.
     pub(crate) fn is_unused(path: &Path) -> bool {
         let parts: Vec<&OsStr> = path.iter().collect();
         let is_inside = !path.components().any(|part| part == Component::ParentDir);
@@ -281,8 +282,8 @@ impl Extraction {
     }
 }
 
-/// Returns `true` if `path` is the toolkit archive of the dev container. No digest covers the dev
-/// container's folder, so the archive need not be unpacked.
+/// Returns `true` if `path` is the copy of the toolkit archive in `.devcontainer`. This file need
+/// not be unpacked, because the hash that identifies a submission ignores that folder.
 fn is_container_toolkit(path: &Path) -> bool {
     is_toolkit_archive(path) && path.with_file_name("").ends_with(".devcontainer")
 }

@@ -34,7 +34,8 @@ pub(crate) enum FileKind {
     Document,
     Archive,
     Source(Language),
-    /// Any other file. Such a file may point to a solution, like a text with a URL or a symlink.
+    /// Any other file. The file may tell where a solution is, for example if it is a symlink or
+    /// contains a URL.
     Unknown,
 }
 
@@ -47,8 +48,8 @@ pub(crate) enum Language {
     Python,
     Java,
     JavaScript,
-    /// A patch, a Git bundle, or a notebook that contains a server. Such a file may contain a
-    /// solution, but is not a source file itself.
+    /// A patch, a Git bundle, or a Jupyter notebook with the code of a server. Such a file may
+    /// contain a solution, but is not a source file itself.
     Changes,
 }
 
@@ -96,7 +97,8 @@ impl FileKind {
         {
             return Self::Source(Language::Changes);
         }
-        // Ignore URLs in badges, because GitHub Classroom adds such a badge to every repository.
+        // Ignore the URLs of Markdown badges (lines that start with `[![`), because GitHub
+        // Classroom adds a badge to every repository.
         let has_code_or_url = |line: &str| {
             line.starts_with("```") || (line.contains("://") && !line.starts_with("[!["))
         };

@@ -10,8 +10,8 @@ use crate::stored_keys;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(from = "StoredRefusal")]
 pub(crate) struct Refusal {
-    /// Identifies the problem, regardless of how `problem` is worded. The key comes from
-    /// [`stored_keys`], and is empty if no question can be about the problem.
+    /// A stable identifier of the problem, from [`stored_keys`]. It stays the same if the message
+    /// in `problem` is reworded. Empty if the instructor is never asked about this problem.
     pub(crate) key: String,
     /// Describes the problem. The text may lack its subject, as in "is protected by a password".
     pub(crate) problem: String,
@@ -43,7 +43,8 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// The formats in which the record of an unpacked folder can contain a [`Refusal`].
+/// The JSON formats of a saved [`Refusal`]. A `Refusal` is saved together with the other results of
+/// unpacking a folder.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum StoredRefusal {

@@ -15,14 +15,17 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::files::{self, Links};
 
-/// Name of the store's folder in a workspace. No student's folder starts with a dot.
+/// Name of the folder in a workspace that contains the files shared by all uploads. The leading dot
+/// avoids a conflict, because no student's folder starts with a dot.
 const STORE_FOLDER: &str = ".toolkit-files";
 
 /// Maximum size of a shared file, in bytes. GitHub and GitLab accept no larger toolkit archive.
 pub(super) const MAX_SHARED_BYTES: u64 = 100 << 20;
 
-/// The start of a reference, which replaces a toolkit archive inside a [slimmed](super::slim)
-/// upload. The name of the stored file follows.
+/// The prefix of a reference to a shared file. The prefix is followed by the name of that file.
+///
+/// To [save space](super::slim), a toolkit archive inside an upload is stored once for the whole
+/// class. In the upload, its content is replaced with a reference.
 const REFERENCE_PREFIX: &str = "grader stores this file once for the whole class: ";
 
 /// A folder that contains one copy of each shared file, named after the hash of its content.
@@ -42,7 +45,8 @@ impl SharedFiles {
         Ok(format!("{REFERENCE_PREFIX}{}", self.store(bytes, is_executable)?))
     }
 
-    /// Replaces the toolkit's files below `folder` with links to the store.
+    /// Replaces each copy of a toolkit file below `folder` with a hard link to the single shared
+    /// copy.
     pub(super) fn link_copies(&self, folder: &Path) -> io::Result<()> {
         let is_toolkit = |path: &Path| path.ends_with("toolkit") && path.join("engine").is_dir();
         let is_shared = |entry: &Entry| {
@@ -67,8 +71,9 @@ impl SharedFiles {
         fs::hard_link(&stored, file).or_else(|_| fs::copy(&stored, file).map(drop))
     }
 
-    /// Returns the name of the stored file if `bytes` is a reference. A student can write such a
-    /// text too, so the name must not be a path.
+    /// If `bytes` is a reference to a shared file (see [`REFERENCE_PREFIX`]), returns the name of
+    /// that file. A student could forge a reference, so only plain file names are accepted, and no
+    /// paths.
     fn referenced_name(&self, bytes: &[u8]) -> Option<String> {
         let name = str::from_utf8(bytes.strip_prefix(REFERENCE_PREFIX.as_bytes())?).ok()?;
         let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');

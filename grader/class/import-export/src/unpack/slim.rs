@@ -28,11 +28,13 @@ const MIN_UNUSED_BYTES: u64 = 1 << 20;
 /// executable, its modification time and its size.
 type EntryFacts = (PathBuf, EntryKind, bool, i64, u64);
 
-/// Slims `item` if it is an archive, or the archives that a student uploaded into the folder
-/// `item`. Returns the original hash of `item`, or `None` if nothing needs to be removed.
+/// Removes the toolkit, build output and Git history from the archive `item`. If `item` is a
+/// folder, does the same for the archives that a student uploaded into it. Returns the hash that
+/// `item` had before, or `None` if nothing needs to be removed.
 pub(crate) fn slim_item(item: &Path, store: &SharedFiles) -> Option<String> {
     let mut archives = if item.is_dir() { files_below(item) } else { vec![item.to_owned()] };
-    // An archive next to other files may be part of a package, whose digest then covers it.
+    // If the folder also contains other files, an archive may be part of the student's package.
+    // Changing the archive would then change the hash that identifies the package.
     if !archives.iter().all(|file| archive::has_extension(file) || is_document(file)) {
         return None;
     }
@@ -59,7 +61,8 @@ fn slim_archive(file: &Path, store: &SharedFiles) -> io::Result<()> {
     } else {
         copy_tar_gz(file, draft.as_file(), store)?;
     }
-    // The writers may not reproduce an unusual name or header.
+    // Replace the original only if the copy lists the same needed entries. The `zip` and `tar`
+    // crates may alter an unusual file name or header when they write the copy.
     if list_used_entries(file).is_some_and(|used| Some(used) == list_used_entries(draft.path())) {
         fs::set_permissions(&draft, file.metadata()?.permissions())?;
         draft.persist(file)?;
@@ -80,7 +83,8 @@ fn list_used_entries(file: &Path) -> Option<Vec<EntryFacts>> {
     listing.ok().map(|()| entries)
 }
 
-/// Moves the toolkit archive `content` to `store`, and returns the reference that replaces it.
+/// Saves the `content` of a toolkit archive in `store`. Returns a short text that refers to the
+/// saved file, and that replaces the toolkit archive in the upload.
 fn to_reference(content: impl Read, mode: u32, store: &SharedFiles) -> io::Result<String> {
     let mut bytes = Vec::new();
     if content.take(MAX_SHARED_BYTES).read_to_end(&mut bytes)? as u64 == MAX_SHARED_BYTES {

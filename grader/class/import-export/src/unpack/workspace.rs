@@ -16,9 +16,9 @@ use crate::{Error, Result, lookup, stored};
 use confine::walk::{self, Walk};
 use runner::parallel;
 
-/// A version number that is added to every stamp (see [`Workspace::fill`]). Increase the number if
-/// a code change makes an archive unpack to different files, so that existing folders are unpacked
-/// again.
+/// The version of the unpacking code. It is saved with each unpacked folder, together with the
+/// version of the source (see [`Workspace::fill`]). Increase the number if a code change makes an
+/// archive unpack to different files, so that existing folders are unpacked again.
 const STAMP_VERSION: u32 = 2;
 
 /// A folder for unpacked files. The folder is created when it is first filled.
@@ -27,7 +27,8 @@ pub struct Workspace {
     folder: PathBuf,
     /// The root folder of the whole workspace, if manual [edits](super::edits) must be preserved.
     root: Option<PathBuf>,
-    /// The store of the toolkit's files, if all folders of the workspace share these files.
+    /// Holds a single copy of each toolkit file for the whole workspace. `None` if every upload
+    /// keeps its own copies.
     pub(crate) shared_files: Option<SharedFiles>,
 }
 
@@ -210,22 +211,25 @@ impl Workspace {
 
 /// The information about a student's upload that is needed to match an [`Edit`] with the upload.
 ///
-/// The trait does not use `S`. The parameter exists because callers of [`Edit::is_of_upload`] may
-/// specify the type parameter of `classroom`'s `Entry`.
+/// The type parameter `S` is unused, and exists only for backward compatibility. Callers of
+/// [`Edit::is_of_upload`] may still specify a type argument, which is the type parameter of `Entry`
+/// in the `classroom` crate.
 #[doc(hidden)]
 pub trait UploadPlace<S = ()> {
     /// Returns the folder of the upload's package.
     fn folder(&self) -> &Path;
 
-    /// Returns `true` if the upload has a file whose normalized name is this [key](lookup::key).
+    /// Returns `true` if the upload has a file with the name `key`. File names are normalized with
+    /// [`lookup::key`] before they are compared.
     fn has_file(&self, key: &str) -> bool;
 }
 
 impl Edit {
-    /// Returns `true` if the edited file `path` belongs to the upload of `entry`, and that upload
-    /// has not changed since the edit.
+    /// Returns `true` if the edited file `path` belongs to the upload that `entry` describes, and
+    /// that upload has not changed since the edit.
     ///
-    /// The edited folder is either next to the upload's package or is a whole unpacked download.
+    /// The edited folder may be one student's unpacked archive, or a whole unpacked download with
+    /// the uploads of all students.
     pub fn is_of_upload<S>(
         &self,
         path: &Path,

@@ -20,11 +20,13 @@ const MAX_BYTES: usize = 100;
 /// misread number.
 const PLAUSIBLE_YEARS: std::ops::Range<i16> = 2001..2100;
 
-/// Maximum number of days between a date without a year and the deadline. Only 29 February can be
-/// further away, if the nearest February has no such day.
+/// Maximum distance in days from the deadline to a date that was written without a year. The
+/// closest matching date is always within this limit, except for 29 February if no leap year is
+/// near.
 const MAX_DAYS_FROM_DEADLINE: u32 = 183;
 
-/// A date from which every day of a leap year is at most `MAX_DAYS_FROM_DEADLINE` days away.
+/// A dummy deadline with which every date without a year can be parsed, including 29 February. It
+/// is used to detect that a date is invalid only because its year is missing.
 const MIDDLE_OF_LEAP_YEAR: Date = date(2028, 7, 1);
 
 const MONTHS: &str = "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER \
@@ -80,8 +82,9 @@ impl FromStr for Moment {
 }
 
 impl Moment {
-    /// Parses `text` like `from_str`. If there is a `deadline`, a date such as `Sep 20` gets the
-    /// year that puts the date closest to the deadline.
+    /// Parses `text` like `from_str`. If there is a `deadline`, also accepts a date without a year,
+    /// such as `Sep 20`. The year is chosen so that the date is as close as possible to the
+    /// deadline.
     #[doc(hidden)]
     pub fn parse_near(text: &str, deadline: Option<Date>) -> Result<Self> {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");

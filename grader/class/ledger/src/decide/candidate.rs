@@ -11,7 +11,8 @@ pub(super) struct Candidate<'a> {
     pub(super) key: &'a str,
     pub(super) hand_in: &'a HandIn,
     pub(super) when: When,
-    /// Whether `when` comes from the table of exceptions.
+    /// Whether the submission time `when` comes from the instructor's table of exceptions for
+    /// individual students.
     pub(super) is_excepted: bool,
 }
 
@@ -28,8 +29,8 @@ pub(super) struct Recency {
 }
 
 impl<'a> Candidate<'a> {
-    /// Creates a candidate with the time that the platform reports. A hand-in that is no longer in
-    /// the download keeps the time that a table once stated for it.
+    /// Creates a candidate with the submission time that the course platform reports. If the
+    /// hand-in is no longer in the download, its saved time has priority (see [`remembered_time`]).
     pub(super) fn new(account: &'a str, key: &'a str, hand_in: &'a HandIn) -> Self {
         let time = remembered_time(hand_in).or(hand_in.handed_in.time);
         let when = match (time, hand_in.handed_in.is_late) {
@@ -84,8 +85,9 @@ impl<'a> Candidate<'a> {
                 serial,
                 time: hand_in.handed_in.time,
                 is_present: hand_in.is_present,
-                // The instructor may state an earlier time to waive a penalty. A stated time
-                // therefore orders only the uploads that are no longer in the download.
+                // The instructor may enter an earlier submission time only to waive a late penalty.
+                // Therefore, sort by a manually entered time only if the upload is no longer in the
+                // download.
                 stated_time: remembered_time(hand_in),
                 last_seen,
                 attempt,
@@ -95,7 +97,9 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// Returns the stated time of a hand-in that is no longer in the download.
+/// Returns the saved submission time of a hand-in that is no longer in the download. For an upload,
+/// the student list or the table of exceptions specified this time. For a commit, this is the time
+/// that was last used for it.
 fn remembered_time(hand_in: &HandIn) -> Option<Timestamp> {
     hand_in.stated_time.filter(|_| !hand_in.is_present)
 }

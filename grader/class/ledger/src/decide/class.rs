@@ -14,16 +14,19 @@ use crate::ledger::{Ledger, TestResult};
 use crate::policy::Policy;
 use crate::questions::class::{CommonLoss, Loss};
 
-/// The rows that get 0 points for one reason.
+/// The students who get 0 points for the same reason, for example because their work is too late.
 struct Zeros {
     loss: Loss,
-    /// Indices into the grades of the class.
+    /// The affected students, as indices into the list of the class's grades.
     rows: Vec<usize>,
-    /// The number of rows that could have had this loss.
+    /// The number of students who were checked for this reason, including those who are not
+    /// affected.
     total: usize,
 }
 
-/// Adds the doubts that concern the whole class to `grades`.
+/// Looks for signs of a mistake that affects the whole class, such as a wrong deadline. Adds each
+/// possible mistake to the affected `grades` as a [`Doubt`], which the instructor may be asked
+/// about.
 pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
     for Zeros { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
         rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
@@ -46,7 +49,8 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
     }
     if let Some(doubt) = downloads::doubt_about_assignment(ledger, policy) {
         for grade in grades.iter_mut().filter(|grade| grade.counted.is_some()) {
-            // Other questions can wait, because they may be about the wrong assignment's uploads.
+            // The uploads may belong to the wrong assignment. Until the instructor has answered
+            // this question, hide all other questions except those about who owns an upload.
             if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
                 grade.questions.retain(|question| question.topic == Topic::Student);
             }
@@ -82,10 +86,12 @@ fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<Zeros> 
     zeros
 }
 
-/// Returns whether the number of students without a submission is known and unconfirmed.
+/// Returns whether to check if suspiciously many students have no submission.
 ///
-/// The number is unknown while an upload is unread or belongs to no student. An export gives no 0
-/// for a missing submission in that state.
+/// The check is skipped if the instructor has confirmed that these students submitted nothing. It
+/// is also skipped while an upload is unread or has no known owner, because the number of these
+/// students is then unknown. Skipping is safe in that case, because exported grades then contain no
+/// 0 for a missing submission.
 fn can_count_absences(policy: &Policy, grades: &[Grade]) -> bool {
     let is_all_read = grades.iter().all(|grade| grade.counted.is_some() || grade.needs.is_empty());
     let mut questions = grades.iter().flat_map(|grade| &grade.questions);
@@ -109,7 +115,8 @@ fn loss_without_failed_test(result: &TestResult, policy: &Policy) -> Option<Loss
     }
 }
 
-/// Adds `doubt` to `grade`. It becomes a question unless it is answered or the grade is manual.
+/// Records an uncertain fact (`doubt`) in `grade`. Also adds a question about it for the
+/// instructor, unless the instructor has already answered or has set the grade manually.
 fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
     if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
         grade.questions.push(doubt.question());
@@ -117,12 +124,13 @@ fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
     grade.doubts.push(doubt);
 }
 
-/// A question that several rows may share.
+/// A question for the instructor that may apply to several students.
 struct SharedQuestion {
     question: Question,
-    /// The IDs of the doubts that the question stands for.
+    /// The IDs of the individual questions that this question replaces. Each is also the ID of a
+    /// [`Doubt`].
     doubt_ids: BTreeSet<String>,
-    /// The indices of the grades that have one of these doubts.
+    /// The students whom the question applies to, as indices into the list of the class's grades.
     rows: BTreeSet<usize>,
 }
 
@@ -138,8 +146,10 @@ impl SharedQuestion {
     }
 }
 
-/// Replaces the questions whose doubts have the same `ForMany::key` with one shared question.
-/// Returns the IDs of the doubts that each shared question stands for.
+/// Merges equivalent questions about several students into one shared question, so that the
+/// instructor answers only once. Questions are equivalent if they have the same `ForMany::key`.
+///
+/// Returns a map from the ID of each shared question to the IDs of the questions that it replaces.
 pub(super) fn share_questions(grades: &mut [Grade]) -> BTreeMap<String, BTreeSet<String>> {
     let mut doubts_by_question = BTreeMap::new();
     for SharedQuestion { mut question, doubt_ids, rows } in group_questions(grades) {

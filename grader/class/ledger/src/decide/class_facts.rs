@@ -8,12 +8,14 @@ use crate::policy::{Policy, Student};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ClassFacts {
-    /// Whether most submissions have a time. If few do, the course probably lists times only for
-    /// late students.
+    /// Whether the submission time is known for most students. If not, the course probably lists
+    /// times only for late students.
     pub(super) has_times: bool,
-    /// Whether the members of most groups submitted different work, as they would in tutorials.
+    /// Whether the members of most groups submitted different work. If so, the groups may be
+    /// tutorial classes rather than teams that submit together.
     pub(super) may_have_tutorials: bool,
-    /// The e-mail addresses that appear in most repositories, such as the starter's author.
+    /// The email addresses that appear in the commits of most repositories. An example is the
+    /// author of the starter code.
     pub(super) common_authors: BTreeSet<String>,
 }
 
@@ -27,7 +29,8 @@ impl ClassFacts {
     }
 }
 
-/// Returns the uploads and working trees of `student` in the current download that have a package.
+/// Returns the uploads and Git working trees of `student` in the current download. Skips those that
+/// contain no package (code that can be tested).
 fn current_packages<'a>(
     ledger: &'a Ledger,
     student: &'a Student,
@@ -56,7 +59,8 @@ fn most_groups_are_divided(ledger: &Ledger, policy: &Policy) -> bool {
     for student in policy.students.iter() {
         let Some(group) = &student.group else { continue };
         for hand_in in current_packages(ledger, student) {
-            // An upload that a new member made in another team does not divide the group.
+            // Skip an upload that the student made in a previous team. It does not show that the
+            // members of the current group submit different work.
             let team = hand_in.team.as_ref().filter(|team| !team.is_provisional);
             if team.is_some_and(|team| !team.is_group_of(student)) {
                 continue;

@@ -13,7 +13,8 @@ use crate::ledger::Ledger;
 use crate::policy::Policy;
 use crate::questions::downloads::{self, CurrentOrLater};
 
-/// Returns a doubt if some downloads seem to belong to another assignment than the current one.
+/// Checks whether other downloads seem to belong to a different assignment than the current
+/// download. If so, returns a [`Doubt`] that the instructor can be asked about.
 pub(super) fn doubt_about_assignment(ledger: &Ledger, policy: &Policy) -> Option<Doubt> {
     let series = &ledger.downloads[ledger.download_index(&ledger.current_download)?].series;
     let (current, others): (Vec<_>, Vec<_>) =
@@ -22,9 +23,12 @@ pub(super) fn doubt_about_assignment(ledger: &Ledger, policy: &Policy) -> Option
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Handles a download that has gone back to an earlier one of the team's `versions`, which are
-    /// its uploads or its working trees. Removes either the later versions or the current ones.
-    /// Returns `true` if it removed the later versions.
+    /// Handles the case that the current download contains older work of a team than a previous
+    /// download did. The instructor may be asked which work to grade.
+    ///
+    /// `versions` contains the team's uploads or its Git working trees. Depending on the answer,
+    /// removes either the newer versions or the versions in the current download. Returns `true` if
+    /// the newer versions were removed.
     pub(super) fn settle_going_back(&mut self, versions: &mut Vec<Candidate<'a>>) -> bool {
         let present = versions.iter().filter(|version| version.hand_in.is_present);
         let Some(current) = present.max_by_key(|version| version.recency()).copied() else {
@@ -43,7 +47,8 @@ impl<'a> Scenario<'_, 'a> {
                 true
             }
             CurrentOrLater::Later => {
-                // Without a serial number or a time, an upload in the download sorts as the latest.
+                // Remove the current download's version if it would be sorted as the latest. This
+                // happens if the platform provides neither a file ID nor a submission time.
                 let recency = latest.recency();
                 versions
                     .retain(|version| !version.hand_in.is_present || version.recency() < recency);
@@ -65,8 +70,9 @@ impl<'a> Scenario<'_, 'a> {
         by_serial.then(by_time).then(by_first_sighting).is_gt()
     }
 
-    /// Returns the time of the `current` upload according to the platform or the student list. A
-    /// time in the exceptions is not used, because it may only waive a penalty.
+    /// Returns the submission time of the `current` upload according to the platform or the student
+    /// list. Ignores the table of exceptions, because the instructor may have entered an earlier
+    /// time there only to waive a late penalty.
     fn current_time(&self, current: &Candidate<'_>) -> Option<Timestamp> {
         let students = self.row.policy.students.of_account(current.account);
         let mut owners = students.filter(|student| student.owns(current.account));

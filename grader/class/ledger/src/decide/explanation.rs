@@ -16,7 +16,8 @@ use crate::hand_in::{Kind, Source, Work, WorkKind};
 use crate::history::{local, short};
 use crate::penalty::When;
 
-/// Lists the hand-ins of `row`, oldest first. `grade` is the row's grade.
+/// Lists everything that the student of `row` handed in, oldest first. Each entry explains why it
+/// is or is not used for the student's `grade`.
 pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
     let explainer = Explainer { row, counted: grade.counted.as_deref() };
     let hand_ins = explainer.hand_ins_to_list();
@@ -34,7 +35,8 @@ impl<'r, 'a> Explainer<'r, 'a> {
         self.counted.filter(|counted| candidate.has_id(&counted.hand_in))
     }
 
-    /// Returns the distinct hand-ins of the row with their times, oldest first and repairs last.
+    /// Returns the student's distinct hand-ins with their submission times, oldest first. Copies
+    /// that the course staff repaired come last.
     fn hand_ins_to_list(&self) -> Vec<Candidate<'a>> {
         let mut recorded = Vec::new();
         for account in self.row.student.all_accounts() {
@@ -42,8 +44,9 @@ impl<'r, 'a> Explainer<'r, 'a> {
         }
         let mut listed = recorded.clone();
         listed.retain(|candidate| self.is_worth_listing(candidate, &recorded));
-        // A class from an earlier release may contain a commit twice: as it was graded, and as it
-        // is read now. Keep the graded entry, or else the current one.
+        // Data saved by an earlier release of the grader may contain two entries for one commit:
+        // the entry that was graded, and a newly read entry. Keep the graded entry if there is one,
+        // and otherwise the entry from the current download.
         listed.sort_by_key(|candidate| {
             (self.counted_from(candidate).is_none(), !candidate.hand_in.is_present)
         });
@@ -63,8 +66,13 @@ impl<'r, 'a> Explainer<'r, 'a> {
         listed
     }
 
-    /// Returns `false` for another team's old work, for a deleted repair, and for a working tree
-    /// that was never tested or that equals a commit.
+    /// Returns whether to show `candidate` in the list. The graded hand-in is always shown.
+    /// Otherwise, these are hidden:
+    ///
+    /// - old work of another team
+    /// - a copy that the course staff repaired and later deleted
+    /// - a Git working tree that was never tested or has the same files as a commit, unless there
+    ///   are no commits to show
     fn is_worth_listing(&self, candidate: &Candidate<'_>, all: &[Candidate<'_>]) -> bool {
         if self.counted_from(candidate).is_some() {
             return true;
@@ -90,7 +98,8 @@ impl<'r, 'a> Explainer<'r, 'a> {
             return self.describe(candidate, candidate.hand_in.work(), self.why_not(candidate));
         };
         let reason = match count {
-            // A repository has more commits than the list shows.
+            // Do not call a commit the only submission, because the repository may have other
+            // commits that are not listed.
             1 if !counted.is_chosen && candidate.kind() != Kind::Commit => {
                 "this is the student's only submission"
             }

@@ -8,8 +8,8 @@ use crate::download;
 use crate::hand_in::Kind;
 use crate::policy::Student;
 
-/// Returns the options that `--explain` shows for `candidate`. `is_graded` is true if the row's
-/// grade comes from this hand-in.
+/// Returns the command-line options that `--explain` suggests for the hand-in `candidate`, such as
+/// `--use` and `--ignore`. `is_graded` is true if the student's grade comes from this hand-in.
 pub(super) fn list(
     row: &RowContext<'_>,
     candidate: &Candidate<'_>,
@@ -39,7 +39,8 @@ pub(super) fn list(
     if chosen_for.iter().any(|student| student.id == row.student.id) {
         options.push(for_students("withdraw your choice", "--withdraw", &chosen_for, &label));
     } else if !is_graded && candidate.kind() != Kind::Repair && hand_in.work().is_package() {
-        // A student who has changed teams is usually the only one who needs another hand-in.
+        // Suggest `--use` for the whole team only if the hand-in is the current team's own work.
+        // Otherwise the student has probably changed teams, and the partners keep their grades.
         let is_of_team = row.relation(candidate) == super::teams::Relation::Own;
         let students = if is_of_team { &not_chosen_for[..] } else { &own };
         let purpose =

@@ -13,20 +13,24 @@ use crate::hand_in::Kind;
 use crate::penalty::When;
 use crate::policy::Counts;
 
-/// The latest upload or working tree of each account in the current download, oldest first. Times
-/// from the student list and the exceptions refer to these uploads.
+/// The latest upload or Git working tree of each of a team's accounts in the current download,
+/// oldest first. If the student list or the table of exceptions specifies a submission time, that
+/// time refers to these uploads.
 struct CurrentUploads<'a>(Vec<Candidate<'a>>);
 
-/// The hand-ins from which the usual rules select one.
+/// The hand-ins that can be graded. Unless the instructor has chosen a hand-in, the latest or the
+/// best of them is graded.
 struct Eligible<'a> {
     /// The hand-ins with their times, latest first.
     candidates: Vec<Candidate<'a>>,
-    /// All hand-ins that show when the same files first appeared.
+    /// The hand-ins that are searched for an earlier submission of identical files. If there is
+    /// one, its submission time is used for the late penalty.
     sightings: Vec<Candidate<'a>>,
     counts: Counts,
     /// The notes about the repositories. `None` if the team has only uploads.
     commit_notes: Option<Vec<String>>,
-    /// Whether later work was left out, because the download has gone back to earlier work.
+    /// Whether newer work from a previous download was excluded, because the current download
+    /// contains older work instead.
     went_back: bool,
 }
 
@@ -60,8 +64,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Some(selected))
     }
 
-    /// Returns the work that another version of the grader selected, unless the team has submitted
-    /// something new since then, or the instructor has overruled that selection.
+    /// Returns the work that another version of the grader selected, if this version cannot run
+    /// tests for the class. Returns `None` if the team has submitted something new since then, or
+    /// if the instructor has chosen a hand-in.
     fn pinned(&self) -> Option<Selected<'a>> {
         let row = self.row;
         let pin = row.ledger.pins.get(&row.id)?;
@@ -88,13 +93,15 @@ impl<'a> Scenario<'_, 'a> {
         CurrentUploads(uploads)
     }
 
-    /// Returns what the tables state about `upload`, which must be one of the `current` uploads.
+    /// Returns the submission times that the student list and the table of exceptions specify for
+    /// `upload`. The upload must be one of the `current` uploads.
     fn stated_for(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
         let is_latest_of_team = current.0.last().is_some_and(|latest| latest.is(upload));
         Stated::for_upload(self.row, upload, is_latest_of_team)
     }
 
-    /// Returns what the tables state about any `upload`. Tables usually describe only the current
+    /// Like `stated_for`, but `upload` may also be an older upload. The result is then usually
+    /// empty, because the student list and the table of exceptions normally refer to the current
     /// upload of each account.
     fn stated_for_any(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
         let Some(of_account) = current.0.iter().find(|other| other.account == upload.account)
@@ -111,7 +118,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns `upload` with the submission time that it has in this scenario.
+    /// Returns `upload` with its submission time set. If the time is uncertain, uses the time that
+    /// this [`Scenario`] assumes.
     fn with_time(
         &mut self,
         mut upload: Candidate<'a>,
@@ -173,7 +181,8 @@ impl<'a> Scenario<'_, 'a> {
         eligible: &Eligible<'a>,
         current: &CurrentUploads<'a>,
     ) -> OrNeeds<Selected<'a>> {
-        // Work that might be missing elsewhere, such as on an unread branch, no longer matters.
+        // The instructor has chosen what to grade, so it no longer matters whether untested work
+        // exists elsewhere, for example on another branch.
         self.untested = None;
         let clone = self.row.current_upload(chosen.account);
         let clone = clone.filter(|clone| clone.kind() == Kind::WorkingTree);
@@ -190,8 +199,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Selected { is_chosen: true, ..Selected::new(candidate, read, Rule::Ruling) })
     }
 
-    /// Returns whether lateness is determined by the commits of the clone `files`. If a table
-    /// states when the student submitted, that time applies to the whole clone instead.
+    /// Returns whether commit dates determine if the work in a Git clone is late. `files` is the
+    /// clone's working tree. If the student list or the table of exceptions specifies a submission
+    /// time, that time applies to all commits instead.
     fn uses_commit_dates(&self, files: &Candidate<'a>, current: &CurrentUploads<'a>) -> bool {
         let is_latest_of_team = current.0.last().is_some_and(|last| last.account == files.account);
         self.deadline.late.is_some()
@@ -204,7 +214,8 @@ impl<'a> Scenario<'_, 'a> {
         account: &str,
         current: &CurrentUploads<'a>,
     ) -> OrNeeds<Commits<'a>> {
-        // An ignored working tree still gives access to the commits of the clone.
+        // Use the clone's working tree even if the instructor excluded it with `--ignore`, because
+        // it is needed to find the clone's commits.
         let clone = current.0.iter().find(|upload| upload.account == account);
         let clone = clone.filter(|upload| upload.kind() == Kind::WorkingTree).copied();
         let mut trees = self.hand_ins(account, Kind::WorkingTree);

@@ -9,7 +9,9 @@ use crate::questions::points::{self, ManualGrade, ManualScale};
 use crate::stored_keys;
 
 impl Scenario<'_, '_> {
-    /// Returns the manual points that apply to the work `counted` in this scenario.
+    /// Returns the points that the instructor set manually for this student, if any. `counted` is
+    /// the work that is graded. If that work has changed since the points were set, the instructor
+    /// may be asked whether they still apply.
     pub(super) fn manual_points(&mut self, counted: Option<&Counted>) -> Option<f64> {
         let row = self.row;
         let points = row.exception.points?;
@@ -24,7 +26,9 @@ impl Scenario<'_, '_> {
         Some(self.scale_to_maximum(points))
     }
 
-    /// Raises a doubt if the maximum score has changed since the instructor set `points`.
+    /// Handles a maximum score that has changed since the instructor set `points` manually. The
+    /// instructor may be asked whether to keep the points or the percentage. Returns the resulting
+    /// points.
     fn scale_to_maximum(&mut self, points: f64) -> f64 {
         let new = self.row.policy.full_score;
         if new >= UNKNOWN_FULL_SCORE {

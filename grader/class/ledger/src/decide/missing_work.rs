@@ -10,7 +10,8 @@ use crate::questions::work::{self, MissingUpload};
 use crate::stored_keys;
 
 impl<'a> Scenario<'_, 'a> {
-    /// Raises the doubts about missing work. `counted` is the work that was selected for the row.
+    /// Checks whether the student's work may be missing from the download by mistake, so that the
+    /// instructor can be asked. `counted` is the work that was selected for grading.
     pub(super) fn check_missing_work(&mut self, counted: Option<&mut Counted>) {
         let current = self.best_current_upload();
         match counted {
@@ -19,15 +20,17 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns an upload of the team from the current download, preferably one with a package.
+    /// Returns one of the team's uploads from the current download. Prefers an upload that contains
+    /// a package (code that can be tested).
     fn best_current_upload(&self) -> Option<Candidate<'a>> {
         let accounts = self.row.student.all_accounts();
         let uploads = accounts.filter_map(|account| self.row.current_upload(account));
         uploads.min_by_key(|upload| !upload.hand_in.work().is_package())
     }
 
-    /// Handles a row whose package `counted` may come from an earlier download. `current` is the
-    /// team's upload in the current download.
+    /// Checks whether the graded work (`counted`) is missing from the current download, and is
+    /// known only from an earlier download. If so, the instructor may be asked whether to still
+    /// grade it. `current` is the team's upload in the current download.
     fn check_remembered(&mut self, counted: &mut Counted, current: Option<Candidate<'a>>) {
         let row = self.row;
         let student = row.student;
@@ -37,7 +40,8 @@ impl<'a> Scenario<'_, 'a> {
                 return;
             }
             counted.why_gone = Some(reason.to_owned());
-            // An upload that has files but no code is the student's doing, and not a gap.
+            // Only an empty upload suggests that the download is incomplete. If the upload has
+            // files but no code, the student submitted it that way.
             upload.digest().is_empty()
         } else {
             let reason = if student.listed_as.is_some() {
@@ -60,8 +64,9 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Raises the doubts about a student who has no package at all. `digest` identifies the files
-    /// that the student uploaded instead, and is empty if there are none.
+    /// Handles a student who has no code that can be tested. If there are signs that work is
+    /// missing or may still arrive, the instructor may be asked. `digest` is the hash of the files
+    /// that the student uploaded instead of code, and is empty if there are none.
     fn check_no_package(&mut self, digest: &str) {
         let row = self.row;
         let listing = &row.student.listing;

@@ -7,7 +7,8 @@ use crate::sheet::{Sheet, column_index, padded, parse_max_points, with_columns};
 use crate::table::column::is_blank;
 use crate::{Error, Result};
 
-/// The columns that Canvas requires at the start of an imported file, if the course uses them.
+/// The first columns of a file that Canvas imports. Each column is required if the course's
+/// gradebook has it.
 const LEADING_COLUMNS: [&str; 5] = ["Student", "ID", "SIS User ID", "SIS Login ID", "Section"];
 
 pub(crate) fn is_gradebook(list: &List) -> bool {

@@ -58,8 +58,9 @@ fn set_origins(uploads: &mut [&mut Upload]) {
     }
 }
 
-/// Chooses the uploaded file under whose name Canvas will show the feedback. Returns `None` for a
-/// text that was typed into Canvas, because such a text has no file ID.
+/// Chooses the uploaded file that the feedback is attached to. Canvas shows the feedback under the
+/// name of this file. Returns `None` if the student only typed a text into Canvas, because a typed
+/// text has no file ID.
 fn feedback_origin(upload: &Upload) -> Option<Origin> {
     let files = upload.parts.iter().filter(|part| part.rank > 0);
     let file = files.max_by_key(|part| (part.attempt, can_open_as_feedback(part), part.rank))?;

@@ -89,11 +89,12 @@ fn most_likely_parse(
     if is_next && is_likelier { other } else { name }
 }
 
-/// Returns the next alternative way to parse `name`, in which the current user ID is a part of the
-/// owner's name.
+/// Parses an ambiguous file `name` in the next possible way: the number that was read as the user
+/// ID becomes a part of the owner's name. For example, the owner in `team_2_503_9002_lib.rs`
+/// changes from `team` (user 2) to `team_2` (user 503).
 fn with_longer_owner(name: &ParsedName) -> Option<ParsedName> {
-    // Each alternative consumes one file ID from the name, so the sequence of alternatives is
-    // finite.
+    // Each call moves at least one number into the owner's name, so repeated calls eventually
+    // return `None`.
     let may_differ = name.is_late == Some(false) && file_id(name) > 0;
     let owner = name.owner.as_ref().filter(|_| may_differ)?;
     let other = parse(&format!("x_{}_{}", file_id(name), name.original))?;

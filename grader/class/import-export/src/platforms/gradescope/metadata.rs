@@ -18,8 +18,8 @@ use class_late_work::time::{Calendar, Meaning};
 /// Name of the metadata file, which is next to the submission folders in a Gradescope export.
 pub(crate) const METADATA_FILE: &str = "submission_metadata.yml";
 
-/// Maximum length in bytes of a YAML value that is retained. Only short values, such as names and
-/// times, are needed.
+/// Maximum length of a YAML value, in bytes. Longer values are discarded, because only short values
+/// such as names and times are needed.
 const MAX_VALUE_BYTES: usize = 1000;
 
 /// A number of spaces that exceeds the indentation of every key in the metadata file.

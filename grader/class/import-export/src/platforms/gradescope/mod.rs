@@ -30,8 +30,8 @@ pub(super) static PLATFORM: Platform = Platform {
 
 /// Sets the submitters and the submission time of the `uploads` from the metadata in `files`.
 ///
-/// A student's latest submission is treated as the active submission. Removes the uploads that are
-/// not active for any student, and returns their names.
+/// Only the latest submission of each student is used. Removes an upload if all of its submitters
+/// have a later submission. Returns the names of the removed uploads.
 fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<String>> {
     let mut metadata = BTreeMap::new();
     for file in files {
