@@ -46,13 +46,15 @@ pub const OTHER_BUILDS: &str = "waiting for another `grader` process to finish i
 /// Name of the cache's folder, both in cargo's target directory and in `XDG_CACHE_HOME`.
 const ROOT_NAME: &str = "grader";
 
-/// Name of the file that identifies the cache's entries at the last time that they fit the limit.
-/// A process locks this file while it removes entries.
+/// Name of the file that stores a hash of the size limit and of the list of cache entries. The hash
+/// is written when the cache fits its limit, so that a later command can skip measuring an
+/// unchanged cache. A process locks this file while it removes entries.
 const CHECKED_STATE_FILE: &str = "checked";
 
 /// Minimum time between two measurements of the cache while a command runs.
 const MIN_TRIM_INTERVAL: Duration = Duration::from_secs(2);
-/// After a measurement of the cache, the next one waits this many times as long as the first took.
+/// The pause after measuring the cache's size is at least the duration of that measurement
+/// multiplied by this factor.
 const TRIM_PAUSE_FACTOR: u32 = 20;
 
 /// The cache of this process, and the earliest time at which [`trim`] measures it again.
@@ -68,8 +70,8 @@ pub fn select(cache: Cache) {
     let _ = CACHE.set((cache, Mutex::new(Instant::now() + MIN_TRIM_INTERVAL)));
 }
 
-/// Records that this process uses the cache, and protects the folder of an installed toolkit from
-/// other versions of `grader`.
+/// Records that this process uses the cache. If the toolkit is an installed one, also locks its
+/// target directory, so that other versions of `grader` do not delete that directory.
 fn note_use() {
     static TOOLKIT_HOLD: OnceLock<Hold> = OnceLock::new();
     if let Some((cache, _)) = CACHE.get()
@@ -93,7 +95,8 @@ pub fn trim() {
     }
 }
 
-/// Enforces the size limit at the end of a command, and releases the command's entries.
+/// Enforces the size limit at the end of a command. Then unlocks the entries that the command has
+/// protected with [`hold_until_exit`].
 #[doc(hidden)]
 pub fn close() {
     if let Some((cache, _)) = CACHE.get().filter(|_| IS_USED.load(Ordering::Relaxed)) {
@@ -102,8 +105,9 @@ pub fn close() {
     holds::release_all();
 }
 
-/// Removes entries until `cache` fits its limit. Skips the measurement if nothing has changed since
-/// the cache last fit. If another process is removing entries, returns unless `waits` is set.
+/// Removes entries until `cache` fits its limit. Does nothing if the cache is unchanged since it
+/// last fit the limit. If another process is already removing entries, this function waits for that
+/// process if `waits` is true, and otherwise returns immediately.
 fn enforce_limit(cache: &Cache, waits: bool) {
     let state = || {
         let mut entries = [cache.entries(), cache.other_toolkits()].concat();

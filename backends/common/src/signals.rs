@@ -28,7 +28,7 @@ pub struct Interrupt {
     post_run_cancel: CancelToken,
     /// Receiver of a channel that is disconnected when the first signal arrives.
     receiver: Receiver<()>,
-    /// Sender of that channel. The first signal drops it.
+    /// The sending side of the channel of `receiver`. It is dropped when the first signal arrives.
     sender: Arc<Mutex<Option<Sender<()>>>>,
 }
 

@@ -43,7 +43,8 @@ pub(crate) enum RaftDetection {
     Hooked,
 }
 
-/// The trace path of a run that needs the detailed recording of a traced run, but not the trace.
+/// A trace path that discards the trace. Requesting a trace makes a run record more details, so
+/// this path is used if only those details are needed.
 const DISCARDED_TRACE: &str = "/dev/null";
 
 /// Maximum number of detail lines to show for a test failure that follows a safety violation.
@@ -83,8 +84,9 @@ impl Observer for RecordingObserver {
                 *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
         }
-        // If violations fail a run, mark the unchecked properties as `avoidable` (a change to the
-        // submission could make them observable), so that a course may withhold the points.
+        // If the course fails runs that violate a property, mark the unchecked properties as
+        // `avoidable`. This means that a change to the submission could make them observable, so
+        // the course may withhold the points.
         let unobserved_findings = |reason| {
             let mut findings = Findings::unobserved(reason);
             for watched in &mut findings.watched {
@@ -101,7 +103,8 @@ impl Observer for RecordingObserver {
         };
         let Review { warnings, stalls, explanation, log_focus, played, .. } = review;
         let violations = self.violations;
-        // If violations are ignored, ordinary runs have no observer that could shorten a message.
+        // Do not shorten the message if violations are ignored. In that mode only replays have an
+        // observer, and a replay must fail with the same message as the original run.
         let shortens_message = self.has_key_value_client && violations != Violations::Ignore;
         let scenario_report = request.scenario.is_some().then_some(played);
         Ok(Box::new(move |result| {
@@ -135,7 +138,8 @@ impl Observer for RecordingObserver {
     }
 
     fn explaining_request(&self, request: &Request, result: &RunResult) -> Option<Request> {
-        // A violation of a Raft property may hide a failed check of the course's test.
+        // Include `Safety`, because a run reports a violated Raft property even if the course's
+        // test has also found a wrong value.
         let may_be_wrong_value = result.record.is_some()
             && matches!(
                 result.failure()?.kind,
@@ -288,7 +292,8 @@ fn describe_later_failure(failure: &Failure) -> String {
         location.as_ref().map(|location| format!(" (at {location})")).unwrap_or_default();
     let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
-        // If the first detail explains a wrong value, add the explanation without its hint.
+        // The first detail line may explain a wrong value of a key/value store. Append that
+        // explanation, but not the "Look at …" hint at its end.
         FailureKind::Check => {
             return match details.first().and_then(|detail| detail.split_once(LOOK_AT)) {
                 Some((explanation, _)) => format!("{line}; {explanation}"),

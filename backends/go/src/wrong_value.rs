@@ -5,9 +5,9 @@ use runner::{Ending, RunResult};
 
 /// Number of characters that are kept at the start of a long message from the tester.
 const HEAD_CHARS: usize = 90;
-/// Number of characters that are kept at the end of such a message.
+/// Number of characters that are kept at the end of a long message from the tester.
 const TAIL_CHARS: usize = 50;
-/// Minimum number of bytes that are removed. A message that is only a little longer stays whole.
+/// A message is shortened only if that removes at least this many bytes.
 const MIN_REMOVED_BYTES: usize = 100;
 
 /// Puts `explanation` at the start of the failure's details, if the course's test has failed a
@@ -34,11 +34,11 @@ pub(crate) fn add_explanation(
     true
 }
 
-/// Shortens the message of a failed check, in which a tester may print whole values. The run's log
-/// still contains the whole message.
+/// Shortens the message of a failed check, because the course's tester may include very long values
+/// in it. The run's log still contains the whole message.
 ///
-/// Call this function for every run of a key/value lab, because only some runs are explained, and a
-/// replay must fail with the same message as the original run.
+/// Call this function for every run of a key/value lab, even if the run gets no explanation.
+/// Otherwise a replay with an explanation would have a different message than the original run.
 pub(crate) fn shorten_message(result: &mut RunResult) {
     if let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record)
         && failure.kind == FailureKind::Check

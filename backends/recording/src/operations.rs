@@ -37,15 +37,16 @@ use crate::groups::Groups;
 use crate::lanes::Lanes;
 use crate::participants::Participants;
 
-/// Length, in nanoseconds, of the part of the log that shows a call that never returned.
+/// If a call never returned, the report points to a part of the log. That part continues for this
+/// many nanoseconds after the last event of the listed operations.
 const STUCK_FOCUS_NS: u64 = 3_000_000_000;
 
 /// An explanation of a wrong answer.
 pub(crate) struct Explanation {
-    /// The symptom with its hint, followed by the operations that prove it, and by what the
-    /// servers did.
+    /// The text of the explanation. The first line says what is wrong and which code to inspect.
+    /// The next lines list the operations that prove it. The last lines say what the servers did.
     pub(crate) lines: Vec<String>,
-    /// The indices in the `EventLog` of the events that start the operations listed in `lines`.
+    /// The start event of each operation that `lines` lists, as an index into the `EventLog`.
     pub(crate) blamed_events: Vec<usize>,
     pub(crate) log_focus: LogFocus,
 }

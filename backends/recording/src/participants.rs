@@ -31,8 +31,9 @@ pub(crate) struct Node {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Participant {
     pub(crate) node: NodeId,
-    /// The call ID of the object's constructor, if the object is a Raft. This number identifies the
-    /// Raft instance.
+    /// The ID of the Raft instance that this object is part of, or `None` if it is not part of a
+    /// Raft. The ID is the `call_id` from the record of that Raft's constructor. An object with no
+    /// recorded constructor gets the ID of the object that first calls it.
     pub(crate) raft: Option<u64>,
 }
 

@@ -9,8 +9,9 @@
 
 use raft_checkers::{Append, Fields, LogIndex, Part};
 
-/// Returns the index of the first entry that the follower still needs, according to the hints in
-/// its successful reply `json` to `append`. Returns `None` if no hint limits the acknowledgement.
+/// Returns the index of the first entry that the follower still needs. `json` is the follower's
+/// successful reply to the request `append`. The result comes from a match index or a conflict
+/// index in that reply. Returns `None` if the reply acknowledges the whole request.
 ///
 /// `offset` converts the Raft's log indices to the checkers' numbering.
 pub(crate) fn first_missing_index(append: &Append, json: &[u8], offset: i128) -> Option<LogIndex> {

@@ -21,8 +21,9 @@ pub(crate) fn infer_start_signature(facts: &Observations<'_>) -> StartSignature 
         let start = StartSignature { method: answer.method.to_owned(), is_term_first };
         *support.entry(start).or_default() += 1;
     };
-    // Count each applied entry only once. A test may submit the same command many times, and the
-    // term of all those calls may equal the index at which one of them was applied.
+    // Count each applied entry only once. A test may submit the same command many times in one
+    // term. If that command is applied at an index that equals the term, each of these calls would
+    // otherwise suggest that the returned term is the index.
     let mut matched_entries = HashSet::new();
     let mut previous_calls = HashMap::new();
     for answer in candidates().filter(|answer| answer.is_leader) {

@@ -32,7 +32,8 @@ impl Placed {
         &self.path
     }
 
-    /// Keeps the file `lock` open for as long as the program is placed.
+    /// Keeps the file `lock` open until this value is dropped, so that the program is not deleted
+    /// while it is in use.
     #[doc(hidden)]
     #[must_use]
     pub fn with_lock(self, lock: Option<fs::File>) -> Self {

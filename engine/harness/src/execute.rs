@@ -147,9 +147,10 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     Ok(finish_record(Record { cause, cpu_s: cpu_s(), ..record }, failure, tally, notes))
 }
 
-/// Writes the events that the test has recorded in `context` to the requested trace file. If no
-/// trace was requested, a failed run leaves its trace where the runner collects evidence. On the
-/// simulated clock, the runtime writes the trace instead.
+/// Writes the trace of a run on the real clock, from the events recorded in `context`. If `request`
+/// specifies no trace file and the run has failed, the trace is written to the run's temporary
+/// folder, where the runner finds it. On the simulated clock, this function does nothing, because
+/// the runtime writes the trace.
 fn write_real_clock_trace(request: &Request, context: Option<&Context>, has_failed: bool) {
     let evidence_path = || {
         let has_runner = std::env::var_os(protocol::RUN_MARKER).is_some();
@@ -200,8 +201,10 @@ fn format_trace_hash(clock: Clock, hash: u64) -> String {
     }
 }
 
-/// Explains a lack of progress with the threads of the `nodes`, because the judge's own threads are
-/// only waiting for the nodes. Drops the run's clue if the explanation already blames a thread.
+/// Explains a lack of progress by describing what the threads in `nodes` are waiting for. The
+/// judge's own threads would explain nothing, because they only wait for the nodes. If the
+/// explanation names a thread as the likely cause, the less specific hint in `stats.clue` is
+/// removed.
 fn explain_with_node_threads(failure: Failure, nodes: &Nodes, stats: &mut Stats) -> Failure {
     let threads = nodes.threads();
     if has_culprit(&threads, stats.time) {

@@ -11,15 +11,16 @@ use labkit::Context;
 use protocol::lost_time::MIN_DISTURBANCE;
 use protocol::{Cause, Clock, FailureKind, Request};
 
-/// Makes the runner's measurements available to the test and to its time limit.
+/// Lets the test read how long the machine's load has delayed the run, so that this delay does not
+/// count toward the time limit. The runner measures the delay.
 pub(crate) fn use_measurements(request: &Request) {
     if let (Clock::Real, Some(schedule)) = (request.clock, &request.schedule) {
         labrt::load::use_measurements(schedule);
     }
 }
 
-/// Returns [`Cause::Timing`] if a delay may have caused a failure of this `kind`, in a test that
-/// ran for `test_time` of wall-clock time.
+/// Returns [`Cause::Timing`] if a delay on a busy machine may have caused the failure. `kind` is
+/// the kind of the failure, and `test_time` is the wall-clock time for which the test ran.
 pub(crate) fn timing_cause(
     clock: Clock,
     kind: FailureKind,

@@ -70,7 +70,8 @@ struct LoggedPeer {
 }
 
 impl LoggedPeer {
-    /// Logs the start of an RPC. A request of raw bytes is skipped, because its values are unknown.
+    /// Logs the start of an RPC. Logs nothing and returns `None` if the request contains only
+    /// encoded bytes, without a readable description of its arguments.
     fn begin(&self, method: &str, request: &[u8]) -> Option<LoggedCall> {
         let arguments = str::from_utf8(describe::split(request).1?).ok()?;
         let peer = self.peer.name();
@@ -84,7 +85,7 @@ impl Carrier for LoggedPeer {
         let answer = self.peer.exchange(method, request);
         match (logged, &answer) {
             (None, _) => {}
-            // A reply consists of raw bytes, so its value is unknown.
+            // Only the encoded bytes of the reply are available here, so log it without a value.
             (Some(logged), Ok(_)) => logged.end(format_args!("")),
             (Some(logged), Err(error)) => logged.end(format_args!("an error ({error})")),
         }

@@ -35,7 +35,8 @@ pub fn add_clue(clue: Clue) {
     context::current_sim().inspect(|sim| sim.add_clue(clue));
 }
 
-/// Keeps all clues out of the run's failure. Call this if the failure already specifies its cause.
+/// Prevents the hints from [`add_clue`] from being added to the run's failure message. Call this if
+/// the message already specifies the cause.
 #[doc(hidden)]
 pub fn dismiss_clues() {
     context::current_sim().inspect(|sim| sim.dismiss_clues());

@@ -24,8 +24,9 @@ const MAX_NAMES_PER_LINE: usize = 3;
 /// A thread is blamed if it waits at least this long while it holds a lock that other threads need.
 const LONG_WAIT: Duration = Duration::from_secs(1);
 
-/// Description of a wait for a lock. This description and the next two also determine the order in
-/// which waits are listed, so the code that describes a thread must use these constants.
+/// Description of a wait for a lock. Waits are sorted by comparing their descriptions with this
+/// constant, `READ_WAIT` and `ACCEPT_WAIT`. Code that describes a thread must therefore use these
+/// constants.
 pub(crate) const LOCK_WAIT: &str = "a lock";
 /// Description of a wait for input from a socket or a file.
 pub(crate) const READ_WAIT: &str = "data to read";

@@ -76,7 +76,9 @@ pub(crate) fn explain<M: Model>(
     };
     let mut repeated = None;
     if mentioned.is_empty() {
-        // If only some replicas have repeated a write, the other reads may not show the repetition.
+        // First look for a repeated write that explains the answers of all operations. If there is
+        // none, try again without the earlier reads. They may have gone to replicas that applied
+        // the write only once.
         let writes: Vec<usize> = candidates.iter().copied().filter(is_write).collect();
         repeated = checks.find_repeated(&candidates).or_else(|| checks.find_repeated(&writes));
     }

@@ -4,7 +4,8 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Symptom {
-    /// The read lacks a write that had taken effect, and the store continued without that write.
+    /// A write had taken effect, but is missing from the value that was read. The store has lost
+    /// the write, as later operations show.
     LostWrite,
     /// The read shows the effect of one write several times.
     RepeatedWrite,
@@ -25,10 +26,10 @@ impl Symptom {
         Self::OwnAppendReturned,
     ];
 
-    /// Returns the words that state this symptom in the sentence of a violation.
+    /// Returns the phrase that describes this symptom in a failure message.
     ///
-    /// These words are part of the format of a failure's message, because reports choose their hint
-    /// by them. Stored reports contain them too.
+    /// Do not reword these phrases. Reports search the message for them to choose a hint, and
+    /// stored reports contain them too.
     pub(crate) fn phrase(self) -> &'static str {
         match self {
             Self::LostWrite => "A write was lost",
@@ -39,7 +40,8 @@ impl Symptom {
         }
     }
 
-    /// Returns the symptom that `message` states, if it contains the sentence of a violation.
+    /// Returns the symptom that the failure message `message` describes, or `None` if the message
+    /// contains no symptom's phrase.
     pub fn from_message(message: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|symptom| message.contains(symptom.phrase()))
     }
@@ -50,16 +52,19 @@ impl Symptom {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// An operation whose answer is impossible. This is the first such operation, unless only a
-    /// later answer has a clear symptom.
+    /// An operation whose answer is impossible. This is normally the first such operation. A later
+    /// operation is chosen if only its answer shows clearly what went wrong.
     pub wrong_operation: usize,
-    /// The way in which that answer is wrong, or `None` if no symptom clearly fits.
+    /// The way in which the answer of `wrong_operation` is wrong, or `None` if no symptom clearly
+    /// fits.
     pub symptom: Option<Symptom>,
     /// The write that the answer lacks or repeats.
     pub write: Option<usize>,
-    /// If the answer lacks `write`, the put whose value the answer starts with.
+    /// The put that wrote the beginning of the returned value. Only set if `write` is missing from
+    /// that value.
     pub visible_put: Option<usize>,
-    /// An earlier read that shows `write`, if `write` had not returned before the wrong read.
+    /// An earlier read whose value contains `write`, which proves that `write` had taken effect.
+    /// Only set if `write` had not returned before the wrong read was called.
     pub earlier_read: Option<usize>,
     /// A later read that shows `write`. Such a read proves that the write was not lost.
     pub later_read: Option<usize>,

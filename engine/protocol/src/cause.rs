@@ -28,8 +28,9 @@ pub enum Cause {
     Refused,
     /// The grader has found that the machine may be at fault.
     Machine,
-    /// A run on the real clock failed in a way that a delay can cause. The failure counts unless
-    /// the grader has measured such a delay.
+    /// A run on the real clock failed, and a delay on a busy machine could cause this kind of
+    /// failure. If the grader has measured such a delay, the run is undetermined. Otherwise the run
+    /// counts as failed.
     Timing,
 }
 

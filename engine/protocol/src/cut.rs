@@ -89,7 +89,8 @@ impl Record {
     pub fn bounded(mut self) -> Self {
         self.failure = self.failure.map(Failure::bounded);
         self.final_failure = self.final_failure.map(|failure| Box::new(failure.bounded()));
-        // A truncated key would match no event, so drop a focus whose key is too long.
+        // `log_focus` filters the log by a key. Drop the filter if its key is too long, because a
+        // truncated key would match no event.
         self.log_focus.take_if(|focus| cut(&focus.key) != focus.key);
         self.warnings = cut_lines(&self.warnings, DETAILS_LIMITS);
         self.history = cut_lines(&self.history, HISTORY_LIMITS);

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A run that loses less time than this is considered undisturbed. The value is below the smallest
-/// tolerance that the built-in tests rely on.
+/// If the machine's load delays a run by less than this time, the load is not blamed for a failure.
+/// The built-in tests all tolerate a longer delay than this.
 pub const MIN_DISTURBANCE: Duration = Duration::from_millis(50);
 
-/// One measurement of a run's lost time.
+/// One measurement of a run's lost time, which is the delay that the machine's load has caused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LostTime {

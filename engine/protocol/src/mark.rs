@@ -50,7 +50,8 @@ impl Mark {
         Self { rate: (1..=runs).contains(&failed).then_some((failed, runs)), ..self }
     }
 
-    /// Returns this mark for another `failure` of the same run.
+    /// Returns a copy of this mark with the hash of `failure` as its failure hash. Use this if the
+    /// same run has a second failure.
     #[doc(hidden)]
     #[must_use]
     pub fn with_failure(self, failure: &Failure) -> Self {

@@ -143,8 +143,9 @@ pub struct Record {
     /// The reason why the run did not pass. This is `Some` if and only if the verdict is `Fail`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
-    /// The failure that ended the run, if `failure` is a violation after which the test went on. A
-    /// course's own tests in Go do not stop at a violation.
+    /// The failure that ended the run. Only set if the field `failure` contains an earlier safety
+    /// violation that did not stop the test. This happens with a course's own tests in Go, which
+    /// continue after a violation.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub final_failure: Option<Box<Failure>>,

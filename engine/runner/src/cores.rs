@@ -24,8 +24,9 @@ impl AssignedCore {
     /// Assigns the CPU core that has the fewest runs. Returns `None` if the system does not report
     /// the usable cores.
     ///
-    /// Among equal cores, the calling thread's core is preferred. The kernel has usually placed the
-    /// thread on an idle core, so several graders on one host do not all choose the first core.
+    /// If several cores have equally few runs, the core of the calling thread is preferred. The
+    /// kernel has usually placed that thread on an idle core. This keeps several graders on one
+    /// host from all choosing the first core.
     pub(crate) fn least_busy() -> Option<Self> {
         let mut runs = lock_runs_per_core();
         let own_core = current_core();

@@ -13,12 +13,14 @@ pub(crate) struct Delays<'a> {
     add_lost_time: &'a dyn Fn(Duration),
     pub(crate) start: Instant,
     last_measurement: Instant,
-    /// The run's lost time, up to the time that [`stall::elapsed`] has counted for the run.
+    /// The time by which waiting for a CPU has delayed the run. It is capped at the run's duration
+    /// as measured by [`stall::elapsed`].
     cpu_wait: Duration,
     /// The time for which a process of the run was suspended by a signal.
     suspended_time: Duration,
-    /// The time for which this process was stalled while the run was not using a CPU either. A run
-    /// with many spinning threads can stall this process, and that is no suspension.
+    /// The time for which both this process and the run made no progress, so that the whole machine
+    /// was probably suspended. The run must be idle too, because a run with many busy threads can
+    /// keep this process from getting a CPU.
     frozen_time: Duration,
 }
 
@@ -52,7 +54,8 @@ impl<'a> Delays<'a> {
         let previous = std::mem::replace(&mut self.last_measurement, stall::now());
         let interval = stall::elapsed(previous);
         let stalled_time = previous.elapsed().saturating_sub(interval);
-        // A stall that the run spent computing or waiting for a CPU is explained by load.
+        // This process did not run for `stalled_time`. If the run was computing or waiting for a
+        // CPU for at least half of that time, the machine was only busy, and not suspended.
         if self.load.cpu_time().saturating_sub(cpu_before) + lost < stalled_time / 2 {
             self.frozen_time += stalled_time;
         }

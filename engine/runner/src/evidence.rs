@@ -12,9 +12,9 @@ use protocol::KEPT_FOLDER;
 /// Name of the trace file in the run's temporary folder.
 const TRACE_FILE: &str = "trace.jsonl";
 const MAX_TRACE_BYTES: u64 = 16 << 20;
-/// Maximum number of files and subfolders that are read from the kept folder.
+/// Maximum number of files and subfolders that are read from a failed run's [`KEPT_FOLDER`].
 const MAX_ENTRIES: usize = 1000;
-/// Maximum total size of the files that are read from the kept folder, in bytes.
+/// Maximum total size of the files that are read from a failed run's [`KEPT_FOLDER`], in bytes.
 const MAX_FOLDER_BYTES: u64 = 16 << 20;
 
 /// The trace and the files that a failed run has left.
@@ -25,7 +25,7 @@ pub struct Evidence {
     /// The contents of the trace file. Empty if the run wrote no trace, or if the caller requested
     /// the trace in a file of its own.
     pub trace: Vec<u8>,
-    /// The relative path and the contents of each regular file in the kept folder.
+    /// The relative path and the contents of each regular file in the run's [`KEPT_FOLDER`].
     pub files: Vec<(PathBuf, Vec<u8>)>,
     /// Whether some files are missing from `files`, because they were too large or too many.
     pub is_incomplete: bool,

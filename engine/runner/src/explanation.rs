@@ -6,8 +6,9 @@ use protocol::Request;
 
 use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_and_measure};
 
-/// Adds an explanation to `result`, the result of the run for `request`, if the program's observer
-/// can give one. The verdict never changes. Returns the CPU time that the explanation has cost.
+/// Tries to explain the failure in `result` by running `request` again with a more detailed
+/// recording. The program's observer decides whether a second run can help. The verdict never
+/// changes. Returns the CPU time of the second run, or zero if there was none.
 pub fn explain_failure(
     program: &Program,
     request: &Request,
@@ -26,8 +27,8 @@ pub fn explain_failure(
     cpu_time
 }
 
-/// Takes the description of the failure from `repetition`, if that run has failed in the same way
-/// as the run with `result`.
+/// Replaces the failure in `result` with the more detailed failure in `repetition`, the result of
+/// the second run. Does nothing unless both runs have failed in the same way.
 fn adopt_explanation(result: &mut RunResult, repetition: RunResult) {
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return;

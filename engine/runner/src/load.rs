@@ -77,7 +77,7 @@ impl MachineCounters {
     }
 }
 
-/// Adds up the time that one run loses.
+/// Measures the total time by which the machine's load delays one run.
 #[derive(Debug)]
 pub(crate) struct LoadMeter<'a> {
     meter: &'a UsageMeter<'a>,
@@ -101,13 +101,14 @@ impl<'a> LoadMeter<'a> {
             interval_start: Instant::now(),
             thread_times: HashMap::new(),
             cpu_time: Duration::ZERO,
-            // Skip the counters for a simulated run, which usually ends within milliseconds.
+            // Do not read the kernel's CPU counters for a simulated run, which usually ends within
+            // milliseconds.
             machine: meter.has_schedule_file().then(|| MachineCounters::read(meter)),
             lost,
         }
     }
 
-    /// Returns the time that the run has lost up to the latest measurement.
+    /// Returns how long the machine's load has delayed the run, up to the latest measurement.
     pub(crate) fn total(&self) -> Duration {
         self.lost.total
     }
@@ -127,14 +128,15 @@ impl<'a> LoadMeter<'a> {
         self.machine.is_none() || self.interval_start.elapsed() >= MIN_INTERVAL
     }
 
-    /// Measures the run, and publishes the new total for its judge. Returns the time that the run
-    /// has lost since the previous measurement.
+    /// Measures how long the machine's load has delayed the run, and writes the new total to a file
+    /// that the run's judge reads. Returns the delay since the previous measurement.
     pub(crate) fn measure(&mut self) -> Duration {
         let threads = self.meter.threads().into_iter();
         let times: HashMap<_, _> =
             threads.map(|thread| (thread.id, (thread.worked_ns, thread.waited_ns))).collect();
-        // The kernel reports a wait only when it ends. If no thread has run, continue the interval,
-        // so that a long wait fits into it.
+        // The kernel counts a thread's wait for a CPU only when the wait ends. If no thread has
+        // run, do not start a new interval. Otherwise a long wait would be counted in an interval
+        // that is shorter than the wait.
         let lost =
             if times == self.thread_times { Duration::ZERO } else { self.end_interval(times) };
         self.lost.total += lost;
@@ -143,7 +145,8 @@ impl<'a> LoadMeter<'a> {
         lost
     }
 
-    /// Starts a new interval, and returns the time that the run lost in the previous interval.
+    /// Starts a new measuring interval. Returns how long the machine's load delayed the run in the
+    /// previous interval.
     fn end_interval(&mut self, thread_times: HashMap<u32, (u64, u64)>) -> Duration {
         let mut worked = Duration::ZERO;
         let mut waited = Duration::ZERO;
@@ -184,7 +187,8 @@ pub(crate) fn adjust_for_load(
     let wall = Duration::from_secs_f64(result.wall_s);
     let is_disturbed = match result.record.as_ref().map(|record| record.cause) {
         Some(Some(Cause::Timing)) => lost >= MIN_DISTURBANCE,
-        // The judge waits a fixed wall-clock time for each response of such a server.
+        // If a server is a program in another language, the judge has a fixed wall-clock timeout
+        // for each response. Heavy load can make that timeout expire.
         Some(Some(Cause::Limit)) if has_command => lost > wall.saturating_sub(lost) * MOST_LOST,
         Some(_) => false,
         None => {

@@ -52,8 +52,9 @@ pub trait Observer: Debug + Send + Sync {
         None
     }
 
-    /// Returns a request that repeats the run for `request` with a more detailed recording, if that
-    /// recording may explain the failure in `result`. Runs that pass then need no such recording.
+    /// Returns a copy of `request` that asks for a more detailed recording. Returns `None` if more
+    /// details cannot help to explain the failure in `result`. Because failed runs are repeated in
+    /// this way, runs that pass avoid the cost of the detailed recording.
     #[doc(hidden)]
     fn explaining_request(&self, _request: &Request, _result: &RunResult) -> Option<Request> {
         None

@@ -40,7 +40,8 @@ impl ScheduleFile {
         self.replace(&self.file, &serde_json::to_vec(schedule).unwrap_or_default());
     }
 
-    /// Atomically replaces the published lost time.
+    /// Atomically replaces the file that tells the judge how long the machine's load has delayed
+    /// the run.
     pub(crate) fn write_lost_time(&self, lost_time: LostTime) {
         let text = serde_json::to_vec(&lost_time).unwrap_or_default();
         self.replace(&LostTime::file(&self.file), &text);

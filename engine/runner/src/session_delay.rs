@@ -26,8 +26,9 @@ const MIN_DELAY_FRACTION: f64 = 0.1;
 /// The unit of the CPU times in `/proc/PID/stat`.
 const TICK: Duration = Duration::from_millis(10);
 
-/// Measures the delay for as long as this value or one of its clones exists. The delay is always
-/// zero on a system without Linux's `/proc`.
+/// Measures how much a busy machine delays this process and its descendants. Measuring stops when
+/// this value and all its clones are dropped. The delay is always zero on a system without Linux's
+/// `/proc`.
 #[derive(Clone, Debug)]
 pub struct DelayMeter(Arc<Mutex<Reading>>);
 
@@ -81,7 +82,8 @@ impl Reading {
     }
 
     /// Returns how long the same work would have taken on an idle machine. The result is at least
-    /// the time between two samples, so that work that ends before the next sample is not free.
+    /// `SAMPLE_INTERVAL`. Otherwise, work that starts and ends between two samples would appear to
+    /// take no time.
     pub fn undelayed_time(self) -> Duration {
         self.elapsed.saturating_sub(self.delay()).max(SAMPLE_INTERVAL)
     }
@@ -98,8 +100,9 @@ impl Reading {
         if ratio(delay, self.elapsed) < MIN_DELAY_FRACTION { Duration::ZERO } else { delay }
     }
 
-    /// Adds a period of the length `elapsed`, in which this process was `awake` for some time. The
-    /// processes had runnable threads on `cores` cores, and used the CPU time `cpu`.
+    /// Adds one sampling period to the totals. `elapsed` is the length of the period, and `awake`
+    /// is the part of it in which this process was not suspended. `cores` is the number of cores
+    /// with a runnable thread, and `cpu` is the CPU time that the processes used.
     fn add(&mut self, elapsed: Duration, awake: Duration, cores: u32, cpu: Duration) {
         self.elapsed += elapsed;
         self.suspended += elapsed.saturating_sub(awake);
@@ -124,7 +127,8 @@ fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
         let awake = stall::elapsed(last_time);
         let now = Instant::now();
         let elapsed = now - last_time;
-        // The stall detector reports short gaps, too. They are no suspensions, but waits for a CPU.
+        // `stall::elapsed` also subtracts short pauses in which this process only waited for a CPU.
+        // Count the subtracted time as a suspension only if it is longer than a second.
         let awake =
             if elapsed.saturating_sub(awake) > Duration::from_secs(1) { awake } else { elapsed };
         let Some(totals) = totals.upgrade() else { return };
@@ -135,7 +139,8 @@ fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
     }
 }
 
-/// Returns the number of cores that the processes want now, and their total CPU time.
+/// Looks at this process and its descendants. Returns the number of cores on which they have a
+/// runnable thread, and their total CPU time.
 fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
     const MAX_ATTEMPTS: u32 = 4;
     let thread_cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime));
@@ -147,8 +152,8 @@ fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
         let cores = cores_in_demand(&processes, own_thread);
         let scan_cpu = thread_cpu_time().unwrap_or_default().saturating_sub(cpu_before);
         attempts += 1;
-        // Processes that take turns can all appear to sleep if this thread loses its CPU during the
-        // scan. Scan again in that case.
+        // If this thread loses its CPU during the scan, it may see each process at a moment when
+        // that process sleeps, although some process was always runnable. Scan again in that case.
         let was_interrupted = start.elapsed() > scan_cpu + Duration::from_millis(1);
         if cores > 0 || !was_interrupted || attempts == MAX_ATTEMPTS {
             return (cores, total_cpu(&processes));

@@ -13,7 +13,8 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 /// or had no CPU.
 const MAX_HEARTBEAT_GAP: Duration = Duration::from_millis(250);
 
-/// Stalls of this process that add up to less than this time are not considered a suspension.
+/// This process is considered to have been suspended only if its pauses add up to more than this
+/// time.
 pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
 
 /// A time limit is extended by the time that a process was suspended or waited for a CPU. This

@@ -129,7 +129,8 @@ impl<'a> UsageMeter<'a> {
         Duration::from_millis(10 * ticks)
     }
 
-    /// Returns whether measurements are published for the run's judge.
+    /// Returns whether the run has a schedule file, through which the run's judge receives CPU
+    /// statistics.
     pub(crate) fn has_schedule_file(&self) -> bool {
         self.schedule_file.is_some()
     }
@@ -141,7 +142,8 @@ impl<'a> UsageMeter<'a> {
         file.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads: self.threads() });
     }
 
-    /// Publishes `lost_time` for the run's judge, if the run has a schedule file.
+    /// Tells the run's judge how long the machine's load has delayed the run, by writing
+    /// `lost_time` to a file. Does nothing if the run has no schedule file.
     pub(crate) fn publish_lost_time(&self, lost_time: LostTime) {
         if let Some(file) = self.schedule_file {
             file.write_lost_time(lost_time);

@@ -106,7 +106,8 @@ pub(crate) fn watch(
     let mut delays = Delays::start(meter, add_lost_time);
     let start = delays.start;
     let mut last_check = delays.start;
-    // Keep the maximum, because the time of a process is lost if its parent does not wait for it.
+    // The highest CPU time measured so far. A later measurement can be lower, because an exited
+    // process is no longer counted if its parent does not wait for it.
     let mut cpu_time = Duration::ZERO;
     let mut keep_output = |chunk: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {

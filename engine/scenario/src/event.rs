@@ -92,8 +92,9 @@ pub enum Action {
     /// Makes the servers' clocks run fast by the given percentage, or slow if it is negative. The
     /// absolute value is at most [`MAX_DRIFT_PERCENT`].
     Drift(Victim, i32),
-    /// Waits until a server performs the trigger action, and changes nothing. The following events
-    /// then happen at that moment. The wait works in the same way as for [`Victim::Next`].
+    /// Pauses the scenario until any server performs the given action, such as winning an election.
+    /// The next events of the scenario happen at that moment. This event injects no fault. It has
+    /// the same timeout as [`Victim::Next`], and delays later events in the same way.
     Wait(Trigger),
 }
 

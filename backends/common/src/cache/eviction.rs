@@ -16,16 +16,18 @@ use super::holds::{self, Claim, TEMP_MARKER};
 /// Some file systems have no locks, and older versions of `grader` do not lock their folders.
 const UNLOCKED_GRACE_PERIOD: Duration = Duration::from_hours(1);
 
-/// Go's standard library takes minutes to compile, while a submission takes seconds. Entries that
-/// may contain the library therefore count as used this much later than they were.
+/// Time that is added to the last use of an entry that may contain Go's compiled standard library,
+/// so that the entry is removed later. The library takes minutes to compile again, while a
+/// submission takes only seconds.
 const GO_LIBRARY_BONUS: Duration = Duration::from_hours(1);
 
 /// When Go uses a file of its build cache, it updates the file's modification time only if that
 /// time is at least this old.
 const GO_TOUCH_INTERVAL: Duration = Duration::from_hours(1);
 
-/// Maximum duration of a `go` command. While Go's build cache is in use, the files that were used
-/// within this time before the latest build are kept.
+/// Maximum duration of a `go` command. A running command may still need any file that was used
+/// within this time before the latest build. These files are therefore not removed while Go's build
+/// cache is in use.
 const MAX_GO_BUILD_TIME: Duration = Duration::from_mins(10);
 
 /// The device and inode number of a file.
@@ -103,7 +105,8 @@ impl DiskUsage {
             let entries = Walk::new(&path, Links::Refused).flatten();
             for metadata in entries.filter_map(|entry| entry.path.symlink_metadata().ok()) {
                 files.push(self.add_file(&metadata));
-                // Older versions mark only the entries inside their folder as used.
+                // Older versions of `grader` update the modification times of the entries that they
+                // use, but not the time of the toolkit's folder itself.
                 if kind == Kind::Toolkit {
                     last_used = last_used.max(metadata.modified().unwrap_or(last_used));
                 }
@@ -194,9 +197,9 @@ impl Cache {
 
 /// Sets the time of last use of each file in Go's build cache, and returns the latest such time.
 ///
-/// Go records the use of a file only once an hour, so the standard library would look older than
-/// the output of every submission. This function backdates recent files by an hour, which makes Go
-/// record their next use.
+/// Go updates the modification time of a used file only if that time is at least an hour old. The
+/// standard library would therefore look older than the output of every submission. This function
+/// sets the time of recent files to one hour ago, so that Go updates it at the next use.
 fn estimate_go_usage(candidates: &mut [Candidate]) -> Option<SystemTime> {
     let now = SystemTime::now();
     let estimate = |file: &mut Candidate| {

@@ -23,8 +23,9 @@ const LOCKS_FOLDER: &str = "locks";
 /// Name of the cache's subfolder for the files that [`lend_to_parent`] writes.
 const LEASES_FOLDER: &str = "leases";
 
-/// Marks the name of a temporary folder. The name up to this marker selects the lock file, so all
-/// temporary folders of one process need only a few open files.
+/// A substring in the name of every temporary folder. Folders whose names are equal up to this
+/// substring share one lock file. A process therefore needs only a few open files to lock all of
+/// its temporary folders.
 pub(super) const TEMP_MARKER: &str = ".tmp.";
 
 /// The entries that this process uses until it exits.
@@ -48,7 +49,7 @@ impl Hold {
 impl Drop for Hold {
     fn drop(&mut self) {
         let is_missing = mark_used(&self.entry).is_err() && !self.entry.exists();
-        // The last user deletes the lock file of an entry that was never created.
+        // If the entry was never created and nobody else has locked it, delete its lock file.
         if is_missing && self.lock.as_ref().is_some_and(|lock| lock.try_lock().is_ok()) {
             remove_if_current(self.lock.as_ref(), &lock_path(&self.entry));
         }
@@ -93,8 +94,10 @@ pub fn temp_folder(parent: &Path, prefix: &str) -> io::Result<TempDir> {
     tempfile::Builder::new().prefix(&(name + TEMP_MARKER)).tempdir_in(parent)
 }
 
-/// Protects the entries that were passed to [`hold_until_exit`] until the parent process exits. A
-/// starter's `cargo test` needs this, because it runs the programs after `grader` has exited.
+/// Protects the entries that were passed to [`hold_until_exit`] until the parent process exits. The
+/// entries are listed in a file, which is called a lease. This is needed when a student runs
+/// `cargo test` in the starter code, because the tests run the cached programs after `grader` has
+/// exited.
 pub fn lend_to_parent(root: &Path) {
     let parent = std::os::unix::process::parent_id().to_string();
     let Some(name) = lease_name(&parent) else { return };
@@ -109,8 +112,9 @@ pub fn lend_to_parent(root: &Path) {
         .and_then(|mut lease| io::Write::write_all(&mut lease, &locks.concat()));
 }
 
-/// Returns whether a running process has borrowed `entry`, which belongs to the cache `root` or
-/// contains the cache of another toolkit.
+/// Returns whether [`lend_to_parent`] protects `entry` for a process that is still running. `entry`
+/// is either an entry of the cache folder `root`, or the target directory of another version of the
+/// toolkit. A target directory is protected if any entry in it is protected.
 pub(super) fn is_lent(entry: &Path, root: &Path) -> bool {
     let active_leases = |root: &Path| walk::entries(root.join(LEASES_FOLDER)).filter(is_active);
     let line = lease_line(entry);
@@ -121,8 +125,8 @@ pub(super) fn is_lent(entry: &Path, root: &Path) -> bool {
     active_leases(root).any(lists_entry) || active_leases(&entry.join(ROOT_NAME)).next().is_some()
 }
 
-/// Returns the line that identifies `entry` in a lease. The path is relative, because processes may
-/// reach the cache through different symlinks.
+/// Returns the line that identifies `entry` in a lease file (see [`lend_to_parent`]). The line
+/// contains a relative path, because processes may reach the cache through different symlinks.
 fn lease_line(entry: &Path) -> Vec<u8> {
     [split_at_root(entry).1.as_os_str().as_bytes(), b"\n"].concat()
 }
@@ -169,7 +173,8 @@ pub(super) fn claim(entry: &Path) -> Claim {
     }
 }
 
-/// Deletes the lock files that killed processes have left for missing entries of `folder`.
+/// Deletes each lock file whose entry does not exist in `folder`. A process leaves such lock files
+/// behind if it is killed.
 pub(super) fn remove_stale_locks(folder: &Path) {
     let locks = walk::entries(lock_path(&folder.join("entry")).with_file_name(""));
     let entries = locks.filter(|lock| lock.kind.is_file()).map(|lock| folder.join(lock.name()));

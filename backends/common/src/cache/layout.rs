@@ -47,7 +47,8 @@ impl Cache {
         Self { target, user_folder: cache_home.map(|home| home.join(ROOT_NAME)), limit }
     }
 
-    /// Returns the folder that users know as the cache. They may delete it between commands.
+    /// Returns the folder that is shown to users as the location of the cache. Users may delete
+    /// this folder while no command is running.
     pub fn folder(&self) -> PathBuf {
         self.toolkits_folder().map_or_else(|| self.root(), Path::to_owned)
     }
@@ -56,8 +57,9 @@ impl Cache {
         self.target.join(ROOT_NAME)
     }
 
-    /// Returns the folder with the target directory of each installed toolkit. Returns `None` if
-    /// this command builds elsewhere, such as in a clone.
+    /// Returns the folder that contains the target directories of all installed versions of the
+    /// toolkit. Returns `None` if this command uses a target directory outside that folder, for
+    /// example in a git clone of the toolkit.
     pub(super) fn toolkits_folder(&self) -> Option<&Path> {
         self.user_folder.as_deref().filter(|folder| self.target.parent() == Some(folder))
     }
@@ -74,7 +76,8 @@ impl Cache {
         folder.ancestors().take(2).all(is_real_folder).then_some(folder)
     }
 
-    /// Returns the entries that are removed as a whole, except the folders of other toolkits.
+    /// Returns the paths of the cache's entries. The list does not include Go's build cache, whose
+    /// files are removed one by one, or the target directories of other toolkit versions.
     pub(super) fn entries(&self) -> Vec<PathBuf> {
         let entries = self.entry_folders().into_iter().flat_map(walk::entries);
         entries.map(|entry| entry.path).filter(|path| is_entry(path)).collect()
@@ -101,12 +104,14 @@ fn is_real_folder(path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir())
 }
 
-/// Returns whether `path`, which is in a folder of entries, is an entry.
+/// Returns whether `path` is a cache entry. `path` must be directly inside one of the folders that
+/// `Cache::entry_folders` returns.
 fn is_entry(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let folder = path.parent().and_then(Path::file_name).unwrap_or_default();
-    // A user can have folders with these two names, or pass a subfolder to `--logs`. The names that
-    // `grader` generates there are hashes and dates.
+    // The folders `logs` and `docs` may also contain the user's own files, for example if the user
+    // passes a subfolder to `--logs`. Only treat a name as an entry if `grader` could have
+    // generated it. Generated names are hashes, dates or names of temporary folders.
     if folder == "logs" || folder == "docs" {
         let is_generated = name.len() >= 16
             && name.chars().all(|letter| letter.is_ascii_hexdigit() || letter == '-');

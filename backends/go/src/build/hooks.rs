@@ -40,7 +40,8 @@ pub(super) struct Hooks<'a> {
     /// The class (client, server or Raft) of each recognized type. The key is the folder of the
     /// type's package and the type's name.
     classes: BTreeMap<(&'a Path, String), Class>,
-    /// The types that have a method like `Get(key string) string`, identified as in `classes`.
+    /// The types that have a method like `Get(key string) string`. Each element is the folder of
+    /// the type's package and the type's name.
     key_value_types: Vec<(&'a Path, String)>,
 }
 

@@ -55,7 +55,8 @@ impl Group {
         // acceptable.
         let skips_only_no_ops =
             index > next && (next..index).all(|skipped| self.checkers.is_blank_at(skipped));
-        // If the checkers cannot see the entries, any entry that no server applies may be a no-op.
+        // If the checkers cannot see the log entries, they cannot recognize a no-op. In that case,
+        // assume that a skipped entry may be a no-op if no server has applied it.
         let may_skip_no_ops = index > next
             && self.checkers.stopped_checks()[1]
             && (next..index).all(|skipped| self.applied.at(skipped).is_none());

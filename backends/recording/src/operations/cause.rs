@@ -60,7 +60,7 @@ pub(super) struct Cause {
     pub(super) finding: Finding,
     /// Observations about the requests and the servers, one per line.
     pub(super) facts: Vec<String>,
-    /// Completes the sentence "Look at …".
+    /// The part of the student's code that probably has the bug. It is printed after "Look at".
     pub(super) hint: &'static str,
 }
 
@@ -100,7 +100,8 @@ pub(super) fn find_cause(
     Cause { finding: search.finding, facts: search.facts, hint }
 }
 
-/// Each `examine` method adds the facts that it finds, and returns the hint.
+/// The state of the search for the cause of a wrong answer. Each `examine_*` method adds its
+/// observations to `facts`, and returns a hint about which code the student should inspect.
 struct CauseSearch<'s, 'a> {
     finding: Finding,
     facts: Vec<String>,
@@ -122,14 +123,16 @@ impl<'s> CauseSearch<'s, '_> {
         write.start_event..write.outcome.as_ref().map_or(usize::MAX, |outcome| outcome.end_event)
     }
 
-    /// Like [`events_of`](Self::events_of), but a write with no known end stops at the wrong read.
+    /// Like [`events_of`](Self::events_of). But if the end of `write` is unknown, the range ends
+    /// when the read with the wrong answer returns.
     fn events_until_read(&self, write: &Operation<'_>) -> Range<usize> {
         let Range { start, end } = Self::events_of(write);
         let is_open = write.outcome.is_none() && self.read.outcome.is_some();
         start..if is_open { self.read.last_event().max(start) } else { end }
     }
 
-    /// Adds a fact and returns true if the client sent `write` more than once.
+    /// Returns whether the client sent `write` more than once. If so, adds a line about the retries
+    /// to `facts`.
     fn note_retries(&mut self, write: &Operation<'_>) -> bool {
         let events = self.events_until_read(write);
         let (sent, lost) = self.requests.count_attempts(write.client_node, write.key, events);
@@ -146,8 +149,9 @@ impl<'s> CauseSearch<'s, '_> {
         sent > 1
     }
 
-    /// Adds a fact and returns the event if the server that answered the wrong read has restored a
-    /// state for which `is_relevant` is true.
+    /// Looks at the server that gave the wrong answer, and returns its last restart or snapshot
+    /// installation before that answer. Only events that satisfy `is_relevant` are considered. Also
+    /// adds a line about the returned event to `facts`.
     fn note_restore(&mut self, is_relevant: impl Fn(&Restore) -> bool) -> Option<Restore> {
         let restore = *self.logs.restores.iter().rfind(|restore| {
             Some(restore.server) == self.read.server
@@ -158,14 +162,15 @@ impl<'s> CauseSearch<'s, '_> {
         Some(restore)
     }
 
-    /// Adds a fact and returns true if the wrong answer belongs to a `Get` whose log entry was
-    /// never committed.
+    /// Returns whether the wrong answer belongs to a `Get` whose log entry was replaced by another
+    /// command. If so, adds a line about this to `facts`.
     fn note_replaced_read(&mut self) -> bool {
         let entries = self.logs.replaced_entries(self.read);
         let Some(entry) = entries.first().filter(|_| self.read.method == Method::Get) else {
             return false;
         };
-        // If the server accepted several commands for this key, it is unknown which is the read.
+        // If the server accepted several commands for this key, any of them may be the read. Leave
+        // out the log index in that case.
         let index =
             if entries.len() == 1 { format!(" at index {}", entry.index) } else { String::new() };
         self.facts.push(format!(
@@ -175,7 +180,8 @@ impl<'s> CauseSearch<'s, '_> {
         true
     }
 
-    /// Examines a `write` that succeeded, but that the server has skipped for no visible reason.
+    /// Examines a `write` that reported success but had no effect. Checks whether another client
+    /// sent a write with the same IDs, so that the server mistook `write` for a duplicate.
     fn examine_skipped(&mut self, write: &Operation<'_>) -> &'static str {
         let identity = |operation: &Operation<'_>| {
             self.requests.identity(operation.client_node, operation.key, Self::events_of(operation))
@@ -221,8 +227,9 @@ impl<'s> CauseSearch<'s, '_> {
         if entries.iter().any(|entry| entry.server.cluster != first.server.cluster) {
             return TABLE_IN_SHARD;
         }
-        // A server that restores a snapshot between the entries knows the first entry only from
-        // that snapshot. The server can pass its wrong state on to the other servers.
+        // Look for a snapshot that covers the write's first log entry, but not its last entry. A
+        // server that restores this snapshot can detect the duplicate only from data in the
+        // snapshot. If it fails to do so, it can pass its wrong state on to the other servers.
         let is_between = |restore: &&Restore| {
             restore.server.cluster == first.server.cluster
                 && (first.index..last.index).contains(&restore.index)
@@ -239,7 +246,8 @@ impl<'s> CauseSearch<'s, '_> {
         }
     }
 
-    /// Examines a write that Raft has delivered, but that never returned.
+    /// Examines a write that Raft has committed and passed to the service, but whose call never
+    /// returned to the client.
     fn examine_stuck(&mut self) -> &'static str {
         let write = self.read;
         self.note_retries(write);
@@ -319,8 +327,9 @@ impl<'s> CauseSearch<'s, '_> {
         }
     }
 
-    /// Returns the put that the wrong answer starts with, if the logs contain that put both before
-    /// and after `missing`, the entry of the missing write.
+    /// Checks whether a duplicate of an earlier put has overwritten the missing write, whose log
+    /// entry is `missing`. The candidate is the put that wrote the beginning of the wrong answer.
+    /// Returns that put if it was applied both before and after `missing`.
     fn put_repeated_after(&self, missing: &Entry<'_>) -> Option<usize> {
         let put = self.finding.visible_put.filter(|_| self.finding.later_read.is_none())?;
         let entries = self.entries_of(put)?;
@@ -361,7 +370,8 @@ impl<'s> CauseSearch<'s, '_> {
         if is_replaced && has_waited { REPLY_MATCHING } else { EARLY_REPLY }
     }
 
-    /// Returns a fact if another replica group answered a call for the key after `write`.
+    /// Checks whether the key's shard has moved since `write`. If another replica group answered a
+    /// later call for the key, returns a line that says so.
     fn find_shard_move(&self, write: &Operation<'_>) -> Option<String> {
         let old_group = write.server?.cluster?;
         let later = self.operations.iter().filter(|other| {

@@ -13,10 +13,12 @@ const MAX_SEARCH_STEPS: u64 = 20_000_000;
 /// Maximum number of operations that an explanation lists.
 const MAX_LISTED_OPERATIONS: usize = 8;
 
-/// The way in which an answer is wrong. The values are indices of operations.
+/// The way in which an answer is wrong. A number in a variant is the index of a write in the list
+/// of operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Symptom {
-    /// The answer lacks this write, and the store continued without the write.
+    /// The effect of this write is missing from the answer. The store has lost the write, as later
+    /// operations show.
     LostWrite(usize),
     /// The answer lacks this write, but nothing shows that the write was lost.
     StaleRead(usize),
@@ -30,7 +32,8 @@ pub(super) enum Symptom {
     OwnAppendReturned,
     /// The operation is a write that succeeded, although its log entry was replaced.
     NeverApplied,
-    /// The operation is a write that Raft has delivered, but that never returned.
+    /// The operation is a write that Raft has committed and passed to the service, but its call
+    /// never returned to the client.
     NeverReturned,
     Unclear,
 }
@@ -39,9 +42,10 @@ pub(super) enum Symptom {
 pub(super) struct Finding {
     pub(super) wrong_operation: usize,
     pub(super) symptom: Symptom,
-    /// If the answer lacks a write, the put whose value the answer starts with.
+    /// The put that wrote the beginning of the returned value. Only set if a write is missing from
+    /// that value.
     pub(super) visible_put: Option<usize>,
-    /// If the answer lacks a write, a later read that shows the write.
+    /// A later read whose value contains the write that is missing from the wrong answer.
     pub(super) later_read: Option<usize>,
     /// Further operations that are needed to prove that the answer is wrong.
     pub(super) witnesses: Vec<usize>,
@@ -95,8 +99,9 @@ impl Finding {
 pub(super) fn find_wrong_answer(operations: &[Operation<'_>]) -> Option<Finding> {
     let finding = find_in_plain_store(operations).or_else(|| versioned::find(operations))?;
     let read = &operations[finding.wrong_operation];
-    // A test may create a store that already contains data. So a value that nobody wrote proves
-    // nothing until the key has been written, unless the value belongs to another key.
+    // A test may create a store that already contains data. So a read of a value that no client
+    // wrote is not always wrong. It is wrong if the key was written before the read, or if the
+    // value also appears in another write or in a read of another key.
     let is_written = |other: &Operation<'_>| {
         other.method != Method::Get
             && (other.key == read.key && other.precedes(read)
@@ -138,7 +143,7 @@ fn find_in_plain_store(operations: &[Operation<'_>]) -> Option<Finding> {
     let Diagnosis { wrong_operation, visible_put, earlier_read, later_read, .. } = diagnosis;
     let witnesses = match symptom {
         Symptom::Unclear => witnesses,
-        // The value that a missing put should have replaced is part of the proof.
+        // If the missing write is a put, also list the older put whose value the read returned.
         _ if diagnosis.write.is_some_and(|write| operations[write].method == Method::Put) => {
             visible_put.into_iter().chain(earlier_read).collect()
         }

@@ -49,7 +49,8 @@ pub(super) struct Operation<'a> {
     /// The version that a `Put` to a versioned store expects.
     pub(super) expected_version: Option<u64>,
     pub(super) start_event: usize,
-    /// The results, or `None` if it is unknown whether the operation took effect.
+    /// The values that the operation returned, or `None` if it is unknown whether the operation
+    /// took effect.
     pub(super) outcome: Option<Outcome>,
     pub(super) server: Option<Server>,
 }
@@ -82,7 +83,9 @@ impl Operation<'_> {
     }
 }
 
-/// Returns the operations whose meaning is certain, in the order of their calls.
+/// Returns the clients' key/value operations in the order of their calls. If something unknown may
+/// have changed a key, such as a call of an unrecognized method, the later operations on that key
+/// are left out.
 pub(super) fn collect<'a>(
     values: &WholeValues,
     event_log: &'a EventLog,
@@ -91,7 +94,8 @@ pub(super) fn collect<'a>(
     lanes: &Lanes,
 ) -> Vec<Operation<'a>> {
     let mut ends = KeyEnds::default();
-    // The test itself may send a request that changes a key.
+    // The test may send its own requests, without a client. Such a request may change a key, so
+    // treat each string in the request as a key, and stop checking that key from then on.
     for &(event, call) in requests.sent_by(None, 0..usize::MAX) {
         let json = str::from_utf8(&event_log.calls[call].arguments).unwrap_or_default();
         json.split('"').skip(1).step_by(2).for_each(|text| ends.end_at(text, event));
@@ -120,7 +124,8 @@ pub(super) fn collect<'a>(
     operations
 }
 
-/// The index of the event at which the history of a key ends, for each key that has such an event.
+/// Maps a key to the index of the event after which its operations can no longer be checked. Keys
+/// that can be checked until the end of the run have no entry.
 #[derive(Default)]
 struct KeyEnds<'a>(HashMap<&'a str, usize>);
 
@@ -188,10 +193,12 @@ fn parse_call<'a>(
     })
 }
 
-/// Decides what the text that a write returns means. The text is kept only if the run shows that
-/// appends return the previous value. Otherwise the text may be the new value or an error code.
+/// Interprets the strings that writes return. In some labs an append returns the key's previous
+/// value, and in other labs it returns the new value or an error code. The string is kept only if
+/// the run shows that appends return the previous value.
 fn interpret_write_results(operations: &mut [Operation<'_>]) {
-    /// Number of a key's latest writes that are compared with the end of a returned text.
+    /// A returned string is recognized as the previous value if it ends with the text of a recent
+    /// write to the key. This is the number of recent writes that are tried.
     const COMPARED_WRITES: usize = 16;
     let mut written = HashMap::<&str, Vec<Arc<str>>>::new();
     let (mut previous_values, mut new_values) = (0_usize, 0_usize);
@@ -221,19 +228,22 @@ fn interpret_write_results(operations: &mut [Operation<'_>]) {
     }
 }
 
-/// Identifies the servers that hold one copy of the data.
+/// Identifies one key/value store by the servers that provide it. A test may create several
+/// independent stores.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Store {
-    /// One incarnation of a server without a Raft.
+    /// A single server that does not use Raft. After a restart, it counts as a different store.
     Server(NodeId),
     /// The Raft cluster with this index.
     Cluster(usize),
-    /// The replica groups of a sharded service. The value is the number of clusters that the test
-    /// had replaced with new clusters when it created the group.
+    /// All replica groups of a sharded service. A test may replace a cluster with a new cluster of
+    /// the same name, which starts a new store. The number counts these replacements up to the
+    /// creation of the group.
     ReplicaGroups(usize),
 }
 
-/// Ends the history of each key at the first operation that may concern a different store.
+/// Finds the first operation on each key that may have gone to a different store than the earlier
+/// operations. Records in `ends` that the key cannot be checked from that operation on.
 fn end_keys_at_second_store<'a>(
     operations: &[Operation<'a>],
     groups: &Groups,

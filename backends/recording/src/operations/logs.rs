@@ -14,10 +14,11 @@ use crate::groups::Groups;
 use crate::lanes::Lanes;
 use crate::values::Command;
 
-/// Maximum number of writes that are searched in the logs to learn whether the commands show their
-/// keys and values.
+/// Some labs encode their Raft commands so that keys and values are not visible. To detect this,
+/// the logs are searched for at most this many writes.
 const MAX_PROBED_WRITES: usize = 5;
-/// Maximum number of accepted commands that are compared with the committed commands for one read.
+/// Limits the check whether a read's log entry was replaced. A server may pass many commands to
+/// Raft during one read, and only this many of the latest commands are checked.
 const MAX_COMPARED_ENTRIES: usize = 64;
 
 /// An event at which a server accepts or applies a command.
@@ -44,7 +45,7 @@ pub(super) struct Restore {
 pub(super) struct Logs<'a> {
     accepted: Vec<Entry<'a>>,
     applied: Vec<Entry<'a>>,
-    /// The first application of each log index in each cluster.
+    /// For each cluster and log index, the first event at which any server applied that index.
     first_applied: Vec<Entry<'a>>,
     pub(super) restores: Vec<Restore>,
 }
@@ -54,7 +55,7 @@ impl<'a> Logs<'a> {
         let clusters = clusters_by_node(groups);
         let mut logs = Self::default();
         let (mut applied_indices, mut started_nodes) = (HashSet::new(), HashSet::new());
-        // The index of the last snapshot of each server that has started.
+        // Maps each server that has started to the last log index in its latest snapshot, or to 0.
         let mut snapshots = HashMap::new();
         for (event, logged) in event_log.events.iter().enumerate() {
             let Some((node, lane)) = logged.node.zip(lanes.node_lane(logged.node)) else {
@@ -92,8 +93,8 @@ impl<'a> Logs<'a> {
         logs
     }
 
-    /// Returns the first application of each log entry that contains `write`. Returns `None` if the
-    /// entries of `write` cannot be recognized.
+    /// Finds the log entries that contain `write`. For each entry, returns the first event at which
+    /// a server applied it. Returns `None` if the entries of `write` cannot be recognized.
     pub(super) fn entries_of(
         &self,
         write: &Operation<'_>,
@@ -108,13 +109,15 @@ impl<'a> Logs<'a> {
         (!entries.is_empty() || are_commands_readable()).then_some(entries)
     }
 
-    /// Returns the last event at which the server that answered `write` passed it to Raft.
+    /// Returns the last event at which `write` was passed to Raft. Only the server that answered
+    /// `write` is considered.
     pub(super) fn acceptance_of(&self, write: &Operation<'_>) -> Option<Entry<'a>> {
         let accepted = matching(&self.accepted, write, write.start_event..write.last_event());
         accepted.into_iter().rfind(|entry| Some(entry.server) == write.server)
     }
 
-    /// Returns whether the cluster of `accepted` has applied another command at the same index.
+    /// Returns whether the log entry `accepted` was replaced, which means that its cluster has
+    /// applied a different command at the same index.
     pub(super) fn is_replaced(&self, accepted: &Entry<'_>) -> bool {
         self.first_applied.iter().any(|entry| {
             (entry.server.cluster, entry.index) == (accepted.server.cluster, accepted.index)
@@ -122,8 +125,9 @@ impl<'a> Logs<'a> {
         })
     }
 
-    /// Returns the commands with the key of `read` that the answering server passed to Raft during
-    /// the read. Returns nothing unless other commands were committed in place of all of them.
+    /// Finds the log entries for the key of `read` that the answering server created during the
+    /// read. Returns these entries if other commands have replaced all of them. Otherwise returns
+    /// an empty list.
     pub(super) fn replaced_entries(&self, read: &Operation<'_>) -> Vec<Entry<'a>> {
         let accepted = self.accepted.iter().filter(|entry| {
             Some(entry.server) == read.server
@@ -151,7 +155,8 @@ impl<'a> Logs<'a> {
     }
 }
 
-/// Returns the `entries` among `events` whose command has the key and the value of `write`.
+/// Returns those `entries` whose command contains the key and the value of `write`. Entries outside
+/// the range `events` are ignored.
 fn matching<'a>(
     entries: &[Entry<'a>],
     write: &Operation<'_>,
@@ -166,8 +171,9 @@ fn matching<'a>(
     entries.iter().filter(is_match).copied().collect()
 }
 
-/// Returns the events during which a new entry with the key and the value of `write` must belong to
-/// `write`. Returns `None` if the write cannot be told apart from other commands.
+/// Returns the range of events in which to search for the log entries of `write`. The range ends
+/// when another write with the same key and value starts. Returns `None` if the entries cannot be
+/// recognized, because such a write overlaps `write`, or because the key or the value is empty.
 fn own_events(write: &Operation<'_>, operations: &[Operation<'_>]) -> Option<Range<usize>> {
     let mut end = usize::MAX;
     for twin in operations {

@@ -12,7 +12,8 @@ use crate::lanes::Lanes;
 use crate::participants::NodeId;
 use crate::values::{format_value, parse_json};
 
-/// Maximum number of an operation's last RPCs that are searched for the answer.
+/// Maximum number of RPCs that are searched for the reply to one operation. The search starts with
+/// the operation's last RPC.
 const MAX_SEARCHED_CALLS: usize = 64;
 
 /// One incarnation of a server.
@@ -114,9 +115,9 @@ impl<'a> Requests<'a> {
         calls.filter(|call| self.mentions(*call, key)).collect()
     }
 
-    /// Returns a field that differs between the first and the last request about `key` that
-    /// `client` sent during `events`, with both values. Fields that may change when a request is
-    /// sent again, such as the number of a configuration, are ignored.
+    /// Compares the first and the last request about `key` that `client` sent during `events`.
+    /// Returns the name of a field that differs, and its two values. Fields that may change in a
+    /// correct retry, such as the number of a configuration, are ignored.
     pub(super) fn changed_field(
         &self,
         client: Option<NodeId>,
@@ -131,8 +132,8 @@ impl<'a> Requests<'a> {
         })
     }
 
-    /// Formats the fields that identify the first request about `key` that `client` sent during
-    /// `events`, such as `ClientID:7 Seq:1`. Returns `None` if no field names the client.
+    /// Finds the first request about `key` that `client` sent during `events`, and formats its ID
+    /// fields, such as `ClientID:7 Seq:1`. Returns `None` if the request has no client ID field.
     pub(super) fn identity(
         &self,
         client: Option<NodeId>,
@@ -142,7 +143,8 @@ impl<'a> Requests<'a> {
         let names_client =
             |name: &str| ["client", "clerk"].iter().any(|word| name.to_lowercase().contains(word));
         let mut fields = self.fields(*self.attempts(client, key, events).first()?)?;
-        // The other strings are the key, the value and the name of the operation.
+        // Drop all string fields except the client's ID. They contain the key, the value or the
+        // name of the operation, so they do not identify the request.
         fields
             .retain(|name, value| !may_change(name) && (!value.is_string() || names_client(name)));
         let texts: Vec<_> = fields.iter().map(|(name, value)| format!("{name}:{value}")).collect();
@@ -174,8 +176,9 @@ impl<'a> Requests<'a> {
         replies
     }
 
-    /// Counts the requests about `key` that `client` sent during `events`. Also counts those
-    /// requests that a server handled, but whose reply did not arrive.
+    /// Returns two counts. The first is the number of requests about `key` that `client` sent
+    /// during `events`. The second is how many of them a server handled without its reply reaching
+    /// the client.
     pub(super) fn count_attempts(
         &self,
         client: Option<NodeId>,

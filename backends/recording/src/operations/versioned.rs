@@ -108,7 +108,8 @@ impl KeyHistory<'_, '_> {
         self.indices.iter().copied().find(|index| is_wanted(&self.operations[*index]))
     }
 
-    /// Returns the put whose result `get` has read, if exactly one put fits.
+    /// Returns the put that wrote the value and the version that `get` has read. Returns `None`
+    /// unless exactly one put can have written them.
     fn only_writer(&self, get: &Operation<'_>) -> Option<usize> {
         let mut writers = self.indices.iter().copied().filter(|index| {
             let put = &self.operations[*index];

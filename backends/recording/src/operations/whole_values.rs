@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use crate::record::Record;
 
-/// Maximum memory for the values, in bytes. The values of later calls are not stored.
+/// Maximum total size of the stored arguments and results, in bytes. Once this size is exceeded,
+/// nothing more is stored.
 const MAX_TOTAL_BYTES: usize = 128 << 20;
 /// Estimated memory use of a stored record in bytes, not counting its strings.
 const RECORD_OVERHEAD_BYTES: usize = 250;
@@ -28,7 +29,8 @@ pub(super) struct CallValues {
 #[derive(Default)]
 pub(crate) struct WholeValues {
     by_call_id: HashMap<u64, CallValues>,
-    /// Each distinct text. Many reads return the same long text, which is stored only once.
+    /// The set of all stored strings. Many reads return the same long string, and this set lets
+    /// them share one copy.
     texts: HashSet<Arc<str>>,
     bytes: usize,
 }

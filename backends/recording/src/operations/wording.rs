@@ -80,7 +80,8 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// Returns the sentence that states the symptom, followed by the hint.
+    /// Returns the first line of an explanation. The line says what is wrong with the answer, and
+    /// which code the student should inspect.
     pub(super) fn headline(&self, cause: &Cause, operations: &[Operation<'_>]) -> String {
         let wrong = &operations[cause.finding.wrong_operation];
         let write = cause.finding.write().map_or(wrong, |write| &operations[write]);

@@ -7,8 +7,8 @@ use crate::event_log::EventLog;
 
 /// Maximum number of writes that are compared with the logs. The latest writes are chosen.
 const MAX_EXAMINED_WRITES: usize = 500;
-/// Minimum time, in nanoseconds, for which a client must have waited for a write that Raft has
-/// already delivered. Tests cut a client off from the servers for less time.
+/// A write is reported as stuck only if it has not returned this many nanoseconds after it was
+/// first applied. This is longer than the time for which tests disconnect a client.
 const MIN_WAIT_NS: u64 = 10_000_000_000;
 
 /// Returns the earliest write that succeeded without being committed. If there is no such write,

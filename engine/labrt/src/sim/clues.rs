@@ -37,7 +37,8 @@ impl Clues {
         self.first.take().filter(|_| !self.is_dismissed.get())
     }
 
-    /// Keeps all clues of this run, including later ones, out of the run's failure.
+    /// Prevents any clue from being added to the run's failure message. This also applies to clues
+    /// that are recorded later.
     pub(super) fn dismiss(&self) {
         self.is_dismissed.set(true);
     }

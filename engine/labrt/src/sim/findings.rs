@@ -124,7 +124,9 @@ impl SimCore {
         let details = cycle_tasks.iter().map(|task| self.describe(task)).collect();
         let waits_for_lock =
             |task: &&Task| matches!(task.status, Status::Blocked(WaitFor::Lock(_)));
-        // A read lock can also block behind a waiting writer, and then the order is not the cause.
+        // Blame the order of the locks only if every thread holds a lock and waits for a lock. A
+        // deadlock can also occur because a reader of an `RwLock` is queued behind a waiting
+        // writer.
         let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
         let hint = if cycle_tasks.iter().all(holds_and_waits) {
             format!("{LOOK_AT}the order of the locks. All threads must take them in the same order")

@@ -8,7 +8,7 @@ use super::{Action, Kv};
 use crate::history::Operation;
 use crate::{Diagnosis, History, Symptom};
 
-/// Maximum number of reads that are examined before the wrong read, and also after it.
+/// Maximum number of neighbouring reads that are examined on each side of the wrong read.
 const MAX_NEARBY_READS: usize = 8;
 
 /// Returns the diagnosis for the operation `wrong_read`, whose answer is impossible.
@@ -33,13 +33,15 @@ pub(super) fn diagnose(history: &History<Kv>, wrong_read: usize) -> Option<Diagn
     }
 }
 
-/// A read whose answer has been split into the texts of writes.
+/// A completed read. Its returned value is split into the strings that individual puts and appends
+/// have written.
 struct Read<'a> {
     number: usize,
     parts: Parts<'a>,
     /// The writes that `parts` may come from.
     writes: Writes<'a>,
-    /// The last put before the read, if the answer contains text that this put had overwritten.
+    /// The last put before the read. Only set if the read returned data that this put should have
+    /// overwritten.
     missing_put: Option<usize>,
 }
 
@@ -94,8 +96,9 @@ impl<'a> KeyHistory<'a> {
         })
     }
 
-    /// Returns the writes that were called before `read` returned, and that `put` has not certainly
-    /// overwritten.
+    /// Returns the writes whose text may appear in the value that `read` returned. This excludes
+    /// writes that were called after `read` returned. It also excludes writes that returned before
+    /// `put` was called, because `put` has overwritten them.
     fn writes_between(&self, put: Option<usize>, read: usize) -> Writes<'a> {
         let mut writes = Writes::default();
         if put.is_none() {
@@ -116,7 +119,8 @@ impl<'a> KeyHistory<'a> {
         writes
     }
 
-    /// Splits the answer of the operation `number`. Returns `None` unless it is a completed read.
+    /// Finds the writes that produced the value returned by the operation `number`. Returns `None`
+    /// if that operation is not a completed read.
     fn examine(&self, number: usize) -> Option<Result<Read<'a>, SplitError>> {
         let (value, last_put) = (self.read_value(number)?, self.last_put_before(number));
         let writes = self.writes_between(last_put, number);
@@ -144,8 +148,9 @@ impl<'a> KeyHistory<'a> {
             write: Some(write),
             ..Diagnosis::new(read.number, Some(symptom))
         };
-        // A test may append the same texts again after a put. These texts also occur twice if the
-        // put is lost. The answer then starts with the value before the put.
+        // A test may append some strings, overwrite the key with a put, and append the same strings
+        // again. If the put is lost, the strings occur twice although no append was repeated. In
+        // that case, the answer starts with the value that the key had before the put.
         if let Some(put) = self.last_put_before(read.number)
             && let Some(old_read) = self.reads_where(|other| self.precedes(other, put)).pop()
             && let Some(old_value) = self.read_value(old_read).filter(|old| !old.is_empty())
@@ -188,7 +193,9 @@ impl<'a> KeyHistory<'a> {
         let last_read = later.pop();
         let later = self.examine_all(later.into_iter().take(MAX_NEARBY_READS).chain(last_read));
         let later_read = find_read_of(write, &later);
-        // An old value cannot contain an append that was called after the missing write returned.
+        // Checks whether a read contains an append that was called after the missing write
+        // returned. If so, the read did not just return an old value, and the missing write was
+        // lost.
         let has_newer_append = |read: &Read<'_>| {
             let mut texts = read.parts.appended.keys();
             texts.any(|text| self.precedes(write, read.writes.appends[text][0]))
@@ -212,14 +219,16 @@ impl<'a> KeyHistory<'a> {
         })
     }
 
-    /// Returns the writes that the answer of `read` lacks, although the put at the start of the
-    /// answer cannot have overwritten them. The writes are in the order of their calls.
+    /// Returns the writes that are missing from the value that `read` returned, in the order of
+    /// their calls. The value begins with the text of some put. A write does not count as missing
+    /// if that put may have overwritten it.
     fn missing_writes(&self, read: &Read<'_>) -> Vec<usize> {
         let Read { parts, writes, missing_put: None, .. } = read else {
             return read.missing_put.into_iter().collect();
         };
-        // The put at the start took effect before each append in the answer. So that put had taken
-        // effect as soon as the put itself or one of these appends had returned.
+        // Find a time by which the put that wrote the beginning of the value had certainly taken
+        // effect. The put took effect before every append in the value. So use the earliest time at
+        // which the put or one of these appends returned.
         let last_return = |candidates: &Vec<usize>| {
             candidates.iter().try_fold(0, |latest, write| {
                 Some(self.operations[*write].span().returned?.max(latest))

@@ -5,20 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum number of bytes that are compared to split one value.
 const MAX_COMPARED_BYTES: usize = 16 << 20;
 
-/// The writes that a value may consist of. Each list holds operations in the order of their calls.
+/// The puts and appends that may have produced a value. Each list contains the indices of
+/// operations, in the order of their calls.
 #[derive(Default)]
 pub(super) struct Writes<'a> {
-    /// The puts of each text. The empty text has an entry, possibly with no puts, if the value may
-    /// start with the initial value.
+    /// Maps a string to the puts that wrote it. If the value may begin with the key's initial
+    /// value, the map also contains the empty string, possibly with an empty list.
     pub(super) puts: BTreeMap<&'a str, Vec<usize>>,
-    /// The appends of each text, except the empty text.
+    /// Maps a non-empty string to the appends that wrote it.
     pub(super) appends: BTreeMap<&'a str, Vec<usize>>,
 }
 
-/// A value that is split into the texts of its writes.
+/// A key's value, split into the strings that one put and the following appends have written.
 #[derive(Default)]
 pub(super) struct Parts<'a> {
-    /// The text of the put that the value starts with, or the empty initial value.
+    /// The beginning of the value, which a put has written. Empty if the value consists only of
+    /// appends.
     pub(super) start: &'a str,
     /// The number of times that each appended text occurs after `start`.
     pub(super) appended: BTreeMap<&'a str, usize>,
@@ -34,8 +36,9 @@ pub(super) enum SplitError {
 
 /// Splits `value` into the text of a put and the texts of appends. An append may occur repeatedly.
 pub(super) fn split<'a>(value: &'a str, writes: &Writes<'_>) -> Result<Parts<'a>, SplitError> {
-    // For each offset that a sequence of texts reaches, stores the offset of the last append in
-    // that sequence, and whether several sequences reach the offset.
+    // `reached` contains the length of each prefix of `value` that the writes can produce. For each
+    // prefix, it stores the offset at which the last append starts, and whether the prefix can be
+    // produced in several ways.
     let starts = writes.puts.keys().filter(|text| value.starts_with(**text));
     let mut reached: BTreeMap<usize, (Option<usize>, bool)> =
         starts.map(|text| (text.len(), (None, false))).collect();

@@ -190,8 +190,8 @@ events! {
     /// An actor does something that is not a call. `text` starts with a verb, such as
     /// `exits with code 1`.
     Action = 223, "action";
-    /// Marks a call as evidence of the failure. `data` is the call's ID. If `object` is not 0, that
-    /// many of the actor's latest calls are marked instead.
+    /// Marks calls as evidence of the failure. If `object` is 0, `data` is the ID of the marked
+    /// call. Otherwise `object` is a count N, and the actor's last N calls are marked.
     BlameCall = 224, "blame call";
 }
 

@@ -121,11 +121,12 @@ const SAFETY_PHASE_RANGE_MS: (u32, u32) = (400, 5_000);
 /// and have few messages, so they take a much smaller share of the total time.
 const ABSENCE_PERCENT: u32 = 60;
 
-/// Percentage of a Raft's scenarios that disturb the repair of a log. `ABSENCE_PERCENT` applies to
-/// the remaining scenarios.
+/// Percentage of a Raft lab's scenarios that inject a fault while a leader repairs a follower's
+/// log. `ABSENCE_PERCENT` applies to the remaining scenarios.
 const REPAIR_PERCENT: u32 = 25;
 
-/// Percentage of a service's scenarios in which a repaired server becomes the leader.
+/// Percentage of a service lab's scenarios in which a server falls behind, catches up through a
+/// snapshot, and then becomes the leader.
 const TAKEOVER_PERCENT: u32 = 6;
 
 impl Scenario {

@@ -14,10 +14,11 @@ use crate::{MAX_UNTIL, Scenario};
 
 /// Time in milliseconds within which a leader sends a heartbeat and receives the replies.
 const HEARTBEAT_ROUND_MS: u32 = 150;
-/// Percentage of these scenarios that have the ending `RivalCandidate`.
+/// Percentage of the log repair scenarios that end with `Ending::RivalCandidate`.
 const RIVAL_PERCENT: u32 = 8;
 
-/// The events that follow the disturbance of the repair.
+/// The last part of a scenario, which exposes bugs in the log repair. The "laggard" is the server
+/// that has fallen behind, and whose log the leader repairs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ending {
     /// The leader is replaced before it has finished the repair. Its delayed messages arrive during
@@ -33,7 +34,8 @@ enum Ending {
     RivalCandidate,
 }
 
-/// Returns whether a lab with these `options` is a Raft that can play these scenarios.
+/// Returns whether log repair scenarios can be generated for a lab with these `options`. The lab
+/// must be a Raft lab, and must allow the fault that holds messages back.
 pub(super) fn is_possible(options: &Options) -> bool {
     let is_raft = options.contract.as_deref().is_none_or(|contract| contract == "raft");
     is_raft && options.faults.contains(&OptionalFault::Hold)
@@ -123,7 +125,7 @@ impl RepairBuilder {
         for server in (0..self.timeline.servers).filter(|server| *server != laggard) {
             self.hold_requests_from(Victim::Server(server));
         }
-        // A wait is limited, so start it only when an election timer may first expire.
+        // `Action::Wait` has a timeout, so do not start it before an election timer can expire.
         self.now_ms += HEARTBEAT_ROUND_MS;
         self.add(Action::Wait(Trigger::Wins));
         self.add(Action::Discard(Holds::All));
@@ -137,7 +139,8 @@ impl RepairBuilder {
         let rng = &mut self.timeline.rng;
         let may_need_snapshot = self.snapshots > 0 && self.ending != Ending::RivalCandidate;
         let needs_snapshot = may_need_snapshot && rng.chance(if will_lead { 90 } else { 50 });
-        // Some leaders keep the entries that their latest snapshot covers. So miss two snapshots.
+        // Some leaders keep the log entries that their latest snapshot covers. To force the leader
+        // to send a snapshot, the laggard must miss enough commands for two snapshots.
         let max_interval = self.snapshots + self.timeline.servers as u32;
         let missed_count = if needs_snapshot {
             rng.in_range(2 * max_interval..3 * max_interval)
@@ -163,7 +166,8 @@ impl RepairBuilder {
 
     /// Reconnects the laggard, and returns the steps that the repair of its log will probably have.
     fn reconnect_laggard(&mut self, needs_snapshot: bool) -> Vec<Trigger> {
-        // A new leader assumes that the laggard has its whole log, so its first request is refused.
+        // A new leader assumes that the laggard's log matches its own log. Electing a new leader
+        // therefore makes the laggard reject the first `AppendEntries`.
         let has_third_leader = !needs_snapshot || self.timeline.rng.chance(25);
         if has_third_leader {
             self.add(Action::Restart(Victim::Leader));
@@ -177,8 +181,9 @@ impl RepairBuilder {
         first_step.into_iter().chain([last_step]).collect()
     }
 
-    /// Lets a rival start an election whose requests are held back. Another server then wins the
-    /// same term. The rival's requests arrive when the laggard refuses the winner's first entries.
+    /// Adds an election with two candidates in the same term. The vote requests of the first
+    /// candidate (the rival) are held back, so the second candidate wins. The held requests are
+    /// delivered when the laggard rejects the winner's first `AppendEntries`.
     fn add_contested_election(&mut self) {
         let servers = self.timeline.servers;
         let laggard = self.laggard;
@@ -241,7 +246,8 @@ impl RepairBuilder {
     fn restart_laggard(&mut self, release: Option<Action>) {
         let laggard = Victim::Server(self.laggard);
         self.now_ms += 2 * HEARTBEAT_ROUND_MS;
-        // Usually let the laggard take a snapshot of its own, which the delayed messages predate.
+        // Submit more commands, so that the laggard usually takes its own snapshot. The delayed
+        // messages are then older than that snapshot.
         let count = self.timeline.rng.in_range(1..=2 * (self.snapshots + self.laggard as u32) + 1);
         self.submit(Victim::Leader, count);
         self.now_ms += 2 * HEARTBEAT_ROUND_MS;

@@ -15,7 +15,8 @@ const WRITE_TIME_MS: u32 = 300;
 /// Time in milliseconds that is allowed for each write of a long series.
 const SERIAL_WRITE_MS: u32 = 40;
 
-/// Returns whether a service with these `options` can play these scenarios.
+/// Returns whether a service lab with these `options` supports scenarios in which a lagging server
+/// catches up and becomes the leader.
 pub(super) fn is_possible(options: &Options) -> bool {
     options.snapshots
         && options.faults.contains(&OptionalFault::Hold)
@@ -38,7 +39,8 @@ fn hold_requests_from(server: usize) -> Action {
     Action::Hold(Messages { from: Some(Victim::Server(server)), ..Messages::default() })
 }
 
-/// Adds the events until the laggard returns, and returns that time in milliseconds.
+/// Adds the first part of the scenario, in which the server `laggard` is disconnected or down and
+/// misses writes. Returns the time at which that server comes back, in milliseconds.
 fn add_absence(timeline: &mut Timeline, laggard: usize, snapshots: u32) -> u32 {
     // Keep the laggard from winning the first election.
     timeline.schedule(0, hold_requests_from(laggard));
@@ -60,7 +62,8 @@ fn add_absence(timeline: &mut Timeline, laggard: usize, snapshots: u32) -> u32 {
         timeline.schedule(at, Action::Hold(replies));
         timeline.schedule(at, client_call(client, Access::Write, 1));
     }
-    // Some leaders keep the entries that their latest snapshot covers. So miss two snapshots.
+    // Some leaders keep the log entries that their latest snapshot covers. To force the leader to
+    // send a snapshot, the laggard must miss enough commands for two snapshots.
     let missed_count = 2 * (snapshots + timeline.servers as u32);
     timeline.schedule(at, client_call(Victim::Client(0), Access::Write, missed_count));
     at += missed_count * SERIAL_WRITE_MS;

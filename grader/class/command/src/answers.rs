@@ -59,9 +59,9 @@ fn question_id_for<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> 
 /// commit or working tree) that the answer selects.
 type ChosenLine = (String, Line);
 
-/// Returns the branch that the instructor's answer selects. If there is no such answer,
-/// falls back to `legacy_answer`, which looks up the answer to a question that version 1.1 of the
-/// grader asked.
+/// Returns the branch that the instructor's answer selects. If there is no such answer, returns the
+/// result of `legacy_answer`. That callback looks up the answer to the corresponding question in
+/// version 1.1 of the grader.
 fn chosen_line(
     doubt: &Doubt,
     offer: &BranchAnswer,
@@ -69,8 +69,9 @@ fn chosen_line(
     answers: &Answers,
     legacy_answer: impl FnOnce() -> Option<ChosenLine>,
 ) -> Option<ChosenLine> {
-    // The instructor may change an earlier answer from which the stored branch choice was made. In
-    // such a changed answer, `accept` selects the line that is graded without any answer.
+    // The stored choice of a branch came from an earlier answer, and the instructor may have edited
+    // that answer since. If the edited answer is `accept`, select the branch or commit that is
+    // graded by default.
     if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
         && let Some(new_answer) =
             answers.typed(id).filter(|new_answer| *new_answer != stored_answer)
