@@ -13,7 +13,7 @@ use crate::branch_answer::{BranchAnswer, Line};
 /// The answer that confirms the provisional grade. Every question offers this answer.
 pub const ACCEPT: &str = "accept";
 
-/// Returns the ID of a question that is raised by `facts`.
+/// Computes the ID of a question by hashing the `facts` that the question is about.
 pub fn id_of(facts: &[&str]) -> String {
     format!("{:08x}", xxh3_64(facts.join("\0").as_bytes()) >> 32)
 }
@@ -28,30 +28,32 @@ pub fn id_of_all<'a>(ids: impl Iterator<Item = &'a str>) -> String {
 /// An uncertain fact.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Doubt {
-    /// A hash of the facts that raise the doubt. Answers are stored under this ID, so an answer
-    /// stops applying when those facts change.
+    /// A hash of the facts that cause the uncertainty. Answers are stored under this ID, so an
+    /// answer stops applying when those facts change.
     pub id: String,
     /// The IDs that this doubt had in earlier releases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<String>,
     pub topic: Topic,
     pub text: String,
-    /// A [stored key](crate::stored_keys) that is equal for doubts about the same problem in
-    /// different hand-ins. `None` in ledgers of versions up to 1.3, where `text` is the key.
+    /// Identifies the underlying problem, so that the same problem is recognized in different
+    /// submissions. It is a [stored key](crate::stored_keys), which must never change. `None` in
+    /// ledgers of versions up to 1.3, where `text` is the key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem_key: Option<String>,
     pub choices: Vec<Choice>,
     /// The files that the instructor should look at before answering.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
-    /// Whether the doubt never becomes a question. An existing answer still applies.
+    /// If true, the instructor is never asked about this doubt. An existing answer still applies.
     #[serde(default)]
     pub is_silent: bool,
     /// The wording of the question if several students have this doubt.
     #[serde(skip)]
     pub for_many: Option<ForMany>,
-    /// For a doubt about the branches of a repository, the answer to store if the instructor
-    /// accepts the provisional choice. Other choices replace `chosen` with their [`Choice::line`].
+    /// The answer to store if the instructor accepts the default branch. For any other choice, the
+    /// same answer is stored with its field `chosen` set to [`Choice::line`]. `None` unless the
+    /// doubt is about which branch to grade.
     #[serde(skip)]
     pub branch_answer: Option<Box<BranchAnswer>>,
 }
@@ -75,16 +77,19 @@ pub struct Choice {
     #[serde(skip)]
     pub states_points: bool,
     pub role: Role,
-    /// Whether the choice's work may be missing some files. A failed build then proves nothing.
+    /// Whether this choice selects a set of files that may be incomplete. If these files do not
+    /// build, the student's complete work might still get points.
     #[serde(default)]
     pub may_be_incomplete: bool,
-    /// For a doubt about the branches of a repository, the line of work that this choice selects.
+    /// The branch, tag or working tree that this choice selects. `None` unless the doubt is about
+    /// which branch to grade.
     #[serde(skip)]
     pub line: Option<Line>,
 }
 
 impl Choice {
-    /// Returns whether the grade with this choice is compared with the provisional grade.
+    /// Returns whether this choice is an alternative to the default choice. The student is graded
+    /// again with each alternative, to see whether the grade changes.
     pub(crate) fn is_alternative(&self) -> bool {
         matches!(self.role, Role::IfBetter | Role::IfDifferent)
     }
@@ -116,7 +121,8 @@ pub enum Role {
     IfDifferent,
     /// A choice that the instructor has already rejected. It causes no question.
     RuledOut,
-    /// Leaves each row that shares the question with its own provisional choice.
+    /// The choice that keeps a separate row in the summary for each package of an upload. Each of
+    /// these rows keeps its own default choice.
     EachItsOwn,
 }
 
@@ -131,8 +137,9 @@ pub struct ForMany {
 }
 
 impl Doubt {
-    /// Creates a doubt without choices. Its ID hashes the `facts`, so they must never change. They
-    /// must not depend on the machine, on the folder or on the wording of a message.
+    /// Creates a doubt without choices. Its ID is a hash of `facts`, and answers are stored under
+    /// that ID. So `facts` must stay the same between releases, and must not depend on the machine,
+    /// on the folder or on the wording of a message.
     pub fn new(topic: Topic, facts: &[&str], text: &str) -> Self {
         let id = id_of(facts);
         Self {
@@ -164,7 +171,8 @@ impl Doubt {
         self
     }
 
-    /// Adds a choice that the instructor cannot answer with. It only decides whether to ask.
+    /// Adds a choice that is not offered as an answer. It is only tried out, so that the instructor
+    /// is asked if the choice would change the grade.
     pub fn with_possibility(self, role: Role) -> Self {
         self.with_answer("", "", role)
     }
@@ -174,7 +182,8 @@ impl Doubt {
         self.with_answer(ACCEPT, meaning, Role::Provisional)
     }
 
-    /// Adds the ID that an earlier release computed from `facts`, so that its answers still apply.
+    /// Adds the ID that this doubt had in an earlier release, which computed the ID from `facts`.
+    /// Answers that were stored under the old ID then still apply.
     pub fn with_former_id(mut self, facts: &[&str]) -> Self {
         self.former_ids.push(id_of(facts));
         self
@@ -219,7 +228,8 @@ impl Doubt {
             .position(|choice| choice.answer == answer || choice.alias.as_deref() == Some(answer))
     }
 
-    /// Returns the line of work that `answer` selects, if this doubt is about branches.
+    /// Returns the branch, tag or working tree that `answer` selects. Returns `None` unless this
+    /// doubt is about which branch to grade.
     pub fn line_for(&self, answer: &str) -> Option<Line> {
         self.choices[self.position(answer)?].line.clone()
     }

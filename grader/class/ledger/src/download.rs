@@ -12,15 +12,18 @@ use crate::doubt::id_of;
 use crate::hand_in::{HandIn, Kind};
 use crate::ledger::Ledger;
 
-/// The start of the name by which the instructor refers to a download. Its number follows.
+/// The prefix of a download's name. The instructor refers to downloads by names such as
+/// `download-1`.
 const LABEL_PREFIX: &str = "download-";
 
-/// One state of the folder or archive that contains the submissions of a class.
+/// One version of the folder or archive with the submissions of a class, as the instructor
+/// downloaded it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Download {
     /// A hash of the content. Grading the same content again does not add a download.
     pub id: String,
-    /// The ID of the first download of the same series.
+    /// Identifies the series of downloads that appear to be from the same assignment. The value is
+    /// the ID of the first download in the series.
     pub series: String,
     /// The file name, and the time when the download was first graded. `None` for a download that
     /// version 1.3 graded.
@@ -64,7 +67,8 @@ impl Ledger {
     }
 
     /// Adds the current download to `downloads`, unless it is already listed. `teams` contains the
-    /// accounts of each student. Returns whether the download contradicts all earlier downloads.
+    /// accounts of each student. Returns `true` if the download is unrelated to all earlier
+    /// downloads, which suggests that it is from another assignment.
     pub fn add_download(&mut self, file_name: &str, now: Timestamp, teams: &[&[String]]) -> bool {
         if self.download_index(&self.current_download).is_some() {
             return false;
@@ -88,7 +92,8 @@ impl Ledger {
         self.downloads.iter().position(|download| download.id == id)
     }
 
-    /// Returns the downloads that no ruling ignores, each with its index.
+    /// Returns the downloads that the instructor has not excluded from grading, each with its
+    /// index.
     pub fn used_downloads(&self) -> impl DoubleEndedIterator<Item = (usize, &Download)> {
         self.downloads
             .iter()
@@ -96,12 +101,14 @@ impl Ledger {
             .filter(|(_, download)| !self.ignores_download(&download.id))
     }
 
-    /// Returns whether the current download continues `series`. It does not if more than three
-    /// quarters of the teams, and at least two, have nothing in common with their earlier work.
+    /// Returns whether the current download appears to be from the same assignment as the downloads
+    /// in `series`. Returns `false` if more than three quarters of the teams, and at least two
+    /// teams, have nothing in common with their earlier work.
     fn continues(&self, series: &str, teams: &[&[String]]) -> bool {
         let in_series = self.used_downloads().filter(|(_, download)| download.series == series);
         let ids: BTreeSet<String> = in_series.map(|(_, download)| download.id.clone()).collect();
-        // The key is an account in the current download, so that partners count once.
+        // Each team is keyed by one of its accounts in the current download, so that the team is
+        // counted only once.
         let mut is_continued_by_team = BTreeMap::<&str, bool>::new();
         let mut current_teams = BTreeSet::new();
         for accounts in teams {
@@ -117,8 +124,8 @@ impl Ledger {
                 }
             }
         }
-        // Another platform or student list gives the students other accounts. The old work then
-        // belongs to nobody, and the current teams seem to have no earlier work.
+        // If the platform or the student list changes, the students get different account names.
+        // The old work then belongs to nobody, and the current teams seem to have no earlier work.
         let new_teams = current_teams.len() - is_continued_by_team.len();
         let renamed = new_teams.min(self.count_abandoned_accounts(&ids, teams));
         let continued = is_continued_by_team.values().filter(|is_continued| **is_continued).count();
@@ -142,8 +149,9 @@ impl Ledger {
         self.accounts.keys().filter(|name| !owned.contains(name)).filter(is_abandoned).count()
     }
 
-    /// Returns whether the current download still contains the `earlier` hand-in from `account`, in
-    /// any of the team's `accounts`. A clone contains a working tree if it has that tree's commit.
+    /// Returns whether the current download still contains the `earlier` submission from `account`.
+    /// Searches all of the team's `accounts`. If `earlier` is a working tree, it is enough that the
+    /// clone still contains the commit that was checked out.
     fn still_contains(&self, account: &str, earlier: &HandIn, accounts: &[String]) -> bool {
         if let Some(history) = self.history(account).filter(|_| earlier.kind() == Kind::WorkingTree)
         {
@@ -154,8 +162,9 @@ impl Ledger {
         })
     }
 
-    /// Reconstructs the downloads of a ledger from version 1.3, which recorded only the invocations
-    /// that saw each hand-in. An invocation that saw new work becomes a download.
+    /// Fills in `downloads` for a ledger from version 1.3. That version recorded no downloads, but
+    /// only which invocations of `grader class` saw each submission. Each invocation that saw new
+    /// work is treated as one download.
     pub fn reconstruct_downloads(&mut self) {
         let mut invocations = BTreeSet::new();
         for hand_in in self.hand_ins(self.accounts.keys()) {

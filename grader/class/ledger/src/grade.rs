@@ -11,8 +11,8 @@ use crate::team::SharedWork;
 /// The grade of one row, or the steps that are still needed to compute the grade.
 #[derive(Clone, Debug, Default)]
 pub struct Grade {
-    /// The student's ID. If the student has one row per package, `/` and the package's folder
-    /// follow.
+    /// The ID of the row in the class summary. This is the student's ID, or `<student>/<folder>` if
+    /// the student has one row per package.
     pub row: String,
     /// The index of the student in `Policy::students`.
     pub student: usize,
@@ -20,7 +20,7 @@ pub struct Grade {
     pub points: Option<f64>,
     /// The work that is graded. `None` if nothing was submitted.
     pub counted: Option<Box<Counted>>,
-    /// Notes about the instructor's rulings that affect this row, for the reports.
+    /// Notes for the reports, which say that the instructor chose or excluded a submission.
     pub ruling_notes: Vec<String>,
     pub adjustment: Adjustment,
     pub grace: Option<GraceDays>,
@@ -29,7 +29,8 @@ pub struct Grade {
     pub needs: Vec<Need>,
     /// The unanswered questions. The grade is provisional while there are any.
     pub questions: Vec<Question>,
-    /// All doubts that came up for this grade, answered or not, in the order in which they arose.
+    /// All uncertain facts that came up while computing this grade, in order. Includes those that
+    /// the instructor has answered.
     pub doubts: Vec<Doubt>,
     pub basis: Basis,
 }
@@ -49,19 +50,21 @@ impl Grade {
 #[derive(Clone, Debug, Default)]
 pub struct Counted {
     pub hand_in: HandInId,
-    /// The assumptions under which the hand-in was read.
+    /// The answers that were assumed when deciding which of the submitted files to use.
     pub assumptions: Assumptions,
     pub work: Work,
     pub when: When,
     /// The platform's metadata, with a note for each decision that the student should know about.
     pub handed_in: HandedIn,
     pub rule: Rule,
-    /// Whether the instructor chose this work, or the original of this repair.
+    /// Whether the instructor chose this work with `--use`. For a copy that the instructor has
+    /// repaired, whether the instructor chose the original.
     pub is_chosen: bool,
     /// Explains why the current download has no testable upload from the student. `None` if the
     /// download has such an upload.
     pub why_gone: Option<String>,
-    /// Whether the simulated runs decide the tests that passed only on the real clock.
+    /// Applies to tests that failed in the simulation, but passed on the real clock or in a second
+    /// attempt. If true, the original simulated runs of these tests are graded.
     pub overrules_real_clock: bool,
 }
 
@@ -76,7 +79,8 @@ pub enum Rule {
     #[default]
     NoSolution,
     Repair,
-    /// The current download has gone back to this hand-in from a later one.
+    /// The current download contains this submission instead of a later one, which an earlier
+    /// download contained.
     CurrentDownload,
     /// The instructor chose the hand-in.
     Ruling,
@@ -89,7 +93,7 @@ pub enum Rule {
 pub enum Need {
     /// Read a commit of the current clone, and record it as a hand-in.
     Commit { account: String, commit: String, folder: String, branch: Option<String> },
-    /// Read a hand-in again with other assumptions.
+    /// Read a submission's files again, assuming different answers about which files to use.
     Reading { hand_in: HandInId, assumptions: Assumptions },
     /// Test the work with this digest.
     Run { hand_in: HandInId, assumptions: Assumptions, digest: String },
@@ -105,15 +109,18 @@ pub struct Basis {
     pub stated_times: Vec<(HandInId, Option<Timestamp>)>,
     /// The grace days used in earlier labs. `None` while the grade is not final.
     pub grace_spent: Option<u64>,
-    /// Whether the row has no question of its own, and needs no more data.
+    /// Whether no test runs, file reads or answers are still needed for this grade. Questions about
+    /// the whole class, or about who owns an upload, are not considered.
     pub is_final: bool,
-    /// Whether the grade uses a group, although the earlier student list had no groups.
+    /// Whether the student is now in a group, although the student list had no groups when the work
+    /// was first seen.
     pub has_new_group: bool,
     /// The new value for [`Ledger::shared_work`](crate::ledger::Ledger::shared_work).
     pub shared_work: Option<SharedWork>,
 }
 
-/// Returns the name of the instructor's report on the ungraded version with this `digest`.
+/// Returns the name of the report on a version that was tested only for comparison. The report is
+/// for the instructor, and `digest` identifies the version.
 pub fn other_report(digest: &str) -> String {
     format!("other-{}", id_of(&[digest]))
 }

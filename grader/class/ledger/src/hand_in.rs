@@ -10,26 +10,28 @@ use crate::doubt::{Doubt, id_of};
 use crate::history::short;
 use crate::team::Team;
 
-/// An upload, a commit, a working tree or a repair.
+/// One version of a student's work: an upload, a commit, a working tree, or a copy that the
+/// instructor has repaired.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HandIn {
     pub source: Source,
-    /// The platform's metadata, such as the upload time or a late mark.
+    /// The metadata from the submission platform, such as the upload time or a "late" flag.
     #[serde(default, skip_serializing_if = "HandedIn::is_unknown")]
     pub handed_in: HandedIn,
-    /// For an upload, the time that the student list or the exceptions gave while this was the
-    /// newest upload. For a commit, the time that was used when the clone last contained it.
+    /// The remembered submission time. For an upload, it was taken from the student list or the
+    /// table of exceptions while the upload was the newest. For a commit, it is the time that was
+    /// last computed from a clone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stated_time: Option<Timestamp>,
     /// For a commit, the ID of its git tree.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tree: Option<String>,
-    /// For an upload, a hash of all its files for each variant that was seen. The variants differ
-    /// only in files that are not tested, such as a written report.
+    /// For an upload, one hash for each variant that was seen. Each hash covers all files. The
+    /// variants differ only in files that are not tested, such as a written report.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub states: BTreeSet<String>,
-    /// For an upload, a hash of the uploaded files. Unlike the digest of the work, this hash does
-    /// not depend on the starter.
+    /// For an upload, a hash of the uploaded files alone. In contrast, `Work::digest` also covers
+    /// files that were added from the starter code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content: Option<String>,
     /// For a working tree, the ID of the commit that was checked out.
@@ -41,12 +43,12 @@ pub struct HandIn {
     /// For an upload or a working tree, the team that made it. See [`crate::team`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<Box<Team>>,
-    /// The number of the first invocation that saw this hand-in.
+    /// The number of the first invocation of `grader class` that saw this hand-in.
     pub first_seen: u64,
-    /// The number of the last invocation that saw this hand-in.
+    /// The number of the last invocation of `grader class` that saw this hand-in.
     pub last_seen: u64,
-    /// For a commit, the number of the last invocation in which it was on the graded branch.
-    /// Otherwise 0.
+    /// For a commit, the number of the last invocation of `grader class` that found the commit on
+    /// the graded branch. Otherwise 0.
     #[serde(default)]
     pub last_eligible: u64,
     /// Whether the current download contains this hand-in.
@@ -55,8 +57,9 @@ pub struct HandIn {
     /// Whether `--accept-missing` excluded this hand-in after it disappeared from the download.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_withdrawn: bool,
-    /// The results of reading the files, one for each set of [`Assumptions`]. The first reading has
-    /// no assumptions.
+    /// The results of reading the submitted files. If it is unclear which files to use, they are
+    /// read again for each set of assumed answers ([`Assumptions`]). The first entry assumes no
+    /// answers.
     pub readings: Vec<Reading>,
 }
 
@@ -75,7 +78,7 @@ pub enum Source {
     },
     /// A commit. Its ID is in `HandIn::handed_in`.
     Commit {
-        /// The folder of the repository that is graded. Empty for the whole repository.
+        /// The graded folder within the repository. Empty if the whole repository is graded.
         folder: String,
         /// The branch on which the commit was found. `None` for the checked-out branch.
         branch: Option<String>,
@@ -88,8 +91,8 @@ pub enum Source {
         name: String,
         /// The digest of the work that was copied. Empty if unknown.
         original: String,
-        /// The IDs of the unanswered doubts about files at the time of the repair. The repair
-        /// makes those questions unnecessary.
+        /// The IDs of the questions about the original's files that were unanswered when the
+        /// instructor made this copy. They are no longer asked, because the copy is graded instead.
         settles: Vec<String>,
     },
 }
@@ -109,25 +112,29 @@ pub enum Kind {
     Repair,
 }
 
-/// The answers that a reader must assume, keyed by the IDs of their doubts.
+/// The answers to assume when it is unclear which files of a submission to use. Maps the ID of each
+/// [`Doubt`] to an answer.
 pub type Assumptions = BTreeMap<String, String>;
 
-/// The packages and doubts that result from reading a hand-in's files under some [`Assumptions`].
+/// The result of reading a submission's files with one set of [`Assumptions`]: the packages that
+/// were found, and what remains uncertain about them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Reading {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub assumptions: Assumptions,
     /// The packages in the hand-in, the most likely first. Never empty.
     pub works: Vec<Work>,
-    /// The doubts about which files to use. A choice with an answer leads to another reading. A
-    /// choice without an answer stands for work that cannot be tested.
+    /// The uncertainties about which files to use. If a choice has a non-empty `answer`, selecting
+    /// it causes the files to be read again. A choice with an empty `answer` stands for work that
+    /// cannot be tested.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Doubt>,
-    /// The doubt about which of `works` to grade. It starts with one choice per work, in the same
-    /// order.
+    /// The question of which package in `works` to grade. Its first choices correspond to the
+    /// entries of `works`, in the same order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub which_work: Option<Box<Doubt>>,
-    /// Whether each of `works` has its own row until the instructor chooses one.
+    /// Whether each package in `works` has its own row in the class summary, until the instructor
+    /// chooses one package.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_row_each: bool,
     /// Notes about files that were added from the starter or left out.
@@ -142,7 +149,8 @@ pub struct Work {
     pub digest: String,
     pub kind: WorkKind,
     pub path: String,
-    /// The package's folder in the upload, if the folder is part of the row's ID.
+    /// The package's folder in the upload. Set only if the class summary shows the package in a row
+    /// named `<student>/<folder>`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
     /// The name of the copy of the files that is stored in the grades folder.
@@ -180,18 +188,19 @@ impl HandIn {
         }
     }
 
-    /// Returns the work that is graded if nothing is assumed.
+    /// Returns the package that is graded by default, before any answer selects other files.
     pub fn work(&self) -> &Work {
         &self.readings[0].works[0]
     }
 
-    /// Returns the works of all readings.
+    /// Returns the packages from all entries of `readings`.
     pub fn works(&self) -> impl Iterator<Item = &Work> {
         self.readings.iter().flat_map(|reading| &reading.works)
     }
 
-    /// Returns the digest to which a manual grade is tied. This digest stays the same if the work
-    /// is repaired, or if an answer selects other files of the hand-in.
+    /// Returns the digest that identifies this work when the instructor grades it manually. The
+    /// digest stays the same if the instructor repairs the work, or selects other files of the
+    /// hand-in.
     pub fn subject(&self) -> &str {
         match &self.source {
             Source::Repair { original, .. } => original,

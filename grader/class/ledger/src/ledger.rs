@@ -16,7 +16,8 @@ use crate::policy::Student;
 use crate::ruling::Ruling;
 use crate::team::SharedWork;
 
-/// Everything that a class remembers. The fields that are not serialized are stored in other files.
+/// The persistent record of a class: its submissions, its test results and the instructor's
+/// answers. The fields that are not serialized are stored in other files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ledger {
@@ -29,12 +30,14 @@ pub struct Ledger {
     /// The ID of the download that the current invocation has read.
     #[serde(skip)]
     pub current_download: String,
-    /// The instructor's rulings, oldest first, including the withdrawn ones.
+    /// The instructor's orders to grade a specific submission, or to ignore a submission or a
+    /// download. Oldest first, including the orders that were withdrawn.
     pub rulings: Vec<Ruling>,
-    /// For each student, the grace days that earlier labs had used when the grade became final.
+    /// For each student, the number of grace days used in earlier labs. It is recorded when the
+    /// student's grade for this lab becomes final.
     pub grace_spent: BTreeMap<String, u64>,
-    /// The work of a new team that each student's last final grade used, keyed by the student's ID
-    /// in the student list.
+    /// Has an entry for each student whose last final grade is for work that a team made before the
+    /// student joined. The key is the student's ID in the student list.
     pub shared_work: BTreeMap<String, SharedWork>,
     /// The work that another version of the grader has graded, keyed by row ID.
     pub pins: BTreeMap<String, Pin>,
@@ -53,11 +56,12 @@ pub struct Ledger {
     pub branch_answers: BTreeMap<String, BranchAnswer>,
 }
 
-/// The hand-ins that arrived under one name, and their test results.
+/// The submissions and test results under one name, such as a platform's user name, a folder or a
+/// repository.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Account {
-    /// The students who were graded on this account when it was last in a download.
+    /// The students who owned or shared this account when it last appeared in a download.
     pub owners: Vec<Owner>,
     /// The hand-ins, keyed by [`HandIn::key`]. They are boxed to save memory, because even the
     /// smallest `BTreeMap` allocates space for eleven values.
@@ -71,8 +75,9 @@ pub struct Account {
 }
 
 impl Account {
-    /// Returns the key of an untested upload in the download, and the key of a tested record of the
-    /// same upload that has another digest.
+    /// Finds an upload that was recorded twice with different digests. The record from the current
+    /// download must be untested, and the earlier record must be tested. Returns the keys of the
+    /// two records, in that order.
     fn find_retested_upload(&self) -> Option<(String, String)> {
         let is_tested =
             |hand_in: &HandIn| hand_in.works().any(|work| self.results.contains_key(&work.digest));
@@ -98,8 +103,8 @@ impl Account {
 pub struct Owner {
     /// The ID of the student's row.
     pub id: String,
-    /// The student's ID according to the student list. The row has this ID while the student has
-    /// no upload.
+    /// The student's ID according to the student list. While the student has no upload, this is
+    /// also the ID of the student's row in the class summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed_as: Option<String>,
 }
@@ -111,7 +116,7 @@ impl Owner {
     }
 }
 
-/// The outcome of the tests for one work.
+/// The outcome of the tests for one version of a student's work.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TestResult {
     pub status: Status,
@@ -119,26 +124,29 @@ pub struct TestResult {
     pub counts: Vec<SuiteCounts>,
     /// The questions that the test runs raised.
     pub questions: Vec<Question>,
-    /// The [stored key](crate::stored_keys) that version 1.0 hashed for the question about disputed
-    /// tests. `None` in results of versions up to 1.3, where the question's stored text is the key.
+    /// The text from which version 1.0 computed the ID of the question about disputed tests. It is
+    /// a [stored key](crate::stored_keys), which keeps old answers valid. `None` in results of
+    /// versions up to 1.3, where the question's stored text is used instead.
     pub dispute_key: Option<String>,
 }
 
-/// Ties a row to the work that another version of the grader graded.
+/// Records which submission another version of the grader selected for a row of the class summary.
 ///
-/// No tests can be run in such a class. Without the pin, the current rules might need test runs to
-/// compare the student's versions, and the row would lose its grade.
+/// No tests can be run for a class that another version has graded. The current rules might need
+/// test runs to select a submission, so without this record the row would lose its grade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Pin {
     pub hand_in: HandInId,
     pub work: Work,
-    /// The team's [fingerprint](Ledger::fingerprint). The pin stops applying when it changes.
+    /// A [hash](Ledger::fingerprint) of the team's submissions. The pin stops applying when this
+    /// hash changes.
     pub fingerprint: String,
 }
 
 impl Ledger {
     /// Records that the current download contains `hand_in` in `account`. If the hand-in is already
-    /// known, its readings are replaced and its history is kept.
+    /// known, its `readings` are replaced. Data from earlier invocations, such as `first_seen`, is
+    /// kept.
     pub fn record(&mut self, account: &str, mut hand_in: HandIn) {
         let id = HandInId { account: account.to_owned(), key: hand_in.key() };
         hand_in.first_seen = self.invocation;
@@ -164,8 +172,9 @@ impl Ledger {
         self.account_mut(account).hand_ins.entry(hand_in.key()).or_insert(Box::new(hand_in));
     }
 
-    /// Creates the hand-in for the `folder` of a `commit` in the repository of `account`. The
-    /// hand-in has no readings yet. It has no time if the committer's clock was clearly wrong.
+    /// Creates the hand-in for the `folder` of a `commit` in the repository of `account`. Its files
+    /// are not read yet, so `readings` is empty. It has no time if the committer's clock was
+    /// clearly wrong.
     pub fn unread_commit(
         &self,
         account: &str,
@@ -190,11 +199,12 @@ impl Ledger {
         hand_in
     }
 
-    /// Replaces each untested upload in the download with an earlier record of the same upload that
-    /// has a test result.
+    /// Replaces each untested upload in the download with an earlier, tested record of the same
+    /// upload.
     ///
-    /// An update of the toolkit can change the starter, and therefore the digest of an upload that
-    /// is combined with the starter. A class that cannot run tests would otherwise lose its grades.
+    /// An upload's digest covers the files that are added from the starter code, and an update of
+    /// the toolkit can change those files. The upload then looks untested. If no more tests can be
+    /// run for the class, its grades would be lost.
     pub fn keep_tested_uploads(&mut self) {
         for account in self.accounts.values_mut() {
             while let Some((current_key, tested_key)) = account.find_retested_upload() {
@@ -278,8 +288,9 @@ impl Ledger {
         }
     }
 
-    /// Returns the digest that a [statement](Self::statements) about `student` is tied to. A tie to
-    /// work from an ignored download no longer counts.
+    /// Returns the digest of the work that a [statement](Self::statements) about `student` refers
+    /// to. A statement is a submission time or a manual grade from a table. Returns `None` if the
+    /// statement is new, or if the instructor has excluded the downloads that contained the work.
     pub(crate) fn subject_of(&self, student: &Student, statement: &str) -> Option<&String> {
         let digest = self.statements.get(&student.id)?.get(statement)?;
         (!self.ignores_downloads_of_work(student.all_accounts(), digest)).then_some(digest)
@@ -357,8 +368,8 @@ impl Ledger {
     }
 }
 
-/// Returns whether `reading` has at least one work, and a choice for each work if there is a doubt
-/// about the works.
+/// Returns whether `reading` has at least one package. If `which_work` is set, it must also offer a
+/// choice for each package.
 fn is_valid_reading(reading: &Reading) -> bool {
     let choices = reading.which_work.as_ref().map_or(usize::MAX, |doubt| doubt.choices.len());
     (1..=choices).contains(&reading.works.len())

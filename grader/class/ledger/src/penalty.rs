@@ -40,7 +40,8 @@ pub struct Deadline<'a> {
     pub grace_left: u64,
 }
 
-/// The consequences of a submission time. A cheaper `Cost` compares as less.
+/// The cost of submitting late: a penalty and the grace days that are used. Costs are ordered by
+/// the penalty first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd)]
 pub struct Cost {
     /// The fraction of the points that is deducted, from 0 to 1.
@@ -148,7 +149,8 @@ pub struct Timing<'a> {
     pub when: When,
     /// The name of the platform that may have marked the hand-in as late.
     pub platform: &'a str,
-    /// Whether the hand-in uses no grace days only because it earns no points.
+    /// Whether the submission would normally use grace days, but uses none because it earns no
+    /// points.
     pub saves_grace_days: bool,
 }
 
@@ -176,7 +178,8 @@ pub struct Adjustment {
     pub bonus: Option<f64>,
     /// A one-line explanation. `None` if there is nothing to explain.
     pub why: Option<String>,
-    /// A [stored key](stored_keys) for the facts that `why` mentions.
+    /// The facts that `why` mentions, in a form that stays the same if `why` is reworded. See
+    /// [`stored_keys`].
     pub why_key: Option<String>,
 }
 
@@ -193,8 +196,8 @@ impl Adjustment {
         }
     }
 
-    /// Creates the adjustment for a student without a package. There is no late penalty, and a
-    /// bonus applies only on top of a manual grade.
+    /// Creates the adjustment for a student who submitted nothing that can be tested. There is no
+    /// late penalty, and a bonus applies only on top of a manual grade.
     pub fn without_package(exception: &Exception) -> Self {
         let bonus = exception.points.and(exception.bonus);
         Self { by_hand: exception.points, bonus, ..Self::default() }
@@ -225,7 +228,7 @@ impl Adjustment {
         }
     }
 
-    /// Returns the final points for work that `earned` these points in the tests. Returns `None` if
+    /// Returns the final points. `earned` is the number of points from the tests. Returns `None` if
     /// the adjustment has no effect.
     pub fn apply(&self, earned: f64) -> Option<f64> {
         let off = self.cost.off;

@@ -13,8 +13,8 @@ use crate::doubt::Doubt;
 use crate::history::Commit;
 use crate::ledger::Owner;
 
-/// Stands in for [`Policy::full_score`] if the invocation builds nothing, and no stored result
-/// shows the maximum score.
+/// A placeholder for [`Policy::full_score`] when the maximum score is unknown. This happens if the
+/// command builds no tests, and no stored result contains the maximum.
 pub const UNKNOWN_FULL_SCORE: f64 = 1e9;
 
 /// All inputs to the grades, except for the ledger.
@@ -28,7 +28,8 @@ pub struct Policy {
     pub grace_days: Option<u64>,
     /// The maximum number of grace days that a student can use in this lab.
     pub grace_days_per_lab: Option<u64>,
-    /// Selects among several hand-ins. `None` selects the latest upload, or the best commit.
+    /// The rule for which of a student's submissions is graded. With `None`, the latest upload or
+    /// the best commit is graded.
     pub counts: Option<Counts>,
     /// The branch that the course grades.
     pub branch: Option<String>,
@@ -40,7 +41,8 @@ pub struct Policy {
     pub takes_runs: bool,
     /// Whether the instructor confirmed that students without work have submitted nothing.
     pub accepts_missing: bool,
-    /// Doubts about the course's own files. They apply to every student who has work.
+    /// Possible problems with the course's own files, such as a skeleton file among the tests. The
+    /// instructor may be asked about them. They affect every student who has submitted work.
     pub doubts: Vec<Doubt>,
     pub students: Students,
 }
@@ -58,7 +60,7 @@ pub enum Counts {
 #[derive(Clone, Debug, Default)]
 pub struct Students {
     all: Vec<Student>,
-    /// For each account, the indices of the students who are graded on it.
+    /// For each account, the indices of the students who own or share the account.
     by_account: BTreeMap<String, Vec<usize>>,
 }
 
@@ -73,11 +75,11 @@ pub struct Student {
     pub former_accounts: Vec<String>,
     /// The name of the student's group in the student list.
     pub group_name: Option<String>,
-    /// The student's group in the student list, if the group is the only reason why `accounts`
-    /// contains the accounts of other students.
+    /// The student's group in the student list. Set only if `accounts` contains other students'
+    /// accounts, and the group is the only reason for that.
     pub group: Option<Group>,
-    /// The student's e-mail addresses, logins and names in lowercase. Names contain only letters
-    /// and digits. The aliases identify the student's commits, and are empty without a repository.
+    /// The student's e-mail addresses, logins and names in lowercase, which identify the student's
+    /// commits. Names contain only letters and digits. Empty if there is no repository.
     pub aliases: Vec<String>,
     /// The student's ID according to the student list. `None` if the student is not listed.
     pub listed_as: Option<String>,
@@ -85,13 +87,15 @@ pub struct Student {
     pub exception: Exception,
     /// Whether the table of exceptions has a line for the student, even an empty line.
     pub has_exception_line: bool,
-    /// If the student has one row per package, the exceptions for these rows, keyed by folder.
+    /// The exceptions for individual packages, keyed by the package's folder. Used if the class
+    /// summary has a separate row for each of the student's packages.
     pub exceptions_by_folder: BTreeMap<String, Exception>,
     pub grace: GraceSpent,
-    /// The extra grace days that the exceptions of this lab state. They replace the extra days from
-    /// earlier labs.
+    /// The student's extra grace days according to this lab's table of exceptions. This number
+    /// replaces any number from earlier labs.
     pub extra_grace_days: Option<u64>,
-    /// The student's score in the `--take-over` folder, if the student had work there.
+    /// The student's score in the earlier grades folder that was passed with `--take-over`. `None`
+    /// if the student had no work there.
     pub earlier_score: Option<Score>,
     /// The unanswered questions about which student an upload belongs to.
     pub questions: Vec<Question>,
@@ -105,7 +109,7 @@ pub struct Group {
     pub own_accounts: usize,
 }
 
-/// The student's cells in the student list that affect lateness.
+/// The values from the student list that determine whether the student's work is late.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Listing {
     pub submitted: Option<Zoned>,
@@ -128,7 +132,7 @@ pub struct SubmissionStatus {
     pub unknown: Vec<String>,
 }
 
-/// The exception for one submission.
+/// The instructor's overrides for one submission, from the table of exceptions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Exception {
     /// The submission time. It overrides every other source.
@@ -147,7 +151,8 @@ pub struct Exception {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GraceSpent {
     pub days: u64,
-    /// The extra grace days for the term, according to the latest earlier lab that states a number.
+    /// The student's extra grace days for the term. The number comes from the most recent earlier
+    /// lab that specifies one.
     pub extra_days: u64,
     /// Why `days` may be wrong. `None` if the number is certain.
     pub doubt: Option<GraceDoubt>,
@@ -156,7 +161,8 @@ pub struct GraceSpent {
 /// The reason why the grace days that a student used in an earlier lab are uncertain.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GraceDoubt {
-    /// The last component of the path of the earlier lab's grades folder. Question IDs hash it.
+    /// The name of the earlier lab's grades folder, without its parent folders. Question IDs are
+    /// computed from this name.
     pub lab: String,
     /// The name of the earlier lab in messages, such as `lab1/grades`.
     pub display_name: String,
@@ -165,18 +171,19 @@ pub struct GraceDoubt {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GraceProblem {
-    /// The student's row in the lab is outdated or has an open question.
+    /// The student's grade in the earlier lab is outdated, or depends on an unanswered question.
     UnderReview,
-    /// The lab has no row for the student, and some of its submissions are not graded yet.
+    /// The earlier lab has no grade for the student, and some of its submissions are not graded
+    /// yet.
     Unfinished,
-    /// No row of the lab clearly belongs to the student, and some rows with grace days match no
-    /// student or several students.
+    /// No grade in the earlier lab clearly belongs to the student. The student may still have one,
+    /// because some grades that used grace days match no student or several students.
     UnmatchedRows,
 }
 
 impl Policy {
-    /// Returns the grace days that `student` has for the rest of the term, if the student has
-    /// `spent` that many days in earlier labs.
+    /// Returns the grace days that `student` has left for the term. `spent` is the number of days
+    /// that are already used.
     pub(crate) fn grace_left_in_term(&self, student: &Student, spent: u64) -> u64 {
         let extra = student.extra_grace_days.unwrap_or(student.grace.extra_days);
         self.grace_days.map_or(0, |days| days.saturating_add(extra).saturating_sub(spent))
@@ -234,12 +241,12 @@ impl Students {
         self.all.iter_mut()
     }
 
-    /// Returns the indices of the students who are graded on `account`.
+    /// Returns the indices of the students who own or share `account`.
     pub fn indices_for(&self, account: &str) -> &[usize] {
         self.by_account.get(account).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the students who are graded on `account`.
+    /// Returns the students who own or share `account`.
     pub fn of_account(&self, account: &str) -> impl Iterator<Item = &Student> + Clone {
         self.indices_for(account).iter().map(|index| &self.all[*index])
     }

@@ -56,7 +56,8 @@ use row::RowContext;
 pub struct Decision {
     /// The grades, in the order of the students.
     pub grades: Vec<Grade>,
-    /// Maps the ID of each question that several students share to the IDs of its doubts.
+    /// The questions that are asked once for several students. The key is the ID of the combined
+    /// question. The value contains the IDs of the students' individual `Doubt`s.
     pub shared: BTreeMap<String, BTreeSet<String>>,
     facts: ClassFacts,
 }
@@ -80,7 +81,7 @@ impl Decision {
         grade_student(ledger, policy, &self.facts, student)
     }
 
-    /// Lists every hand-in of the row of `grade`, oldest first.
+    /// Lists every submitted version of the work that `grade` is for, oldest first.
     pub fn explain(&self, ledger: &Ledger, policy: &Policy, grade: &Grade) -> Vec<ListedHandIn> {
         let student = &policy.students[grade.student];
         let folder = grade.row.strip_prefix(&student.id).and_then(|rest| rest.strip_prefix('/'));
@@ -88,8 +89,8 @@ impl Decision {
     }
 }
 
-/// Grades the student at `index`. A student has one grade per package while it is unclear which of
-/// several packages should be graded.
+/// Grades the student at `index`. An upload may contain several packages. Until the instructor
+/// chooses one of them, the student can have a separate grade for each package.
 fn grade_student(ledger: &Ledger, policy: &Policy, facts: &ClassFacts, index: usize) -> Vec<Grade> {
     let student = &policy.students[index];
     let whole_upload = RowContext::new(ledger, policy, facts, student, None);

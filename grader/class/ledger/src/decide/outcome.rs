@@ -20,7 +20,8 @@ use crate::penalty::{Adjustment, Cost, Deadline};
 use crate::policy::Exception;
 use crate::questions::points::{self, Interpretation};
 
-/// The grade of a row in one scenario.
+/// The grade of a row of the class summary in one `Scenario`, which assumes one value for each
+/// uncertain fact.
 pub(super) struct Outcome<'a> {
     pub(super) counted: Option<Counted>,
     /// `None` if nothing was submitted, or if the work has not been tested yet.
@@ -31,7 +32,7 @@ pub(super) struct Outcome<'a> {
     pub(super) points: Option<f64>,
     /// The final points if all untested work passed every test.
     pub(super) at_most: f64,
-    /// Whether the scenario supposes that work exists which cannot be tested.
+    /// Whether this outcome assumes that the student has more work, which cannot be tested.
     pub(super) has_untested: bool,
     pub(super) needs: Vec<Need>,
     pub(super) raised: Vec<Raised>,
@@ -53,7 +54,8 @@ impl Outcome<'_> {
     }
 }
 
-/// The selected work of a row and its test score, before any penalty or exception.
+/// The work that was selected for grading, and its test score. The score does not include the late
+/// penalty, manual points or a bonus.
 #[derive(Default)]
 struct Tested {
     counted: Option<Counted>,
@@ -63,8 +65,8 @@ struct Tested {
     needs: Vec<Need>,
 }
 
-/// Grades `row` with the `supposed` choices. Every other doubt has the instructor's answer, or its
-/// provisional choice.
+/// Grades `row`, assuming the `supposed` values for some uncertain facts. Every other uncertain
+/// fact gets the instructor's answer, or its default value if there is no answer.
 pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Outcome<'a> {
     let mut scenario = Scenario::new(row, supposed);
     scenario.settle_grace_days();
@@ -113,7 +115,8 @@ pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Ou
     }
 }
 
-/// Returns the final points of work that passes every test and has this late `cost`.
+/// Returns the final points that a submission would get if it passed every test. `cost` is the
+/// submission's late penalty.
 pub(super) fn max_points(row: &RowContext<'_>, cost: Cost, exception: &Exception) -> f64 {
     let adjustment = Adjustment {
         cost,
@@ -151,8 +154,9 @@ impl<'a> Scenario<'_, 'a> {
         Tested { counted: Some(counted), ..tested }
     }
 
-    /// Raises the doubts that the test runs of `counted` reported. Returns the test results that
-    /// count in this scenario.
+    /// Returns the test counts from which `counted` is scored. The test runs may have left open
+    /// questions, such as which clock decides a test. Records these questions, and adjusts the
+    /// counts to the answers that this scenario assumes.
     fn interpret_result<'r>(
         &mut self,
         result: &'r TestResult,
@@ -221,7 +225,8 @@ fn run_of(candidate: &Candidate<'_>, read: Read<'_>) -> Need {
     }
 }
 
-/// Combines the notes of the platform, of the reader and of the selection, without duplicates.
+/// Collects the notes for the student's report, without duplicates. They come from the submission
+/// platform, from reading the files, and from selecting the version to grade.
 fn notes_for_student(selected: &Selected<'_>) -> Vec<String> {
     let handed_in = &selected.candidate.hand_in.handed_in;
     let is_repair = !handed_in.repaired.is_empty();

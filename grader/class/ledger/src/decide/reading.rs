@@ -9,7 +9,8 @@ use crate::grade::Need;
 use crate::hand_in::{Assumptions, Reading, Work};
 use crate::penalty::When;
 
-/// The reading and the package of a hand-in that apply in one scenario.
+/// The result of reading a submission's files, and the package in them that is graded. Both depend
+/// on the answers that the scenario assumes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Read<'a> {
     pub(super) reading: &'a Reading,
@@ -17,7 +18,7 @@ pub(super) struct Read<'a> {
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Returns the work in `candidate` that applies in this scenario.
+    /// Determines which files and which package of `candidate` are graded in this scenario.
     pub(super) fn read(&mut self, candidate: &Candidate<'a>) -> OrNeeds<Read<'a>> {
         let hand_in = candidate.hand_in;
         let mut reading = &hand_in.readings[0];
@@ -37,8 +38,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Read { reading, work: self.choose_work(reading) })
     }
 
-    /// Raises the doubts of `reading` until one has a choice that selects other files. Returns the
-    /// assumptions of `reading` with that choice added.
+    /// Goes through the uncertainties about which files to use, and records each as a possible
+    /// question. Stops at the first one for which this scenario selects other files than `reading`
+    /// used. Returns the assumptions for reading those other files, or `None` if `reading` applies.
     fn next_assumptions(&mut self, reading: &Reading, when: When) -> Option<Assumptions> {
         for doubt in &reading.doubts {
             if reading.assumptions.contains_key(&doubt.id) {
@@ -57,8 +59,9 @@ impl<'a> Scenario<'_, 'a> {
         None
     }
 
-    /// Returns the package in `reading` that applies in this scenario. If each package has its own
-    /// row, the provisional choice is the package of this row.
+    /// Returns the package in `reading` that is graded in this scenario. The default is the first
+    /// package. If the summary has a separate row for each package, the default is the package of
+    /// the current row.
     pub(super) fn choose_work(&mut self, reading: &'a Reading) -> &'a Work {
         let of_row =
             reading.works.iter().position(|work| work.folder.as_deref() == self.row.folder);

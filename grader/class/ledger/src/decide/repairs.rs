@@ -14,7 +14,8 @@ use crate::penalty::When;
 use crate::questions::work::{RepairFacts, RepairOrCurrent};
 
 impl<'a> Scenario<'_, 'a> {
-    /// Replaces `selected` with a repair from one of the team's `accounts`, if a repair applies.
+    /// Replaces `selected` with a repair, if one applies. A repair is a copy of the student's work
+    /// that the instructor has edited. Searches all of the team's `accounts`.
     pub(super) fn apply_repair(
         &mut self,
         selected: &mut Selected<'a>,
@@ -25,7 +26,8 @@ impl<'a> Scenario<'_, 'a> {
             return Ok(());
         };
         let is_current = is_repair_of(&repair, selected);
-        // The instructor's choice already says that a repair of other work is not wanted.
+        // The instructor explicitly chose the version to grade, so a repair of a different version
+        // must not replace it.
         if selected.is_chosen && !is_current {
             return Ok(());
         }
@@ -73,7 +75,9 @@ impl<'a> Scenario<'_, 'a> {
         repairs.iter().find(|repair| is_repair_of(repair, selected)).or(repairs.first()).copied()
     }
 
-    /// Returns whether the original of `repair` is known, and every upload of it is ignored.
+    /// Returns whether `repair` is based on work that the instructor has excluded from grading.
+    /// Every upload of that work must be excluded. Returns `false` if the ledger has no such
+    /// upload.
     fn repairs_ignored_work(&self, repair: &Candidate<'a>) -> bool {
         let ledger = self.row.ledger;
         let mut originals = ledger.hand_ins([repair.account]).filter(|hand_in| {

@@ -17,7 +17,8 @@ pub(super) struct RowContext<'a> {
     pub(super) student: &'a Student,
     pub(super) exception: &'a Exception,
     pub(super) id: String,
-    /// The folder of the row's package, if the student has one row per package.
+    /// The folder of the package that this row grades. Set only if the upload has several packages,
+    /// and the class summary names the student's rows after their folders.
     pub(super) folder: Option<&'a str>,
 }
 
@@ -47,8 +48,8 @@ impl<'a> RowContext<'a> {
         hand_ins.map(|(key, hand_in)| Candidate::new(name, key, hand_in)).collect()
     }
 
-    /// Returns the latest upload or the working tree that the current download has for `account`,
-    /// even if a ruling ignores it.
+    /// Returns the latest upload or the working tree of `account` in the current download, even if
+    /// the instructor has excluded it from grading.
     pub(super) fn current_upload(&self, account: &str) -> Option<Candidate<'a>> {
         let mut uploads = self.recorded_hand_ins(account);
         uploads.retain(|upload| {
@@ -57,7 +58,8 @@ impl<'a> RowContext<'a> {
         uploads.into_iter().max_by_key(Candidate::recency)
     }
 
-    /// Returns the deadline according to the settings and tables, before any doubt is resolved.
+    /// Returns the deadline according to the settings, the student list and the table of
+    /// exceptions. The instructor's answers to questions are not applied yet.
     pub(super) fn deadline(&self) -> Deadline<'a> {
         let student = self.student;
         Deadline {

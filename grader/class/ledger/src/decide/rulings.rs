@@ -13,7 +13,8 @@ use crate::questions::downloads::{self, RulingOrRules};
 use crate::stored_keys;
 
 impl<'a> RowContext<'a> {
-    /// Returns the hand-in that the instructor has chosen for the student, unless it is ignored.
+    /// Returns the submission that the instructor has chosen with `--use`, unless the instructor
+    /// has also excluded it from grading.
     pub(super) fn chosen_hand_in(&self) -> Option<Candidate<'a>> {
         let (id, _) = self.ledger.choice_for(self.student)?;
         let hand_in = self.ledger.hand_in(id)?;
@@ -21,7 +22,8 @@ impl<'a> RowContext<'a> {
         (!is_ignored).then(|| Candidate::new(&id.account, &id.key, hand_in))
     }
 
-    /// Returns a note for each kind of ruling that affects the row. `counted` is the graded work.
+    /// Returns notes which say that the instructor chose the graded submission, or excluded
+    /// submissions from grading. `counted` is the graded work.
     pub(super) fn ruling_notes(&self, counted: Option<&Counted>) -> Vec<String> {
         let mut notes = Vec::new();
         if self.ledger.rulings.is_empty() {
@@ -46,8 +48,8 @@ impl<'a> RowContext<'a> {
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Returns whether the instructor's choice of `chosen` still applies. Raises a doubt if any of
-    /// the `candidates` that can get points has arrived since that choice.
+    /// Returns whether the submission that the instructor has `chosen` is still graded. The
+    /// instructor may be asked again if `candidates` contains a new solution that can get points.
     pub(super) fn choice_applies(
         &mut self,
         chosen: &Candidate<'a>,
@@ -71,11 +73,12 @@ impl<'a> Scenario<'_, 'a> {
                 == RulingOrRules::Ruling
     }
 
-    /// Returns the upload in `account` that a time in the exceptions refers to, if a ruling makes
-    /// that another upload than `current`.
+    /// Finds the upload that a submission `time` in the table of exceptions refers to. Returns
+    /// `None` in the usual case, in which the time refers to `current`.
     ///
-    /// After a ruling, the instructor means the upload that is graded. A time that was already
-    /// stated for other files stays with those files.
+    /// The instructor may have chosen another upload of the same account, or excluded `current`.
+    /// The time then refers to the upload that is graded instead, unless the time was already
+    /// recorded for different files.
     pub(super) fn ruled_upload_for_time(
         &self,
         current: &Candidate<'a>,

@@ -25,24 +25,27 @@ pub(super) struct Supposition {
     pub(super) choice: usize,
 }
 
-/// A doubt that arose in a scenario.
+/// An uncertain fact that came up during grading, and the value that the scenario assumed for it.
 #[derive(Clone, Debug)]
 pub(super) struct Raised {
     pub(super) doubt: Doubt,
-    /// Whether the doubt may become a question. False if it is answered, supposed or silent.
+    /// Whether the instructor may be asked about `doubt`. False if the instructor has already
+    /// answered, if this scenario tries out a specific choice, or if `Doubt::is_silent` is set.
     pub(super) is_open: bool,
-    /// The index of the choice in this scenario. `None` for the provisional choice.
+    /// The index of the choice that this scenario assumes. `None` for the default choice.
     choice: Option<usize>,
 }
 
-/// One way in which the doubts of a row may turn out.
+/// One attempt to grade a row of the class summary. It assumes one value for each uncertain fact,
+/// such as whether an upload was on time.
 pub(super) struct Scenario<'r, 'a> {
     pub(super) row: &'r RowContext<'a>,
     supposed: &'r [Supposition],
     pub(super) deadline: Deadline<'a>,
     pub(super) membership: Membership,
     pub(super) raised: Vec<Raised>,
-    /// If this scenario supposes that untested work exists, the lowest late cost of that work.
+    /// Set if this scenario assumes that the student has more work, which cannot be tested. The
+    /// value is the lowest late penalty of that work.
     pub(super) untested: Option<Cost>,
     pub(super) basis: Basis,
 }
@@ -64,13 +67,15 @@ impl<'r, 'a> Scenario<'r, 'a> {
         self.deadline.cost(when)
     }
 
-    /// Raises `doubt`, and returns the value that it has in this scenario.
+    /// Records the uncertain fact `doubt` as a possible question for the instructor. Returns the
+    /// value that this scenario assumes for the fact.
     pub(super) fn choose<T: Copy>(&mut self, doubt: TypedDoubt<T>) -> T {
         doubt.resolve(|doubt| self.raise(doubt))
     }
 
-    /// Raises `doubt`, and returns the index of its choice in this scenario. Returns `None` for the
-    /// provisional choice. Use this method only for a doubt that a reader has stored.
+    /// Records `doubt` as a possible question for the instructor. Returns the index of the choice
+    /// that this scenario assumes, or `None` for the default choice. Call this method directly only
+    /// for a `Doubt` that was stored when the files were read. Otherwise use `choose`.
     pub(super) fn raise(&mut self, doubt: Doubt) -> Option<usize> {
         if let Some(raised) = self.raised.iter().find(|raised| is_repeat(&raised.doubt, &doubt)) {
             return raised.choice;
@@ -90,7 +95,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
         doubt.position(self.row.ledger.answers.get(&doubt.id)?)
     }
 
-    /// Supposes that the student submitted work at `when` that cannot be tested.
+    /// Assumes that the student has more work, which cannot be tested. `when` is the submission
+    /// time of that work.
     pub(super) fn suppose_untested(&mut self, when: When) {
         let cost = self.cost(when);
         if self.untested.is_none_or(|lowest| cost <= lowest) {
@@ -98,15 +104,17 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
     }
 
-    /// Raises a doubt about whether work that was submitted at `when` is missing.
+    /// Records a possible question about whether some of the student's work is missing. `when` is
+    /// the submission time that the missing work would have.
     pub(super) fn doubt_completeness(&mut self, doubt: TypedDoubt<Completeness>, when: When) {
         if self.choose(doubt) == Completeness::WorkIsMissing {
             self.suppose_untested(when);
         }
     }
 
-    /// Returns the digest of the work that `statement` refers to. A new statement is tied to
-    /// `digest`. See [`Ledger::statements`](crate::ledger::Ledger::statements).
+    /// Returns the digest of the work that `statement` refers to. A statement is a submission time
+    /// or a manual grade from a table. If the statement is new, records that it refers to `digest`.
+    /// See [`Ledger::statements`](crate::ledger::Ledger::statements).
     pub(super) fn subject_of(&mut self, statement: String, digest: &str) -> String {
         if let Some(subject) = self.row.ledger.subject_of(self.row.student, &statement) {
             return subject.clone();
@@ -142,7 +150,7 @@ fn is_repeat(earlier: &Doubt, doubt: &Doubt) -> bool {
             && earlier.has_same_choices(doubt))
 }
 
-/// Returns whether the choice at `index` leaves the provisional value of `doubt` in place.
+/// Returns whether the choice at `index` keeps the default value of `doubt`.
 fn is_provisional(doubt: &Doubt, index: usize) -> bool {
     let role = doubt.choices.get(index).map(|choice| choice.role);
     matches!(role, None | Some(Role::Provisional | Role::EachItsOwn))

@@ -25,11 +25,13 @@ pub(super) struct Selected<'a> {
     pub(super) candidate: Candidate<'a>,
     pub(super) read: Read<'a>,
     pub(super) rule: Rule,
-    /// Whether the instructor chose this work, or the original of this repair.
+    /// Whether the instructor chose this work with `--use`. For a copy that the instructor has
+    /// repaired, whether the instructor chose the original.
     pub(super) is_chosen: bool,
     /// Notes about the selection, for the student's report.
     pub(super) notes: Vec<String>,
-    /// Untested work that could get more points. The selection is not final while there is a rival.
+    /// Another version that is not tested yet, and could get more points. The selection is not
+    /// final until that version is tested.
     pub(super) rival: Option<(Candidate<'a>, Read<'a>)>,
 }
 
@@ -40,7 +42,8 @@ impl<'a> Selected<'a> {
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Gives each of `candidates` the earliest time at which one of `sightings` had the same files.
+    /// Backdates each of `candidates` if the same files were submitted earlier with a lower late
+    /// penalty. `sightings` contains the submissions to compare with.
     pub(super) fn take_earliest_times(
         &self,
         candidates: &mut [Candidate<'a>],
@@ -58,8 +61,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Sorts the `candidates` of a team so that the latest comes first. Raises a doubt if it is
-    /// unknown which member uploaded last.
+    /// Sorts the `candidates` of a team so that the latest comes first. If it is unknown which
+    /// member uploaded last, the instructor may be asked.
     pub(super) fn sort_latest_first(&mut self, candidates: &mut [Candidate<'a>]) {
         candidates.sort_by_key(|candidate| Reverse(candidate.recency()));
         if candidates.iter().all(|candidate| candidate.account == candidates[0].account) {
@@ -84,8 +87,9 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns the index of the first of the sorted `candidates` that can get points, followed by
-    /// the indices of the partners' uploads that could be just as recent.
+    /// Returns the indices of the uploads that could be the team's latest solution. The first index
+    /// is the first of the sorted `candidates` that can get points. The others are uploads by
+    /// partners that could be just as recent.
     fn tied_for_latest(&self, candidates: &[Candidate<'a>]) -> Vec<usize> {
         let mut tied: Vec<usize> = Vec::new();
         for (index, candidate) in candidates.iter().enumerate() {
@@ -234,7 +238,8 @@ impl<'a> Scenario<'_, 'a> {
     }
 }
 
-/// Returns the platform's time for `candidate`, or else the time from a table.
+/// Returns the upload time that the platform reports for `candidate`. Falls back to the time from
+/// the student list or the table of exceptions.
 fn upload_time(candidate: &Candidate<'_>) -> Option<Timestamp> {
     candidate.hand_in.handed_in.time.or(candidate.time())
 }

@@ -42,7 +42,8 @@ pub(super) enum Membership {
     AsMade,
     /// The hand-ins that the current list and the current download assign to the student.
     AsListed,
-    /// The [`SharedWork`] that the student was last graded on.
+    /// The work that the student was last graded on. Another team made this work, and the
+    /// instructor confirmed that the student joined that team. See [`SharedWork`].
     AsConfirmed,
 }
 
@@ -69,12 +70,14 @@ impl RowContext<'_> {
         } else if student.group_name.is_some() {
             Relation::BroughtByPartner
         } else {
-            // The student has no group, so the platform or an answer assigned the upload.
+            // The student has no group. So the upload was assigned to the student by the platform,
+            // or by the instructor's answer to a question.
             Relation::Own
         }
     }
 
-    /// Returns the origin of the `counted` work if the student was not in the team that made it.
+    /// Returns the account and the team that the graded work `counted` comes from. Returns `None`
+    /// unless the student is graded on the work of a team that the student joined later.
     pub(super) fn shared_work_in(&self, counted: &Counted) -> Option<SharedWork> {
         let id = &counted.hand_in;
         let candidate = Candidate::new(&id.account, &id.key, self.ledger.hand_in(id)?);
@@ -85,8 +88,8 @@ impl RowContext<'_> {
         is_shared.then(|| SharedWork { account: id.account.clone(), team: team.clone() })
     }
 
-    /// Returns the team that made `candidate`. A repair has the team of its original, and a commit
-    /// has the team of its repository.
+    /// Returns the team that made `candidate`. For a copy that the instructor has repaired, this is
+    /// the team that made the original. For a commit, it is the team of the repository.
     fn team_of<'c>(&'c self, candidate: &Candidate<'c>) -> Option<&'c Team> {
         let hand_in = candidate.hand_in;
         let mut in_account = self.ledger.hand_ins([candidate.account]);
@@ -118,8 +121,8 @@ impl RowContext<'_> {
             && self.still_has_work_of(account, team)
     }
 
-    /// Returns whether exactly the members of `team` are still graded on `account`, for example
-    /// after the group was renamed.
+    /// Returns whether the students who now share `account` are exactly the members of `team`. For
+    /// example, this is true if the group was only renamed.
     fn has_same_members(&self, account: &str, team: &Team) -> bool {
         let mut current = self.policy.students.of_account(account);
         current.clone().count() == team.members.len()
@@ -166,7 +169,8 @@ impl<'a> Scenario<'_, 'a> {
         }
         if !contested.is_empty() && are_groups_new {
             self.basis.has_new_group = true;
-            // The question about tutorials already asks whether the groups are teams.
+            // Avoid a second question if `teams_or_tutorials` already asks whether the groups are
+            // teams.
             if (student.group.is_some() && row.facts.may_have_tutorials)
                 || self.choose(teams::groups_added(student)) == Teams::AsListed
             {

@@ -19,7 +19,8 @@ use crate::penalty::{Adjustment, Timing};
 /// Maximum number of versions per row that are tested only to decide whether to ask a question.
 const MAX_OTHER_RUNS: usize = 10;
 
-/// Maximum number of scenarios per row that combine the alternatives of several doubts.
+/// Maximum number of combinations of answers that are tried for one row. Combinations are tried
+/// because several uncertain facts may change the grade only together.
 const MAX_COMBINATIONS: usize = 100;
 
 /// Computes the grade of `row`, with its questions.
@@ -77,8 +78,8 @@ fn explained_adjustment(row: &RowContext<'_>, outcome: &Outcome<'_>) -> Adjustme
     adjustment.explained(Some(&timing), row.exception)
 }
 
-/// How an alternative choice affects the grade. The greatest effect of its choices decides whether
-/// a doubt becomes a question.
+/// How the grade changes if an uncertain fact has another value than its default. The greatest
+/// effect among all values decides whether the instructor is asked about the fact.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     Same,
@@ -87,23 +88,24 @@ enum Effect {
     Different,
 }
 
-/// Which scenarios are tried for an alternative choice.
+/// How thoroughly to check whether another answer to a question would change the grade.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Search {
-    /// Only the choice itself.
+    /// Change only the answer to this question.
     Alone,
-    /// Also the choice together with the alternatives of other doubts.
+    /// Also try the changed answer together with changed answers to other questions.
     Combined,
 }
 
-/// Compares the outcome of one scenario with the outcomes of its alternatives.
+/// Finds the uncertain facts that affect a grade. It grades the row again with each alternative
+/// value of a fact, and compares the result with `base`.
 struct Weighing<'r, 'a> {
     row: &'r RowContext<'a>,
     /// The choices that all compared scenarios share.
     given: &'r [Supposition],
     /// The outcome with only the `given` choices.
     base: &'r Outcome<'a>,
-    /// The test runs and readings that the alternatives need.
+    /// The test runs and file reads that are needed to grade the alternatives.
     needs: Vec<Need>,
     /// The digests of the versions that count towards `MAX_OTHER_RUNS`.
     other_versions: BTreeSet<String>,
@@ -122,17 +124,18 @@ impl<'r, 'a> Weighing<'r, 'a> {
         }
     }
 
-    /// Returns a question for each open doubt that can change the grade.
+    /// Returns a question for each uncertain fact that is unanswered and can change the grade.
     fn questions(&mut self) -> Vec<Question> {
         let open = open_doubts(self.base);
         let mut questions: Vec<Question> =
             open.iter().filter_map(|doubt| self.ask(doubt, Search::Alone)).collect();
-        // Two doubts may change the grade only together.
+        // Two uncertain facts may have no effect separately, but change the grade together.
         if questions.is_empty() && self.base.points.is_some() {
             questions.extend(open.iter().find_map(|doubt| self.ask(doubt, Search::Combined)));
         }
-        // If a shared doubt starts to matter after another answer, include the row in the shared
-        // question now. Otherwise the instructor would get the same question a second time.
+        // Some questions are asked once for several students. Such a question may affect this
+        // student only after another question is answered. Include the student now, or the
+        // instructor would get the same question a second time.
         let (asked, unasked): (Vec<&Doubt>, Vec<&Doubt>) =
             open.iter().partition(|doubt| questions.iter().any(|asked| asked.id == doubt.id));
         for doubt in unasked {
@@ -143,7 +146,8 @@ impl<'r, 'a> Weighing<'r, 'a> {
         questions
     }
 
-    /// Returns whether `doubt` changes the grade after some answer to one of the `asked` doubts.
+    /// Returns whether `doubt` could change the grade once the instructor has answered one of the
+    /// questions in `asked`.
     fn matters_after_any(&self, doubt: &Doubt, asked: &[&Doubt]) -> bool {
         for other in asked {
             for (index, choice) in other.choices.iter().enumerate() {
@@ -219,8 +223,9 @@ impl<'r, 'a> Weighing<'r, 'a> {
         outcome
     }
 
-    /// Adds one more alternative to `supposed`, recursively, and returns the first effect on the
-    /// grade that is found. `outcome` is the outcome with only the `supposed` choices.
+    /// Searches for a combination of answers that changes the grade. Recursively extends `supposed`
+    /// with an alternative answer to another question, and returns the first effect that is found.
+    /// `outcome` is the grade with only the `supposed` answers.
     fn combine(&mut self, supposed: &[Supposition], outcome: &Outcome<'_>, role: Role) -> Effect {
         for doubt in open_doubts(outcome) {
             for (index, choice) in doubt.choices.iter().enumerate() {
@@ -235,7 +240,8 @@ impl<'r, 'a> Weighing<'r, 'a> {
                 if effect == Effect::Same {
                     effect = self.combine(&combined, &other, role);
                 } else if self.compare(&self.suppose(&combined[1..], choice), role) == effect {
-                    // The effect does not need the first choice, so another doubt must be asked.
+                    // The grade changes in the same way without the first choice in `supposed`. So
+                    // that choice is not the cause, and this effect is no reason to ask about it.
                     effect = Effect::Same;
                 }
                 if effect != Effect::Same {

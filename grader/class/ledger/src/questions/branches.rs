@@ -9,40 +9,40 @@ use crate::doubt::{ACCEPT, Doubt, ForMany, Role, answer};
 use crate::history::local;
 use crate::stored_keys;
 
-/// The line of work to grade.
+/// The branch, tag or working tree to grade.
 #[derive(Clone, Copy)]
 pub(crate) enum LineChoice {
-    /// The line with this index in [`BranchFacts::lines`].
+    /// The entry with this index in [`BranchFacts::lines`].
     Offered(usize),
     /// One of the branches that were not examined, because the repository has too many.
     Unexamined,
 }
 
-/// A line of work, as the question presents it.
+/// A branch, tag or working tree that the question offers to the instructor.
 pub(crate) struct OfferedLine<'a> {
     pub(crate) line: &'a Line,
-    /// The word that selects the line in `--answer`.
+    /// The word with which the instructor selects this version in `--answer`.
     pub(crate) answer: &'a str,
     /// A phrase such as "the branch `lab3`, as of 2026-02-27 10:00 EST".
     pub(crate) description: String,
-    /// The digests of the line's commits that can be graded.
+    /// The digests of this version's commits that can be graded.
     pub(crate) digests: &'a [String],
     pub(crate) role: Role,
 }
 
-/// The facts behind the question about the lines of a repository.
+/// The data for the question about which branch, tag or working tree of a repository to grade.
 pub(crate) struct BranchFacts<'a> {
     /// The path of the clone.
     pub(crate) path: &'a str,
-    /// The lines, starting with the checked-out branch.
+    /// The versions to choose from, starting with the checked-out branch.
     pub(crate) lines: Vec<OfferedLine<'a>>,
-    /// The index of the line that is graded until the instructor answers.
+    /// The index of the entry in `lines` that is graded until the instructor answers.
     pub(crate) provisional: usize,
-    /// The line that the instructor chose earlier, if the clone no longer contains it.
+    /// The version that the instructor chose earlier, if the clone no longer contains it.
     pub(crate) lost_choice: Option<&'a Line>,
     pub(crate) was_answered: bool,
     pub(crate) has_unexamined: bool,
-    /// The answer to store if the instructor accepts the provisional line.
+    /// The answer to store if the instructor accepts the version at index `provisional`.
     pub(crate) if_accepted: BranchAnswer,
 }
 
@@ -150,7 +150,7 @@ impl BranchFacts<'_> {
     }
 }
 
-/// Returns the wording for several students who all have other work on the branch `name`.
+/// Returns one question for all students whose branch `name` differs from their checked-out branch.
 fn for_many(name: &str) -> ForMany {
     let name = &harmless::line(name);
     ForMany {

@@ -17,7 +17,8 @@ pub(crate) enum Loss {
     Untested,
 }
 
-/// A loss that `affected` of `total` students have.
+/// A reason for 0 points that many students share. It applies to `affected` out of `total`
+/// students.
 #[derive(Clone, Copy)]
 pub(crate) struct CommonLoss {
     pub(crate) loss: Loss,
@@ -27,7 +28,8 @@ pub(crate) struct CommonLoss {
 }
 
 impl CommonLoss {
-    /// Returns the doubt for one of the affected rows. `digest` identifies the row's work.
+    /// Returns the question of whether 0 points are correct, for one of the affected rows of the
+    /// class summary. `digest` identifies the row's work.
     pub(crate) fn doubt(self, row: &str, digest: &str) -> Doubt {
         let key = self.key();
         let due = self.due.filter(|_| matches!(self.loss, Loss::Absent | Loss::Late));
@@ -88,7 +90,8 @@ pub(crate) enum Groups {
     Tutorials,
 }
 
-/// In most groups, the members submitted different work.
+/// Returns the question of whether the groups are teams or tutorial sections. It comes up if the
+/// members of most groups submitted different work.
 pub(crate) fn teams_or_tutorials() -> TypedDoubt<Groups> {
     let text = "The student list puts students into groups, but in most groups the members \
                 submitted different work. Is each group a team that shares one grade? If the \

@@ -57,13 +57,16 @@ impl<'a> Scenario<'_, 'a> {
         is_merged: &[bool],
         is_chosen: bool,
     ) -> bool {
-        // A merged tag may mark the submitted version, after which the student kept working.
-        // Comparing that version needs a test run.
+        // A student may tag the version to submit and then keep working, so even a merged tag is
+        // considered. Unless the instructor chose the tag, this requires that tests can be run,
+        // because the tagged version must be compared with the others.
         let is_usable_tag = branch.is_tag && (is_chosen || self.row.policy.takes_runs);
         branch.tip != repository.head && (!is_merged[branch.tip] || is_usable_tag)
     }
 
-    /// Returns the indices of the frontier commits of `branch` that are not merged.
+    /// Returns the indices of the commits that could be graded on `branch`: the last commit before
+    /// the deadline, and the last commit of each late day. Omits merged commits, except for the tip
+    /// of `branch`.
     ///
     /// If a commit was checked out by its ID, the instructor probably picked it on purpose. Its
     /// descendants are then included only if they are on time.
@@ -84,8 +87,9 @@ impl<'a> Scenario<'_, 'a> {
         own
     }
 
-    /// Returns whether `line` has sources that were not available equally early on `head`, or at
-    /// the commit where the two lines diverge.
+    /// Returns whether the branch `line` contains new work. It is compared with the checked-out
+    /// branch `head`, and with the commit where the two branches diverge. Work is not new if one of
+    /// these has the same files with the same or a lower late penalty.
     fn has_new_work(
         &self,
         repository: &Repository<'a>,
@@ -113,8 +117,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(false)
     }
 
-    /// Returns a line for each branch that an earlier clone contained, and that was deleted without
-    /// being merged. The commits of a branch that was merged are added to `head` instead.
+    /// Returns a `LineOfWork` for each branch that was deleted without being merged. These branches
+    /// are known from earlier clones. If a deleted branch was merged, its commits are added to
+    /// `head` instead.
     pub(super) fn deleted_branches(
         &self,
         repository: &Repository<'a>,
@@ -134,7 +139,8 @@ impl<'a> Scenario<'_, 'a> {
                 .iter()
                 .any(|commit| commit.digest() == last.digest() && commit.time() >= last.time());
             if squash.is_some() || was_copied {
-                // The squash commit supersedes the commits of the branch, unless they cost less.
+                // The squash commit replaces the commits of the branch. Keep only the commits that
+                // have a lower late penalty than the squash commit.
                 if let Some(squash) = squash {
                     let squash_cost = self.commit_cost(repository, squash);
                     commits.retain(|commit| self.cost(commit.when) < squash_cost);
@@ -159,8 +165,8 @@ impl<'a> Scenario<'_, 'a> {
         lines
     }
 
-    /// Returns the last recorded commit of the deleted branch `name` for each late cost, oldest
-    /// first.
+    /// Groups the recorded commits of the deleted branch `name` by their late penalty. Returns the
+    /// last commit of each group, oldest first.
     fn frontier_of_deleted_branch(
         &self,
         repository: &Repository<'a>,
@@ -185,8 +191,9 @@ fn find_chosen_branch(history: &History, chosen: &Line) -> Option<Branch> {
     Some(Branch { name: name.clone(), tip: history.position(commit)?, ..Branch::default() })
 }
 
-/// Adds `line` to `lines`. If two branches have the same frontier, the older branch replaces the
-/// newer one, because its name describes the work better. The `chosen` line is never replaced.
+/// Adds `line` to `lines`. If the last gradable commit is the same on two branches, only the older
+/// branch is kept, because its name describes the work better. The branch that the instructor has
+/// `chosen` is never replaced.
 fn add_or_replace<'a>(lines: &mut Lines<'a>, line: LineOfWork<'a>, chosen: Option<&Line>) {
     match lines.all[1..].iter_mut().find(|other| other.answer == line.answer) {
         Some(other) if Some(&other.line) == chosen => {}

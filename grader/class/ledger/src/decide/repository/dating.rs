@@ -17,11 +17,12 @@ use crate::questions::commits::{
     self, Author, CommitDate, DateField, InvertedDate, RewrittenDates,
 };
 
-/// Maximum number of late squash merges per repository that raise a doubt. The oldest have
-/// priority.
+/// Maximum number of late squash merges per repository that the instructor may be asked about. The
+/// oldest have priority.
 const MAX_SQUASHES: usize = 10;
 
-/// The dates of a repository's commits, while the doubts about them are being resolved.
+/// The dates of a repository's commits. They are corrected step by step for rebases, wrong clocks
+/// and similar causes.
 struct Dates<'a> {
     history: &'a History,
     /// The date of each commit. `None` means that the commit takes the time of its ancestors.
@@ -109,7 +110,9 @@ impl<'a> Scenario<'_, 'a> {
         self.cost(When::At(time))
     }
 
-    /// A rebase or an amendment changes the committer date, but keeps the author date.
+    /// Handles commits that may look late only because they were rebased or amended. Both
+    /// operations change the committer date, but keep the author date. The instructor may be asked
+    /// which of the two dates applies.
     fn doubt_rebase(&mut self, dates: &mut Dates<'_>) {
         let history = dates.history;
         let mut rebased: Vec<usize> = (0..history.commits.len()).collect();
@@ -129,13 +132,15 @@ impl<'a> Scenario<'_, 'a> {
 
     fn was_rebased_late(&self, commit: &Commit, dates: &Dates<'_>) -> bool {
         let cost = self.cost_at(commit.time);
-        // A rebase also replaces a wrong future date, which may have hidden on-time work.
+        // An author date in the future is wrong, and a rebase replaced only the committer date. The
+        // real date is then unknown, so the work may have been on time.
         let had_future_date =
             commit.authored > dates.latest_possible && commit.time <= dates.latest_possible;
         (had_future_date && cost.is_late) || self.cost_at(commit.authored) < cost
     }
 
-    /// A commit with a future date was really made at some time after its parent.
+    /// Handles commits that are dated in the future. Their real date is unknown, but cannot be
+    /// before the date of their parent. The instructor may be asked which date to use.
     fn doubt_future_dates(&mut self, dates: &mut Dates<'_>) {
         let history = dates.history;
         let future: Vec<usize> =
@@ -147,7 +152,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// If a commit with changes is older than an ancestor, one of the two clocks was wrong.
+    /// Handles commits that change files and are dated before one of their ancestors. One of the
+    /// two dates must be wrong, so the instructor may be asked which date to use.
     fn doubt_inverted_dates(&mut self, dates: &mut Dates<'_>) {
         let history = dates.history;
         let mut newest = None;
@@ -176,13 +182,15 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// A squash merge has the date of the merge, but its work may be much older.
+    /// Handles late squash merges. A squash commit has the date of the merge, but its work may be
+    /// much older. The instructor may be asked which date to use.
     fn doubt_squashes(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
         let history = dates.history;
         let mut squashes: Vec<usize> = (0..history.commits.len()).rev().collect();
         squashes.retain(|index| {
             let commit = &history.commits[*index];
-            // A commit that the staff wrote is a repair, even if it looks like a squash.
+            // A commit by the course staff is treated as a fix to the student's work, even if it
+            // looks like a squash merge.
             self.cost_at(commit.time).is_late
                 && (commit.is_squash
                     || (!self.is_by_staff(commit) && looks_like_squash(history, *index)))
@@ -196,8 +204,9 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// A commit by the course staff is a repair, so it takes the time of the work that it changes.
-    /// A commit that only copies a branch is the student's work, whoever made the commit.
+    /// Gives each commit by the course staff the time of its parents, so that a fix by the staff
+    /// does not make the student's work late. Skips commits that only copy a branch, such as squash
+    /// merges, because they contain the student's own work.
     fn backdate_staff_commits(&self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
         let history = dates.history;
         for (index, commit) in history.commits.iter().enumerate() {
@@ -212,7 +221,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// An author whose first commit is late may be a member of the course staff.
+    /// Handles unknown authors who made only late commits. Such an author may be a member of the
+    /// course staff, so the instructor may be asked.
     fn doubt_unknown_authors(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
         let history = dates.history;
         // The names and addresses under which students made commits on time.
@@ -258,8 +268,9 @@ impl<'a> Scenario<'_, 'a> {
         team.any(|member| member.is_author_of(commit))
     }
 
-    /// A commit that replaces a late commit cannot be older than that commit, whatever its date
-    /// says. Returns a note for the student if this changes any of the `times`.
+    /// Handles a Git history that was rewritten after a late commit was graded. The new commits
+    /// cannot be older than the commit that they replace, whatever their dates say. Returns a note
+    /// for the student if this changes any of the `times`.
     fn doubt_rewrite(
         &mut self,
         account: &str,
@@ -288,8 +299,8 @@ impl<'a> Scenario<'_, 'a> {
         )
     }
 
-    /// Returns the indices of the checked-out commits that were not known to exist when the commit
-    /// `replaced` was last seen.
+    /// Returns the indices of the commits that are new on the checked-out branch. A commit is new
+    /// if it was still unknown when the grader last saw the commit `replaced`.
     fn commits_added_after(
         &self,
         account: &str,

@@ -5,8 +5,8 @@ use super::Repository;
 use crate::decide::scenario::Scenario;
 use crate::penalty::Cost;
 
-/// Maximum number of commits that are tested for one line of work. If there are more, the least
-/// late commits and the last commit are kept.
+/// Maximum number of commits that are tested for one branch or tag. If there are more, the last
+/// commit and the commits with the lowest late penalties are kept.
 const MAX_COMMITS: usize = 11;
 
 /// A branch that was merged without a merge commit, for example by squashing. The search treats
@@ -19,8 +19,10 @@ pub(super) struct Join {
 }
 
 impl Scenario<'_, '_> {
-    /// Returns the indices of the frontier commits among `tip` and its ancestors, least late first.
-    /// After a late merge, several of them can be on time.
+    /// Returns the indices of the commits that could be graded among `tip` and its ancestors. These
+    /// are the last commit before the deadline and the last commit of each late day, with the
+    /// lowest late penalty first. If two branches were merged after the deadline, each can
+    /// contribute an on-time commit.
     pub(super) fn frontier(
         &self,
         repository: &Repository<'_>,
@@ -28,8 +30,8 @@ impl Scenario<'_, '_> {
         joins: &[Join],
     ) -> Vec<usize> {
         let mut found = self.walk(repository, tip, joins);
-        // A branch that was squashed late must not hide the commit that was checked out at the
-        // deadline, so also search without the joins.
+        // A branch may have been squash-merged after the deadline. Its commits must not hide the
+        // last on-time commit of the target branch, so search again without `joins`.
         if !joins.is_empty() {
             for index in self.walk(repository, tip, &[]) {
                 if !found.contains(&index) {
@@ -46,11 +48,11 @@ impl Scenario<'_, '_> {
         found
     }
 
-    /// Returns the commits that cost less than all of their descendants up to `tip`. Skips the
-    /// commits that the instructor has ignored.
+    /// Walks from `tip` to its ancestors. Returns each commit that has a lower late penalty than
+    /// all of its descendants. Skips the commits that the instructor has excluded from grading.
     fn walk(&self, repository: &Repository<'_>, tip: usize, joins: &[Join]) -> Vec<usize> {
         let commits = &repository.history.commits;
-        // For each commit that has been reached, the lowest cost among its descendants.
+        // For each visited commit, the lowest late penalty among its descendants.
         let mut lowest_after: Vec<Option<Cost>> = vec![None; commits.len()];
         lowest_after[tip] = Some(Cost::TOO_LATE);
         let mut found = Vec::new();

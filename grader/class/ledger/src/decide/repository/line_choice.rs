@@ -26,7 +26,8 @@ use crate::stored_keys;
 const HEAD: usize = 0;
 
 impl<'a> Scenario<'_, 'a> {
-    /// Selects a line of `repository`, and returns its commits.
+    /// Selects the branch, tag or working tree of `repository` that is graded, and returns its
+    /// commits.
     pub(super) fn choose_line(&mut self, repository: &Repository<'a>) -> OrNeeds<Commits<'a>> {
         let stored = self.row.ledger.branch_answers.get(&repository.name());
         let answer = stored.filter(|answer| answer.configured_branch.is_none());
@@ -45,8 +46,8 @@ impl<'a> Scenario<'_, 'a> {
         let has_changes = lines.all.iter().any(|line| line.line == Line::Files && !line.is_gone);
         let mut line = lines.all.swap_remove(selected);
         let notes = notes_on_line(repository, &line, has_changes);
-        // If only a commit that is too late may have a solution, the student should get a report
-        // on that commit instead of on the starter.
+        // No commit that can get points contains a solution. Add the last commit, although it is
+        // too late, so that the student's report is not about the starter code.
         if let Some(tip) = line.late_tip.filter(|_| !line.has_solution()) {
             line.candidates.extend(self.open_commits(repository, &[tip], None)?);
         }
@@ -83,8 +84,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Some(lines.all.len() - 1))
     }
 
-    /// Selects between the `configured` line and the checked-out branch, and returns the index of
-    /// the selected line. Raises a doubt only if the student continued to work after a merge.
+    /// Selects between the checked-out branch and the branch from the setting `branch`, which is at
+    /// index `configured`. Returns the index of the selected branch. The instructor may be asked
+    /// only if the configured branch was merged and the student then continued to work.
     fn doubt_work_after_merge(
         &mut self,
         repository: &Repository<'a>,
@@ -108,9 +110,10 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns whether the branch `configured` was merged into `head`, and `head` has a different
-    /// solution since then that can get points. A tag is never treated as merged, because it marks
-    /// the version that the student chose to submit.
+    /// Returns whether the student continued to work on `head` after merging the branch
+    /// `configured` into it. The newer work must be a different solution, and early enough to get
+    /// points. A tag is never treated as merged, because it marks the version that the student
+    /// chose to submit.
     fn has_work_after_merge(
         &self,
         repository: &Repository<'a>,
@@ -124,7 +127,8 @@ impl<'a> Scenario<'_, 'a> {
         };
         let merged = branch.copied_by.unwrap_or(branch.tip);
         head.candidates.iter().any(|candidate| {
-            // Without commit dates, the candidate is the working tree of the checked-out commit.
+            // If commit dates are not used, the candidate is the working tree. It then stands for
+            // the checked-out commit.
             let index = candidate.commit().map_or(Some(repository.head), |id| history.position(id));
             candidate.is_solution()
                 && (!repository.uses_commit_dates || self.cost(candidate.when).is_accepted())
@@ -133,8 +137,9 @@ impl<'a> Scenario<'_, 'a> {
         })
     }
 
-    /// Raises the doubt about which of `lines` to grade, and returns the index of that line.
-    /// `merged_branch` is the setting `branch`, if the doubt is about work after its merge.
+    /// Returns the index of the entry in `lines` that is graded, and records this choice as a
+    /// possible question for the instructor. `merged_branch` is set if the question is about work
+    /// that followed the merge of the configured branch. It is the name of that branch.
     fn ask_for_line(
         &mut self,
         repository: &Repository<'a>,
@@ -186,13 +191,15 @@ impl<'a> Scenario<'_, 'a> {
     }
 }
 
-/// How the lines of a repository relate to the instructor's earlier answer, if there is one.
+/// The state of the choice between a repository's branches, tags and working tree. It takes the
+/// instructor's earlier answer into account, if there is one.
 struct Standing<'l, 'a> {
     lines: &'l [LineOfWork<'a>],
     answer: Option<&'l BranchAnswer>,
-    /// The index of the line that is graded until the instructor answers.
+    /// The index of the entry in `lines` that is graded until the instructor answers.
     provisional: usize,
-    /// The index of the chosen line, if it has disappeared since the instructor chose it.
+    /// The index in `lines` of the version that the instructor chose, if that version has since
+    /// disappeared from the clone.
     lost_choice: Option<usize>,
     /// Whether the checked-out branch was passed over because it has no solution.
     is_head_empty: bool,
@@ -241,7 +248,8 @@ impl<'l, 'a> Standing<'l, 'a> {
         self.answer.is_some_and(|answer| was_offered(&self.lines[index], answer))
     }
 
-    /// Returns whether any line could reasonably be graded instead of the provisional line.
+    /// Returns whether `lines` contains a reasonable alternative to the version that is graded by
+    /// default.
     fn has_alternative(&self) -> bool {
         let first = if self.is_head_empty { HEAD + 1 } else { HEAD };
         (first..self.lines.len())
@@ -285,7 +293,8 @@ fn is_chosen(line: &LineOfWork<'_>, answer: &BranchAnswer) -> bool {
     }
 }
 
-/// Returns the entry of `BranchAnswer::offered` which records that `line` was already deleted.
+/// Returns a marker for the deleted branch `line`. If `BranchAnswer::offered` contains this marker,
+/// the branch had already been deleted when the instructor answered.
 fn absence_key(line: &LineOfWork<'_>) -> String {
     stored_keys::deleted_branch(&line.answer)
 }

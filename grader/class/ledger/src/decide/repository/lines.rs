@@ -22,19 +22,20 @@ const FILES_ANSWER: &str = "files";
 #[derive(Clone)]
 pub(super) struct LineOfWork<'a> {
     pub(super) line: Line,
-    /// The word that selects this line in `--answer`.
+    /// The word with which the instructor selects this branch, tag or working tree in `--answer`.
     pub(super) answer: String,
     /// A phrase such as "the branch `lab3`".
     pub(super) name: String,
     /// The time of the last commit that can be graded.
     pub(super) time: Option<Timestamp>,
-    /// The hand-ins that can be graded if this line is selected.
+    /// The commits, or the working tree, that can be graded if this `LineOfWork` is selected.
     pub(super) candidates: Vec<Candidate<'a>>,
-    /// The digests of the candidates that only this line has, least late first.
+    /// The digests of those `candidates` that are specific to this branch, with the lowest late
+    /// penalty first.
     pub(super) digests: Vec<String>,
-    /// The index of the line's last commit, if that commit is too late for any points.
+    /// The index of the branch's last commit, if that commit is too late for any points.
     pub(super) late_tip: Option<usize>,
-    /// Whether the line is missing from the current clone.
+    /// Whether this branch or working tree is known only from an earlier clone.
     pub(super) is_gone: bool,
 }
 
@@ -44,16 +45,17 @@ impl LineOfWork<'_> {
     }
 }
 
-/// The lines of a repository.
+/// The versions of the work in a repository: its branches, its tags and its working tree.
 pub(super) struct Lines<'a> {
-    /// The lines, starting with the checked-out branch.
+    /// All versions, starting with the checked-out branch.
     pub(super) all: Vec<LineOfWork<'a>>,
     /// Whether the repository has more branches than were examined.
     pub(super) has_more: bool,
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Returns the lines of `repository`. They always include the line that `answer` has chosen.
+    /// Returns the branches, tags and working tree of `repository` that could be graded. The result
+    /// includes the version that the instructor chose in `answer`.
     pub(super) fn lines(
         &self,
         repository: &Repository<'a>,
@@ -72,8 +74,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(lines)
     }
 
-    /// Returns the commits at `indices` as hand-ins. A commit that has not been read yet is
-    /// requested, and will be recorded as a commit of `branch`.
+    /// Returns the commits at `indices` as candidates for grading. If the files of some commits
+    /// have not been read yet, returns a request to read them instead. Those commits will be
+    /// recorded as commits of `branch`.
     pub(super) fn open_commits(
         &self,
         repository: &Repository<'a>,
@@ -121,7 +124,8 @@ impl<'a> Scenario<'_, 'a> {
                 is_gone: false,
             });
         }
-        // The search visits newer commits first, so it can follow only a join to an older commit.
+        // `frontier` visits the commits from newest to oldest. It can therefore follow a merge only
+        // if the merged branch's tip is older than the merge.
         let mut joins = joins.to_vec();
         joins.retain(|join| join.merge < join.tip);
         let frontier = self.frontier(repository, head, &joins);
@@ -129,7 +133,8 @@ impl<'a> Scenario<'_, 'a> {
         Ok(LineOfWork { name, ..self.build_line(repository, head, &frontier, own, None)? })
     }
 
-    /// Returns the line of `branch`. `own` contains the frontier commits that only `branch` has.
+    /// Builds the `LineOfWork` for `branch`. `own` contains the indices of the gradable commits
+    /// that are specific to `branch`.
     pub(super) fn branch_line(
         &self,
         repository: &Repository<'a>,
@@ -146,8 +151,8 @@ impl<'a> Scenario<'_, 'a> {
         })
     }
 
-    /// Builds the line that ends at `tip`. The caller must set `line` and `name`. `own` must not be
-    /// empty.
+    /// Builds the `LineOfWork` whose last commit is `tip`. The caller must set the fields `line`
+    /// and `name` of the result. `own` must not be empty.
     fn build_line(
         &self,
         repository: &Repository<'a>,
@@ -185,7 +190,8 @@ impl<'a> Scenario<'_, 'a> {
         })
     }
 
-    /// Returns the line of the working tree if it has uncommitted changes, or if `answer` chose it.
+    /// Returns the working tree as a separate version to grade. Does so only if it has uncommitted
+    /// changes, or if the instructor chose it in `answer`.
     fn working_tree_line(
         &self,
         repository: &Repository<'a>,
@@ -218,8 +224,8 @@ impl<'a> Scenario<'_, 'a> {
     }
 }
 
-/// Returns the branches that were merged without a merge commit. A branch that was among the
-/// choices of `answer` is omitted, so that it remains a separate line.
+/// Returns the branches that were merged without a merge commit. Omits the branches that the
+/// instructor could choose from when giving `answer`, so that they remain separate choices.
 fn find_joins(history: &History, answer: Option<&BranchAnswer>) -> Vec<Join> {
     let mut joins = Vec::new();
     for branch in &history.branches {
@@ -254,7 +260,8 @@ fn is_chosen(files: &Candidate<'_>, answer: Option<&BranchAnswer>) -> bool {
 }
 
 /// Returns whether the working tree differs from the checked-out commit. Returns `false` if that
-/// commit is not a candidate of `head`, because the changes would be too late as well.
+/// commit is missing from `head.candidates`. The commit is then too late for any points, and so are
+/// the uncommitted changes.
 fn has_uncommitted_changes(repository: &Repository<'_>, head: &LineOfWork<'_>) -> bool {
     let files = &repository.files;
     let head_id = &*repository.history.commits[repository.head].id;
@@ -266,13 +273,15 @@ fn has_uncommitted_changes(repository: &Repository<'_>, head: &LineOfWork<'_>) -
         && (commit.digest() != files.digest() || has_new_doubts(files, &head.candidates))
 }
 
-/// Returns whether `candidate` has a doubt about its files that none of `known` has.
+/// Returns whether the files of `candidate` have a problem that may need a question to the
+/// instructor, such as a stray source file. Ignores problems that one of `known` has too.
 pub(super) fn has_new_doubts(candidate: &Candidate<'_>, known: &[Candidate<'_>]) -> bool {
     let known: Vec<&Doubt> = known.iter().flat_map(file_doubts).collect();
     file_doubts(candidate).any(|doubt| !known.iter().any(|other| other.has_same_problem(doubt)))
 }
 
-/// Returns the doubts about the files of `candidate` that the instructor may be asked about.
+/// Returns the possible questions for the instructor about which files or which package of
+/// `candidate` to grade.
 fn file_doubts<'a>(candidate: &Candidate<'a>) -> impl Iterator<Item = &'a Doubt> + use<'a> {
     let reading = &candidate.hand_in.readings[0];
     reading.doubts.iter().chain(reading.which_work.as_deref()).filter(|doubt| !doubt.is_silent)

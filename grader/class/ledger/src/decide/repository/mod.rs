@@ -30,12 +30,13 @@ use crate::history::{CLOCK_ERROR, History, local};
 use crate::penalty::{Cost, When};
 use crate::questions::commits::{self, PartialClone, UndatedFiles};
 
-/// The hand-ins that a team's repositories contribute.
+/// The versions of a team's work that were found in its repositories.
 #[derive(Default)]
 pub(super) struct Commits<'a> {
     /// The commits or the working tree that can be graded.
     pub(super) candidates: Vec<Candidate<'a>>,
-    /// The commits of all lines. They show when the same files first appeared.
+    /// The gradable commits of all examined branches and tags. They are used to find the earliest
+    /// time at which the graded files existed.
     pub(super) sightings: Vec<Candidate<'a>>,
     /// Notes for the student's report.
     pub(super) notes: Vec<String>,
@@ -49,12 +50,12 @@ impl Commits<'_> {
     }
 }
 
-/// A clone, with the commit times of one scenario.
+/// A clone of a student's repository, with the commit times that the current `Scenario` assumes.
 struct Repository<'a> {
     history: &'a History,
     /// The index of the checked-out commit.
     head: usize,
-    /// The folder of the repository that is graded. Empty for the whole repository.
+    /// The graded folder within the repository. Empty if the whole repository is graded.
     folder: &'a str,
     /// The working tree.
     files: Candidate<'a>,
@@ -82,7 +83,8 @@ impl<'a> Repository<'a> {
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Returns the commits that can be graded from the repository whose working tree is `files`.
+    /// Returns the commits of a repository that can be graded. `files` is the repository's working
+    /// tree.
     pub(super) fn eligible_commits(
         &mut self,
         files: Candidate<'a>,
@@ -110,8 +112,9 @@ impl<'a> Scenario<'_, 'a> {
         Ok(commits)
     }
 
-    /// Returns the recorded `commit` with the time that the current clone gives it. Requests the
-    /// commit's files if the clone contains them and they have not been read yet.
+    /// Returns the recorded `commit` with its time recomputed from the current clone. If the clone
+    /// contains the commit but its files have not been read yet, returns a request to read them
+    /// instead.
     pub(super) fn dated_commit(&mut self, commit: Candidate<'a>) -> OrNeeds<Candidate<'a>> {
         let account = commit.account;
         let id = commit.commit().unwrap_or_default();
@@ -135,7 +138,7 @@ impl<'a> Scenario<'_, 'a> {
         Ok(Candidate { when: When::At(time), ..commit })
     }
 
-    /// Returns the late cost of the commit at `index`.
+    /// Returns the late penalty and the grace days for the commit at `index`.
     fn commit_cost(&self, repository: &Repository<'_>, index: usize) -> Cost {
         if repository.uses_commit_dates {
             self.cost(When::At(repository.times[index]))
@@ -174,8 +177,9 @@ impl<'a> Scenario<'_, 'a> {
         gone
     }
 
-    /// Returns the commits that could be graded when the download last contained the repository.
-    /// `files` is its last working tree.
+    /// Handles a repository that is missing from the current download. Returns the commits that
+    /// could be graded when the repository was last seen. `files` is its working tree from that
+    /// time.
     fn remembered_commits(&self, files: Candidate<'a>, uses_commit_dates: bool) -> Commits<'a> {
         let mut commits = self.hand_ins(files.account, Kind::Commit);
         commits.retain(|_| uses_commit_dates);
@@ -209,7 +213,8 @@ impl<'a> Scenario<'_, 'a> {
         Commits { candidates: vec![files], notes, ..Commits::default() }
     }
 
-    /// Raises a doubt if the clone may be missing work that is better than the `found` commits.
+    /// Records a possible question for the instructor if the clone is incomplete (shallow or
+    /// single-branch), and may lack better work than the `found` commits.
     fn doubt_partial_clone(&mut self, repository: &Repository<'a>, found: &Commits<'a>) {
         let history = repository.history;
         let starts_late = history.commits.iter().enumerate().any(|(index, commit)| {

@@ -17,7 +17,7 @@ const MAX_MERGE_DURATION: SignedDuration = SignedDuration::from_secs(30);
 /// can have the same structure, so the result is only a reason to ask.
 pub(super) fn looks_like_squash(history: &History, index: usize) -> bool {
     let commit = &history.commits[index];
-    // A rebase or a cherry-pick keeps the author date, and has its own doubt.
+    // A rebase or a cherry-pick keeps the old author date. `doubt_rebase` handles such commits.
     let is_newly_written = commit.time.duration_since(commit.authored).abs() <= MAX_MERGE_DURATION;
     commit.parents.len() == 1
         && is_newly_written
@@ -36,8 +36,8 @@ fn has_other_committer(commit: &Commit) -> bool {
         && !commit.committer_email.eq_ignore_ascii_case(&commit.email)
 }
 
-/// Returns whether the commit at `index` is the only commit that a merge commit brings in, and was
-/// made just before that merge. The commit must have one parent.
+/// Returns whether the commit at `index` was merged right after it was made, by a merge that adds
+/// no other commit. The commit must have one parent.
 fn was_merged_immediately(history: &History, index: usize) -> bool {
     let commit = &history.commits[index];
     let merges_only_this_commit = |merge: &Commit| {
@@ -47,7 +47,8 @@ fn was_merged_immediately(history: &History, index: usize) -> bool {
             && !is_made_by_github(merge)
             && history.ancestors(target)[commit.parents[0]]
     };
-    // A squash does not move the source branch, so the last commit of a branch is an original.
+    // A squash merge creates a new commit, and leaves the source branch unchanged. So the tip of a
+    // branch is not a squash commit.
     history.commits[..index].iter().any(merges_only_this_commit)
         && !history.branches.iter().any(|branch| branch.tip == index && !branch.is_tag)
 }

@@ -7,8 +7,8 @@ use crate::questions::grace::{self, GraceCount, GraceUsed};
 use crate::questions::times::DueTime;
 
 impl<'a> Scenario<'_, 'a> {
-    /// Sets the number of usable grace days. Raises a doubt if an earlier lab has changed since
-    /// this lab was graded, or if an earlier lab is not final.
+    /// Sets the number of grace days that the student can use. The instructor may be asked if the
+    /// days used in earlier labs are not final, or have changed since this lab was graded.
     pub(in crate::decide) fn settle_grace_days(&mut self) {
         let row = self.row;
         let student = row.student;
@@ -33,8 +33,8 @@ impl<'a> Scenario<'_, 'a> {
         self.deadline.grace_left = row.policy.grace_left_in_lab(student, spent);
     }
 
-    /// Raises a doubt if the student's own deadline conflicts with the student list or with the
-    /// settings. `upload` is the team's latest upload.
+    /// Records a possible question for the instructor if the student's own deadline conflicts with
+    /// the student list or with the settings. `upload` is the team's latest upload.
     pub(in crate::decide) fn settle_deadline(
         &mut self,
         upload: &Candidate<'a>,

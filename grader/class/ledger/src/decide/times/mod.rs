@@ -51,7 +51,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
     }
 
-    /// Returns the facts that identify `upload` in a doubt about its time.
+    /// Returns the data that identifies `upload` in a question about its submission time.
     fn timed_upload(&self, upload: &Candidate<'a>, stated: Stated<'_>) -> TimedUpload<'r> {
         TimedUpload {
             row: &self.row.id,
@@ -61,7 +61,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
     }
 
-    /// Raises a doubt if the `listed` time contradicts the time or the late mark in the download.
+    /// Compares the time in the student list (`listed`) with the time or the "late" flag that the
+    /// platform put in the download. If they conflict, the instructor may be asked which is right.
     fn compare_with_download(
         &mut self,
         upload: &mut Candidate<'a>,
@@ -84,7 +85,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
     }
 
-    /// Raises a doubt if `upload` has only a late mark, or has no time although one is expected.
+    /// Records a possible question for the instructor if the time of `upload` is unknown. This
+    /// applies if the platform only flags the upload as late, or if an expected time is missing.
     fn doubt_unknown_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>, late: &Late) {
         let row = self.row;
         let timed = self.timed_upload(upload, stated);
@@ -103,7 +105,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
         upload.when = self.time_of_arrival(arrival, upload.when);
     }
 
-    /// Converts `arrival` to a time. `assumed` is the provisional time of the upload.
+    /// Returns the submission time of an upload if it arrived as `arrival` says, for example one
+    /// day later than assumed. `assumed` is the time that is used by default.
     fn time_of_arrival(&self, arrival: Arrival, assumed: When) -> When {
         match arrival {
             Arrival::OneDayLater => {

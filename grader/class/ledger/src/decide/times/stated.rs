@@ -16,22 +16,24 @@ use crate::policy::{Student, SubmissionStatus};
 use crate::questions::times::{Arrival, Relisting};
 use crate::stored_keys::{self, ListedTime};
 
-/// The submission times and the status that the student list and the exceptions give for the latest
-/// upload of an account.
+/// What the student list and the table of exceptions say about the latest upload of an account: its
+/// submission time and its status.
 #[derive(Clone, Copy, Default)]
 pub(in crate::decide) struct Stated<'a> {
     /// The submission time in the student list.
     pub(super) listed: Option<&'a Zoned>,
-    /// The submission time in the exceptions.
+    /// The submission time in the table of exceptions.
     pub(in crate::decide) excepted: Option<&'a Zoned>,
     pub(super) status: Option<&'a SubmissionStatus>,
-    /// Whether the platform's status may refer to a different deadline than the row's.
+    /// Whether the platform may have used a different deadline than the one that applies to this
+    /// student. Its "late" status is then not comparable.
     pub(super) has_other_due: bool,
 }
 
 impl<'a> Stated<'a> {
-    /// Collects the lines of the students whose own account contains `upload`. If `upload` is the
-    /// team's latest upload, a time in a partner's exception applies too.
+    /// Collects what the student list and the table of exceptions say about `upload`. Uses the
+    /// entries of the students who own the upload's account. If `upload` is the team's latest
+    /// upload, a time in a partner's exception applies too.
     pub(in crate::decide) fn for_upload(
         row: &RowContext<'a>,
         upload: &Candidate<'_>,
@@ -90,8 +92,9 @@ fn first_excepted_time<'a>(
 }
 
 impl<'a> Scenario<'_, 'a> {
-    /// Gives `upload` the `time` from a table. Raises a doubt if the time was first stated for
-    /// other files, or if these files were first listed with an earlier time.
+    /// Sets the submission time of `upload` to `time`, which comes from the student list or the
+    /// table of exceptions. The instructor may be asked in two cases: this time first appeared with
+    /// different files, or these files first appeared with an earlier time.
     pub(super) fn apply_stated_time(
         &mut self,
         upload: &mut Candidate<'a>,
@@ -124,8 +127,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns whether `time` was stated for an upload that arrived after `upload`. This happens if
-    /// an old download brings `upload` back.
+    /// Returns whether `time` belongs to a newer upload than `upload`. This happens if the
+    /// instructor grades an old download again, while the table still has the newer time.
     fn is_time_of_newer_upload(&self, upload: &Candidate<'a>, time: &Zoned) -> bool {
         let ledger = self.row.ledger;
         let subject = ledger.subject_of(self.row.student, &stored_keys::submitted_time(time));
@@ -145,7 +148,8 @@ impl<'a> Scenario<'_, 'a> {
         stated: Stated<'_>,
     ) -> bool {
         let digest = upload.digest();
-        // Two partners may upload within the same minute, so listed times are tied per account.
+        // Two partners may have the same time in the student list, but different files. So the key
+        // for a partner's time includes the partner's account.
         let suffix = if self.row.student.owns(upload.account) {
             String::new()
         } else {
@@ -167,7 +171,8 @@ impl<'a> Scenario<'_, 'a> {
     fn earlier_listed_time(&self, digest: &str, time: &Zoned) -> Option<Timestamp> {
         let mut earliest = time.timestamp();
         for (key, subject) in self.row.ledger.statements.get(&self.row.student.id)? {
-            // If the list spells the time the same way, only the class's time zone has changed.
+            // Skip an entry with the same local date and time. It differs only because the time
+            // zone of the class was changed.
             if subject == digest
                 && let Some(listed) = ListedTime::parse(key)
                 && listed.written != time.datetime()
@@ -178,8 +183,8 @@ impl<'a> Scenario<'_, 'a> {
         (earliest < time.timestamp()).then_some(earliest)
     }
 
-    /// Returns the time of an `upload` that was listed with the time `first`, and is now listed
-    /// with a `later` time.
+    /// Decides which submission time applies if the student list has changed the time of `upload`.
+    /// `first` is the original time, and `later` is the time in the current list.
     fn first_or_later_time(
         &mut self,
         upload: &Candidate<'a>,
@@ -202,9 +207,9 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Returns whether untested files of `upload`, such as a report, have changed once for each new
-    /// time in the list. That proves that the download is as recent as the list. `later` is the
-    /// newest of these times.
+    /// Returns whether the new times in the student list are explained by changes to files that are
+    /// not tested, such as a written report. This requires one change of `upload` for each new
+    /// time, which proves that the download is as recent as the list. `later` is the newest time.
     fn other_files_explain(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
         let ledger = self.row.ledger;
         let digest = upload.digest();

@@ -36,14 +36,16 @@ impl<'a> Scenario<'_, 'a> {
         let doubt = self.timed_upload(upload, stated).is_draft(status.platform);
         if self.choose(doubt) == Draft::NotGraded {
             upload.when = When::Never;
-            // The draft of a new attempt hides the attempt that the student submitted.
+            // The student submitted an earlier attempt, but the download contains only the draft of
+            // the new attempt. So the submitted work cannot be tested.
             if status.is_reopened {
                 self.suppose_untested(When::ON_TIME);
             }
         }
     }
 
-    /// Raises a doubt if `status` contradicts the lateness of `upload`, or cannot be parsed.
+    /// Records a possible question for the instructor if the platform's `status` cannot be parsed,
+    /// or disagrees about whether `upload` is late.
     fn doubt_lateness(
         &mut self,
         upload: &mut Candidate<'a>,
@@ -56,8 +58,8 @@ impl<'a> Scenario<'_, 'a> {
         let is_marked_but_on_time = status.is_late && days_late == Some(0);
         let mut by_status = if is_marked_but_on_time { When::DaysLate(1) } else { When::ON_TIME };
         let doubt = if !status.unknown.is_empty() {
-            // Next to "submitted", an unknown remark can only be about the time. On its own, the
-            // remark may mean that the work was not submitted at all.
+            // If the status also says "submitted", its unrecognized part can only be about the
+            // time. Otherwise, that part may mean that the work was not submitted at all.
             if !status.is_submitted {
                 by_status = When::Never;
             }
