@@ -28,10 +28,15 @@ use crate::{ClientEnd, Knobs, Name, Server};
 
 /// A simulated network. Clones are handles to the same network.
 ///
-/// A new network is reliable and has long reordering disabled. Its `Knobs` specify whether long
-/// delays are enabled. The faults and the destination of a call are chosen when its request is
-/// sent. A later change does not stop that request. However, the call fails if its end is disabled
-/// or its server is removed before the handler returns.
+/// A caller sends its RPCs through a *client end* ([`ClientEnd`]), which is a connection to one
+/// server. A new network is [reliable](Self::reliable), and
+/// [long reordering](Self::long_reordering) is disabled. The network's [`Knobs`] specify whether
+/// [long delays](Self::long_delays) are enabled at the start.
+///
+/// When a request is sent, the network decides which server receives it, and whether the request or
+/// its reply will be lost or delayed. Changing the network's settings or connections afterwards
+/// does not stop a request that is already on its way. However, the caller gets an error if its
+/// client end is disabled, or the server is removed, before the server's handler returns.
 ///
 /// The test chooses the names of client ends and servers, so an unknown name is a bug in the test.
 /// Some methods panic on an unknown name, as their documentation states.
@@ -266,11 +271,13 @@ impl Network {
         set_mode(&self.0.long_delays, on, TraceEvent::LongDelays);
     }
 
-    /// Registers the server `owner` as the sender that uses the connected client end `end`. This
-    /// end replaces the owner's earlier ends to the same destination.
+    /// Tells the network that the server `owner` sends its messages through the client end named
+    /// `end`. Call [`connect`](Self::connect) for that end first.
     ///
-    /// The network needs to know the owner, so that it can detect when a [one-way
-    /// message](ClientEnd::send) answers an earlier message.
+    /// The network uses the owner to recognize answers to [one-way messages](ClientEnd::send). If
+    /// server B sends a one-way message to server A shortly after receiving one from A, then B's
+    /// message counts as the answer. If `owner` is assigned several ends to the same server, the
+    /// network expects its answers only on the most recently assigned end.
     ///
     /// # Panics
     ///

@@ -18,7 +18,9 @@ impl Scheme {
         test.has_costly_violation && !self.skips_deductions
     }
 
-    /// Returns the points that a violation in `test` takes from the other tests of `suite`.
+    /// Returns how many points `suite` loses because of a safety violation in `test`. Only a test
+    /// that is worth 0 points causes such a deduction. All deductions together never exceed the
+    /// points that the suite has earned.
     pub(crate) fn deduction(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
         let has_deduction = |test: &&TestCounts| {
             self.charges_for_violation(test) && self.max_points(suite, test) <= 0.0
@@ -77,8 +79,8 @@ impl TestReport {
         earned.or_else(|| self.describe_deduction().map(|cost| format!("a violation {cost}")))
     }
 
-    /// Returns whether a run had a safety violation that costs points, unless the course has turned
-    /// that rule off.
+    /// Returns whether a run had a safety violation, and this test deducts points for violations.
+    /// The result does not consider whether the course has turned these deductions off.
     pub(crate) fn has_costly_violation(&self) -> bool {
         self.deducts_for_violations
             && self.failures.iter().any(|failure| failure.kind == FailureKind::Safety)
@@ -90,7 +92,8 @@ impl TestReport {
         self.score.is_none() && self.points == 0 && self.has_costly_violation()
     }
 
-    /// Returns a phrase such as "costs 1 point", if this test has no points but costs points.
+    /// Returns a phrase such as "costs 1 point", if this test is worth 0 points and a safety
+    /// violation in it reduces the score.
     pub(crate) fn describe_deduction(&self) -> Option<String> {
         match self.score {
             Some(score) => (score.points < 0.0).then(|| format!("costs {}", format_cost(score))),
@@ -100,8 +103,9 @@ impl TestReport {
 }
 
 impl Report {
-    /// Returns a remark about the tests that will cost points in a graded run, although they have
-    /// no points. Returns `None` if there are no such tests, or if the report has a score.
+    /// Returns a remark about the tests that are worth 0 points, but whose safety violations will
+    /// reduce the score in a graded run. Returns `None` if there are no such tests, or if the
+    /// report has a score.
     pub(crate) fn predicted_deductions(&self) -> Option<String> {
         let tests = self.tests().filter(|test| test.predicts_deduction());
         let tests = listed(&tests.map(|test| test.id.as_str()).collect::<Vec<_>>())?;

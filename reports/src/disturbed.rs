@@ -22,8 +22,9 @@ pub fn undetermined(failure: &Failure) -> Failure {
 }
 
 impl Report {
-    /// Removes the undetermined runs of each test for which `should_discard` returns `true`. Such a
-    /// test is then judged on its other runs, or counts as not run if it has no other runs.
+    /// Removes the undetermined runs, which neither passed nor failed, from each test for which
+    /// `should_discard` returns `true`. Such a test is then judged on its other runs, or counts as
+    /// not run if it has no other runs.
     #[doc(hidden)]
     pub fn discard_undetermined_runs(&mut self, should_discard: impl Fn(&TestReport) -> bool) {
         self.amend_tests(|test| {

@@ -82,7 +82,9 @@ impl Key {
 #[derive(Clone, Debug)]
 struct Group {
     key: Key,
-    /// For a subgroup, the index of the violation's group in `Groups::by_arrival`.
+    /// The index of the parent group in `Groups::by_arrival`, or `None` for a top-level group. The
+    /// runs with a safety violation form a parent group. Its subgroups divide those runs by the
+    /// failure that finally ended them.
     parent: Option<usize>,
     runs: u64,
     /// The seeds of the group's earliest runs, keyed by iteration. Contains at most [`SEED_CAP`]
@@ -93,7 +95,8 @@ struct Group {
     representative: FailureGroup,
 }
 
-/// The sentence that follows the description of a violation that most passing runs have too.
+/// A note for a failed run that had a safety violation. The note is added if most passing runs have
+/// the same violation.
 const COMMON_VIOLATION_NOTE: &str =
     "Most passing runs have that violation too, so it may not be the cause of this failure";
 
@@ -127,8 +130,9 @@ impl Groups {
         (Some(subgroup), noted)
     }
 
-    /// Adds a failed run to a group that has the given `parent`. Returns `None` if the run needs a
-    /// new group, but `parent` already has `GROUP_CAP` groups.
+    /// Adds a failed run to the matching subgroup of `parent`, or to the matching top-level group
+    /// if `parent` is `None`. Returns `None` if the run needs a new group, but there are already
+    /// `GROUP_CAP` groups at that place.
     fn add_below(
         &mut self,
         parent: Option<usize>,
@@ -168,8 +172,9 @@ impl Groups {
         self.listed_with(|_| false)
     }
 
-    /// Like [`listed`](Self::listed), but replaces the group of a violation with its subgroups if
-    /// `is_common` returns true for the name of the violated property.
+    /// Like [`listed`](Self::listed), but handles violations that most passing runs have too.
+    /// `is_common` takes the name of a property, and returns whether its violation is that common.
+    /// The runs with such a violation are listed by the failure that ended them instead.
     pub(crate) fn listed_with(
         &self,
         is_common: impl Fn(&str) -> bool,

@@ -44,7 +44,8 @@ pub(crate) fn infer_subject(note: &str, report: &Report) -> Subject {
 /// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
 /// prefix `note: `, which a note has when it follows compiler errors.
 ///
-/// Today's wording is recognized too, because callers of `remarks::on_files` also pass new notes.
+/// This function recognizes the current wording of the notes as well as the old wording, because
+/// callers of `remarks::on_files` also pass notes from this version.
 pub(crate) fn file_notes<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
     let prefixes = [FILE_NOTE_PREFIXES, [REPLACED, LEFT_OUT]].concat();

@@ -12,8 +12,8 @@ use crate::verdict::PropertyVerdict;
 /// Maximum number of properties that are stored for one test.
 pub(crate) const PROPERTY_CAP: usize = 50;
 
-/// The reason that is stored for an unobserved property if a run wrote no record, or wrote a record
-/// without that property.
+/// Explains why a property was not checked, if a run wrote no result record, or if its record does
+/// not mention the property.
 ///
 /// Reports store this string as a code, so it must not be reworded. Users see another text.
 pub(crate) const NOT_REPORTED_REASON: &str = "the run ended before it could report this";

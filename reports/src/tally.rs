@@ -273,7 +273,7 @@ impl Aggregate {
 
 impl Report {
     /// Adds to the total wall time and CPU time. Use this for runs that the report does not list,
-    /// such as the runs for a second opinion.
+    /// such as the reruns on the real clock that confirm a simulated failure.
     #[doc(hidden)]
     pub fn add_time(&mut self, wall: Duration, cpu: Duration) {
         let add = |total_s: f64, time: Duration| {

@@ -10,8 +10,8 @@ use crate::part::PartError;
 /// The inputs that a result depends on (seed, settings, versions), keyed by name. A missing entry
 /// is treated as an empty string.
 ///
-/// Shards and classes store the names as keys, so a name must never be reworded. Messages show the
-/// names through `label`.
+/// The saved results of shards and classes use these names as keys, so a name must never be
+/// reworded. `label` converts a name to the words that messages show.
 pub type Terms = BTreeMap<String, String>;
 
 /// Builds `Terms` from name-value pairs.

@@ -7,13 +7,15 @@ use crate::model::{PropertyReport, Report, TestReport};
 use crate::terminal::text::plain;
 use crate::unobserved::{describe, unobserved_reason};
 
-/// One property for each kind of event that the checkers need: votes, entries and applied commands.
+/// The checkers must observe votes, log entries and applied commands. This list has one property
+/// for each of the three, which can be checked only if those events are observed.
 const ESSENTIAL_PROPERTIES: [Property; 3] =
     [Property::OneVoteATerm, Property::LogMatching, Property::StateMachineSafety];
 
 impl Report {
-    /// Sets [`TestReport::has_unchecked_raft`] for the tests for whose ID `grades_raft` returns
-    /// true, if the checkers could not follow the Raft in these tests.
+    /// Sets [`TestReport::has_unchecked_raft`] if the checkers could not interpret the behaviour of
+    /// the submission's Raft. `grades_raft` takes a test ID, and returns whether Raft's safety
+    /// affects that test's result. Only such tests are marked, and only if they have a passed run.
     #[doc(hidden)]
     pub fn mark_unchecked_raft(&mut self, grades_raft: impl Fn(&str) -> bool) {
         let is_relevant = |test: &TestReport| grades_raft(&test.id) && test.passed() > 0;
@@ -44,22 +46,24 @@ impl Report {
     }
 }
 
-/// Returns the name and the text of the row that alerts the course staff to an unchecked Raft on a
-/// course platform.
+/// Returns the name and the text of an extra row for the results on a grading platform. The row
+/// tells the course staff that the safety of the submission's Raft could not be checked.
 pub(crate) fn unchecked_raft_row(report: &Report) -> Option<(String, String)> {
     Some(("Raft not checked: for the staff to review".to_owned(), plain(&report.unchecked_raft()?)))
 }
 
-/// Returns whether the checkers could follow a Raft in no run of `tests`.
+/// Returns `true` if no run of `tests` checked any property, because the checkers never recognized
+/// a Raft that they could observe.
 fn is_raft_missing(tests: &[&TestReport]) -> bool {
     let mut results = tests.iter().flat_map(|test| &test.properties);
     results.all(|result| !was_checked(result) && unobserved_reason(result).is_some())
 }
 
-/// Returns whether `property` was never checked, because the checkers could not follow a cluster.
+/// Returns whether `property` was never checked, because the checkers could not interpret the
+/// behaviour of the servers.
 ///
 /// A test without RPCs does not count. Such a unit test calls the RPC handlers directly, so the
-/// checkers cannot follow it for any submission.
+/// checkers cannot observe it for any submission.
 fn is_hidden(property: Property, tests: &[&TestReport]) -> bool {
     let is_wanted = |result: &&PropertyReport| result.property == property.name();
     let mut all_results = tests.iter().flat_map(|test| &test.properties).filter(is_wanted);

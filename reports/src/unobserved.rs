@@ -24,10 +24,12 @@ pub enum Unobserved {
     Withhold,
 }
 
-/// Returns the text that users see for a stored `reason` why a property was not observed.
+/// Returns the text that tells users why a property was not checked. `reason` is the explanation
+/// that the report stores.
 ///
-/// Five reasons are codes on which conclusions depend, so their stored strings never change. Any
-/// other reason is shown as it was stored.
+/// The grader recognizes five of the stored reasons by their exact strings, so those strings must
+/// never change. This function translates them into clearer text. Any other reason is shown as it
+/// was stored.
 #[doc(hidden)]
 pub fn reason_text(reason: &str) -> &str {
     match reason {
@@ -66,7 +68,8 @@ pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Opt
     let hidden: Vec<(&str, &str)> = properties
         .filter_map(|entry| Some((entry.property.as_str(), unobserved_reason(entry)?)))
         .collect();
-    // Compare reasons without a final parenthesis, which only says where one example occurred.
+    // Ignore text in parentheses at the end of a reason. That text only says where one example
+    // occurred, so it would make equal reasons look different.
     let cause = |reason: &'a str| match reason.rsplit_once(" (") {
         Some((cause, _)) if reason.ends_with(')') => cause,
         _ => reason,

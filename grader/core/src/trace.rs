@@ -52,7 +52,8 @@ impl TraceFile {
     }
 }
 
-/// Adds the end time and the failure of the run with `result` to its `trace`.
+/// Copies the end time and the failure of a run from `result` into `trace`. If the run may have
+/// stalled, also stores the time of its last progress.
 pub(crate) fn add_outcome(trace: &mut Trace, result: &RunResult) {
     trace.end = Some(run_end(trace, result));
     if result.failure().is_some_and(may_be_stall) {

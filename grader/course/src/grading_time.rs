@@ -19,17 +19,17 @@ use crate::cli::values::ExploreLimit;
 use crate::language::Language;
 use crate::settings::Settings;
 
-/// The time for one iteration of each suite, by suite ID.
+/// The seconds that each suite needs to run each of its tests once, by suite ID.
 pub(crate) type SuiteTimes = BTreeMap<String, f64>;
 
 /// The time for starting `grader` and building a submission.
 const BUILD_S: f64 = 20.0;
 
-/// The CPU seconds in `REFERENCE_COSTS` are multiplied by this factor, because a platform's
-/// processor may be slower than the one that they were measured on.
+/// The CPU seconds in `REFERENCE_COSTS` are multiplied by this factor, because a grading platform
+/// may have a slower processor than the machine that measured these costs.
 const SLOW_PROCESSOR_FACTOR: f64 = 1.7;
 
-/// The languages of the columns of `REFERENCE_COSTS`, after the column for Rust.
+/// `REFERENCE_COSTS` lists the CPU time for Rust first, and then for these languages in this order.
 const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 
 /// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for
@@ -52,7 +52,8 @@ const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
     ("mapreduce-plus", 4, [0.52, 0.0, 0.0, 0.0]),
 ];
 
-/// CPU seconds for one random scenario of an exploration, in the same columns.
+/// CPU seconds for one random scenario of `grader explore`, for a solution in Rust and in each of
+/// `LANGUAGES`.
 const SCENARIO_COST: [f64; 4] = [0.07, 0.17, 0.59, 1.9];
 
 /// The time limits of a grading platform.
@@ -82,7 +83,8 @@ impl Platform {
     pub fn strictest(services: &[CiService], settings: &Settings) -> Option<Self> {
         let platform = |service: &CiService| match (service, settings.session_time) {
             (CiService::Gradescope, None) => Some(Self::GRADESCOPE),
-            // Assume that the course has changed the assignment's timeout in proportion.
+            // By default, the timeout is 10 minutes and the session gets 9 minutes. Assume that the
+            // course has kept this ratio when it changed the session's time.
             (CiService::Gradescope, Some(time)) => Some(Self {
                 timeout: time.0.saturating_add(time.0 / 9),
                 session_time: time.0,
@@ -107,7 +109,8 @@ impl Platform {
         })
     }
 
-    /// Returns the highest `count` with which a correct solution needs at most half the timeout.
+    /// Returns the maximum number of runs per test with which a correct solution needs at most half
+    /// the timeout.
     fn max_count(self, estimate: Estimate) -> u64 {
         let available_s = self.timeout.as_secs_f64() / 2.0 - estimate.fixed_s;
         (available_s / estimate.iteration_s) as u64
@@ -117,16 +120,19 @@ impl Platform {
 /// The estimated time for grading a correct solution.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Estimate {
-    /// The time that does not depend on `count`, for the build and the exploration.
+    /// The time for the build and for `grader explore`. This time does not depend on the number of
+    /// runs per test.
     fixed_s: f64,
     /// The time for one run of each test.
     iteration_s: f64,
 }
 
 impl Estimate {
-    /// Estimates the time for the selected `suites` and the `exploration`. The `measured` times of
-    /// the course's own reference solution take precedence over those of the toolkit's solutions.
-    /// `language` is `None` for Rust.
+    /// Estimates the time for running `suites` and the random scenarios of `exploration`.
+    ///
+    /// `measured` contains the times of the course's own reference solution. For a suite that is
+    /// not in `measured`, the estimate uses the toolkit's solution in `language`. `language` is
+    /// `None` for Rust.
     pub(crate) fn new(
         suites: &[SuiteInfo],
         clock: Clock,
@@ -179,8 +185,9 @@ impl Estimate {
     }
 }
 
-/// Returns the highest `count` with which the suites with the IDs `suites` fit `platform`.
-/// The result is 0 if not even one iteration fits. `language` is `None` for Rust.
+/// Returns the maximum number of runs per test with which a correct solution needs at most half the
+/// timeout of `platform`. Returns 0 if even one run per test takes too long. `suites` contains the
+/// IDs of the graded suites. `language` is `None` for Rust.
 pub(crate) fn fitting_count(
     suites: &[&str],
     language: Option<&Language>,
@@ -199,7 +206,9 @@ fn reference_time(id: &str, tests: Option<usize>, language: Option<&Language>) -
     Some(scaled(*costs, language) * fraction)
 }
 
-/// Estimates how long one iteration of a simulated `suite` waits if the course runs it on `clock`.
+/// Estimates the time that one iteration of `suite` spends waiting on the real clock. The time is
+/// scaled by the fraction of a core that each run reserves. Returns 0 if `clock` is the simulated
+/// clock, or if the suite chooses its own clock.
 fn waiting_time(suite: &SuiteInfo, clock: Clock) -> f64 {
     if clock == Clock::Sim || suite.clock.is_some() {
         return 0.0;
@@ -213,7 +222,8 @@ fn core_fraction(load: Load) -> f64 {
     load.share(PER_CORE) as f64 / PER_CORE as f64
 }
 
-/// Selects the CPU time for `language` from `costs`, and converts it to time on half a slow CPU.
+/// Selects the CPU time for `language` from `costs`. Returns how long that work takes on a grading
+/// platform, which has a slower processor and gives the autograder only half a CPU.
 fn scaled(costs: [f64; 4], language: Option<&Language>) -> f64 {
     let position =
         language.and_then(|language| LANGUAGES.iter().position(|name| *name == language.name));

@@ -127,8 +127,9 @@ fn create_new_folder(folder: &Path) -> Result<PathBuf> {
     })
 }
 
-/// Writes a `grader.toml` into `folder`, which allows the dependencies of the kept packages. These
-/// dependencies include the toolkit's `breakable` packages, which contain the built-in bugs.
+/// Writes a `grader.toml` into `folder`, so that the packages that the audit has generated there
+/// can be built later. The file allows the dependencies in `settings`, and the toolkit packages
+/// that `breakable` names. Those toolkit packages contain the built-in bugs.
 pub(crate) fn write_build_settings(
     folder: &Path,
     settings: &BuildSettings,

@@ -163,8 +163,12 @@ fn describe_added_switches(switches: &[String]) -> Option<String> {
         .then(|| format!("the original run did not have `{names}` in its environment"))
 }
 
-/// Makes `result` report the failure that ended the run, if the user asked about that failure and
-/// not about an earlier violation in the same run. `mark` is the value of `--was`.
+/// Chooses which failure `result` reports, if the run had two failures. A Go test continues after a
+/// safety violation, and may then end with another failure. `result` reports the violation, unless
+/// the user is replaying the final failure.
+///
+/// `recorded` is the failure to replay, if it comes from a report. Otherwise `mark`, the value of
+/// `--was`, identifies that failure.
 fn select_failure(result: &mut RunResult, mark: Option<Mark>, recorded: Option<&RecordedFailure>) {
     let Some(final_failure) = result.final_failure() else { return };
     let is_wanted = match recorded {
@@ -329,7 +333,8 @@ fn replay_command<'a>(
     }
 }
 
-/// Prepares this process for the run, and warns about what the machine does not support.
+/// Disables address randomization for the run. Warns about each sandbox protection that this
+/// machine does not support.
 fn prepare_machine(harness: &Harness, clock: Clock) {
     warn_of_missing_protections(harness, clock);
     fix_addresses();
@@ -392,7 +397,7 @@ fn find_test<'a>(
     })
 }
 
-/// Plans the test like [`plan_test`], with the resource limits that its runs have in a session.
+/// Like [`plan_test`], but raises the resource limits of a simulated Go test, as `grader run` does.
 fn plan_with_session_limits(
     harness: &Harness,
     args: &ReplayArgs,

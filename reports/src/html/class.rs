@@ -162,9 +162,11 @@ fn score_columns(class: &Class) -> Vec<Column> {
     columns
 }
 
-/// Returns the reason for the points of `row`, without the notes about its upload. These notes are
-/// routine, and appear in the list of uploads. They are kept if the staff repaired the work, or if
-/// the row has no list of uploads. Returns `None` if nothing remains.
+/// Returns the explanation of the points in `row`, or `None` if there is nothing to show.
+///
+/// Routine notes about the upload are removed from the explanation, because the list of uploads
+/// already shows them. The notes stay if the staff repaired the work, or if the row has no list of
+/// uploads.
 fn remark_without_notes(row: &Row) -> Option<String> {
     let reason = row.reason.as_deref()?;
     let notes = row.handed_in.notes.join("; ");

@@ -146,8 +146,8 @@ struct FailureView<'a> {
     commands: Vec<(&'static str, String)>,
     /// The encoded timeline of the failed run, which the page's scripts draw.
     timeline: Option<&'a str>,
-    /// The reason why the timeline is not shown, if the failure has a timeline file that was not
-    /// loaded, or if only other failures have timelines.
+    /// Explains why no timeline is shown. This is set if the failure's timeline file could not be
+    /// loaded, or if the session saved timelines only for other failures.
     no_timeline: Option<String>,
     /// Another run with the same failure, whose timeline the page can show for comparison.
     other_run: Option<ComparedRunView<'a>>,
@@ -542,7 +542,8 @@ fn warning_text(Warning { message, runs, replay }: &Warning) -> String {
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }
 
-/// Returns the commands that the terminal report recommends for `failure`, besides its replay.
+/// Returns the commands that help to debug `failure`, each with a heading. The terminal report
+/// recommends the same commands. The plain replay command is not included.
 fn debugging_commands(
     failure: &FailureGroup,
     test: &TestReport,

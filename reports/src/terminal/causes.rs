@@ -105,7 +105,8 @@ pub(super) fn print_causes(
         // Print the path of the log file if a replay cannot show a log. Also print it if the report
         // has no height limit, because a CI service keeps the file.
         if is_in_full && (layout.rows.is_none() || !cause.has_trace) {
-            // On the real clock, the log file of a run with a timeline shows the run's events.
+            // A run on the real clock cannot be replayed. If such a run has a timeline, its log
+            // file contains its events, and not only its printed output.
             let has_events = !cause.has_trace && failure.timeline.is_some();
             let label = if has_events { "log" } else { "output" };
             page.labelled_verbatim(INDENT, label, TextStyle::Plain, failure.log.as_deref());
@@ -113,7 +114,8 @@ pub(super) fn print_causes(
         }
         print_commands(page, failure, layout.folder);
         let is_first_trace = cause.has_trace && !std::mem::replace(&mut has_printed_views, true);
-        // The command for the log differs between failures only if it has a filter.
+        // Print the `--log` command for the first failure that supports it. Print the command for a
+        // later failure only if that failure adds its own filter options, such as `--key`.
         if is_first_trace || (cause.has_trace && failure.log_filter.is_some()) {
             print_replay_option(page, report, failure, layout, ("log", &failure.log_options()));
         }
@@ -230,7 +232,7 @@ fn print_replay_option(
     let command = match position.filter(|_| layout.is_latest) {
         Some(0) => "grader replay".to_owned(),
         Some(position) => format!("grader replay --failure {}", position + 1),
-        // The options of a filter are too long to be typed by hand.
+        // Print the complete command for copying, because log filter options are too long to type.
         None if failure.log_filter.is_some() && label == "log" => {
             replay_line(failure, layout.folder)
         }

@@ -33,7 +33,8 @@ pub(super) const LABEL_WIDTH: usize = 8;
 pub(super) fn print_failures(page: &mut Page, report: &Report) {
     print_unbuilt_labs(page, report, Brevity::unlimited(0));
     let has_failures = |test: &&TestReport| {
-        // A test can fail without a recorded failure, if only its second opinion has failed.
+        // A test can fail without a recorded failure, if only its rerun on the real clock
+        // (`second_opinion`) has failed.
         let failed_second_opinion = test.failed > 0 && test.second_opinion.is_some();
         (!test.failures.is_empty() || test.is_disputed() || failed_second_opinion)
             && !hit_unimplemented_code(test)
@@ -196,7 +197,8 @@ pub(super) fn print_details(
     failure: &FailureGroup,
     max_lines: usize,
 ) {
-    // Always show a first detail that explains the operations in the failure's narrowed log.
+    // If the failure has a log filter, its first detail line may explain the operations that the
+    // filtered log shows. Print that line even if `max_lines` is 0.
     let is_explained = failure.log_filter.is_some()
         && failure.details.first().is_some_and(|detail| detail.contains(LOOK_AT));
     if max_lines == 0 && !is_explained {

@@ -190,8 +190,8 @@ fn source_check_cells(test: &TestReport) -> Vec<Cell> {
     ]
 }
 
-/// Returns the column headings for [`scaled_costs`]. The first heading is "simulated" only on the
-/// simulated clock.
+/// Returns the column headings for [`scaled_costs`]. The time column is headed "simulated" on the
+/// simulated clock, and "time" on the real clock.
 fn cost_headings(clock: Clock) -> [Heading; 6] {
     let time = match clock {
         Clock::Sim => "simulated",

@@ -83,8 +83,8 @@ pub(crate) fn count_rows(text: &str, width: usize) -> usize {
 fn wrap_line(line: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = line;
-    // Measure only the start of the rest. Measuring all of it for each line would take quadratic
-    // time.
+    // Measure only as much of the remaining text as fits on one line. Measuring all of the
+    // remaining text for each line would take quadratic time.
     loop {
         let limit = fitting_prefix_len(rest, width);
         if limit == rest.len() && rest.width() <= width {

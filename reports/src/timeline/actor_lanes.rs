@@ -6,19 +6,21 @@
 use crate::trace::Trace;
 use crate::trace::model::{Event, EventKind, Operation};
 
-/// Maximum number of actors that get a lane each.
+/// Maximum number of actors (threads or processes) for which the timeline draws a separate lane for
+/// each actor. With more actors, the actors share lanes.
 const MAX_NAMED_LANES: usize = 16;
 /// Maximum number of shared lanes. Further simultaneous calls are drawn over each other in the last
 /// lane.
 const MAX_SHARED_LANES: usize = 24;
 
-/// Maximum length, in nanoseconds, of a run in which no call waits for a meaningful time.
+/// In a run that is shorter than this number of nanoseconds, all calls count as instantaneous.
 const MAX_INSTANT_RUN_NS: u64 = 100_000_000;
-/// A call that takes less than this fraction of its run is too short to be seen on a time axis.
+/// A call is too short to be seen on a time axis if it takes less than `1 / VISIBLE_FRACTION` of
+/// the run's duration.
 const VISIBLE_FRACTION: u64 = 1000;
 
-/// Returns `true` if only the order of the calls matters in `trace`, which ends at `end_ns`. The
-/// timeline then spaces the events evenly.
+/// Returns `true` if the run, or most of its calls, are too short to be drawn on a time axis. The
+/// timeline then spaces the events evenly, and shows only their order. The run ends at `end_ns`.
 pub(super) fn has_instant_calls(trace: &Trace, end_ns: u64) -> bool {
     let is_visible = |operation: &&Operation| {
         let took_ns = operation.to_ns.unwrap_or(end_ns).saturating_sub(operation.from_ns);
@@ -28,8 +30,9 @@ pub(super) fn has_instant_calls(trace: &Trace, end_ns: u64) -> bool {
     end_ns < MAX_INSTANT_RUN_NS || 2 * visible_count < trace.operations.len()
 }
 
-/// Returns a copy of `trace` in which `actors` are the names of the lanes, and events and
-/// operations refer to these lanes. Returns `None` if `trace` can be drawn as it is.
+/// Returns a copy of `trace` in which several actors (threads or processes) share each lane of the
+/// timeline. In the copy, `actors` has one empty name per lane, and the text of each event and
+/// operation names its actor. Returns `None` if every actor can have its own lane.
 pub(super) fn share_lanes(trace: &Trace) -> Option<Trace> {
     if trace.actors.len() <= MAX_NAMED_LANES {
         return None;

@@ -85,7 +85,8 @@ pub struct Timeline {
     /// a cluster without Raft, and to a test without a cluster whose calls take almost no time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sequence: bool,
-    /// Whether the test has no cluster, and its "clients" are lanes for threads or processes.
+    /// Whether the test has threads or processes instead of a cluster of servers. `clients` then
+    /// lists the lanes in which those threads or processes are drawn.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_actors: bool,
     /// The IDs of the clients. The clients' lanes are drawn after the servers' lanes.

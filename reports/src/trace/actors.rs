@@ -12,12 +12,12 @@ use crate::units::duration;
 /// Minimum duration, in nanoseconds, for which a call's duration is shown.
 const MIN_SHOWN_DURATION_NS: u64 = 1_000_000;
 
-/// Collects the actors and their calls while a trace is read.
+/// Collects the actors (threads or processes) and their calls while a trace is read.
 #[derive(Default)]
 pub(super) struct ActorTracker {
     /// The index of each actor, keyed by its label and its thread number.
     indices: BTreeMap<(String, u32), usize>,
-    /// The index of each event that has an actor, with the index of that actor.
+    /// Pairs of (event index, actor index), which say which actor performed each event.
     event_actors: Vec<(usize, usize)>,
     calls: Vec<Call>,
     /// The index in `calls` of each call ID.
@@ -33,7 +33,8 @@ struct Call {
 }
 
 impl ActorTracker {
-    /// Notes that the thread of `line` is the actor of the last of the `events`.
+    /// Records that the last event in `events` was performed by the thread that wrote `line`.
+    /// Returns the actor index of that thread.
     pub(super) fn attribute_last(&mut self, line: &Line, events: &[Event]) -> usize {
         let count = self.indices.len();
         let actor = *self.indices.entry((line.label.clone(), line.thread)).or_insert(count);
@@ -48,7 +49,7 @@ impl ActorTracker {
             (TraceEvent::Action, _) => {
                 self.push(line, line.text.clone(), events);
             }
-            // A contract leaves a call out of the log by giving it no text.
+            // Skip a call without text. A lab's API gives a call no text to keep it out of the log.
             (TraceEvent::Call, _) if !line.text.is_empty() => self.record_call(line, events),
             (TraceEvent::CallReturn, Some(index)) => self.record_return(index, line, events),
             (TraceEvent::BlameCall, _) if line.object > 0 => {
@@ -98,7 +99,8 @@ impl ActorTracker {
             text = format!("{text} (after {})", duration(took_ns as f64 / 1e9));
         }
         let what = EventKind::Activity { text, is_blamed: false };
-        // A quick call that nothing has interrupted needs only one event.
+        // Show the start and the return of a quick call as one event, if no other event lies
+        // between them.
         if took_ns < MIN_SHOWN_DURATION_NS && *start_event == events.len() - 1 {
             events[*start_event].what = what;
         } else {
@@ -127,8 +129,8 @@ impl ActorTracker {
             }
         }
         let names = self.actor_names();
-        // The IDs of servers and clients have priority. If the trace has any, name the actor in the
-        // text of its events instead.
+        // `Event::server` can hold either the ID of a server or client, or the index of an actor.
+        // If the trace has servers or clients, put the actor's name into the event's text instead.
         if trace.servers + trace.clients > 0 || !trace.operations.is_empty() {
             for (event, actor) in self.event_actors {
                 if let EventKind::Activity { text, .. } = &mut trace.events[event].what {

@@ -17,11 +17,13 @@ use super::words::format_servers;
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 
-/// Minimum text width of a server's column, in characters. With less room, the log is a list.
+/// Minimum text width of a server's column, in characters. If the columns would be narrower, the
+/// log is printed as a list, in which each row starts with the name of its server.
 const MIN_COLUMN_WIDTH: usize = 12;
 /// Like [`MIN_COLUMN_WIDTH`], for a cluster with clients. Their requests have long texts.
 const MIN_COLUMN_WIDTH_WITH_CLIENTS: usize = 20;
-/// Maximum width that a list reserves for the subjects of its rows, in characters.
+/// Maximum width, in characters, of the column that names each row's server, client or actor. This
+/// column exists only if the log is printed as a list.
 const MAX_SUBJECT_WIDTH: usize = 26;
 /// Minimum text width of a row that spans all columns, in characters.
 const MIN_SPANNING_WIDTH: usize = 20;
@@ -275,7 +277,8 @@ impl<'a> ColumnWriter<'a> {
         Ok(())
     }
 
-    /// Writes a row of the list, in which `text` follows the name of the `lanes`.
+    /// Writes one row of a log that is printed as a list. The row names the servers, clients or
+    /// actor with the IDs `lanes`, and then shows `text`.
     fn write_in_list(
         &mut self,
         at_ns: u64,

@@ -7,14 +7,16 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::model::{EventKind, Message, Request, Server, Trace};
 
-/// Maximum number of unanswered requests of one server that are compared with a command.
+/// To find the request that caused a command, the command is compared with the server's newest
+/// unanswered requests. This is the maximum number of compared requests.
 const MAX_OPEN_REQUESTS: usize = 64;
 
 /// The `name:value` pairs in the text of a message or command.
 type Fields<'a> = Vec<(&'a str, &'a str)>;
 
-/// Returns the ID of the RPC behind each event that accepts or applies a command, keyed by the
-/// event's index. An event is left out if no unanswered request fits its command.
+/// Finds the RPC that caused each event in which a server accepts or applies a command. Returns a
+/// map from the event's index to the RPC's ID. An event is left out if its command resembles none
+/// of the server's unanswered requests.
 pub(super) fn rpcs_by_event(trace: &Trace) -> BTreeMap<usize, u32> {
     let mut open_requests: BTreeMap<Server, VecDeque<(u32, Fields<'_>)>> = BTreeMap::new();
     let mut rpcs_by_entry = BTreeMap::new();
@@ -52,8 +54,8 @@ pub(super) fn rpcs_by_event(trace: &Trace) -> BTreeMap<usize, u32> {
     rpcs
 }
 
-/// Returns the fields of `text`. Only the first word of each value is kept, and values that were
-/// cut are left out.
+/// Returns the `name:value` pairs in `text`. Only the first word of each value is kept. Truncated
+/// values, which contain `…`, are left out.
 fn parse_fields(text: &str) -> Fields<'_> {
     let fields = text.split([' ', ',', '{', '}']).filter_map(|word| word.split_once(':'));
     fields
@@ -62,8 +64,9 @@ fn parse_fields(text: &str) -> Fields<'_> {
         .collect()
 }
 
-/// Returns the number of the command's fields whose values occur in the request, minus the number
-/// of fields that have another value there. The two types may name the same field differently.
+/// Scores how much `command` resembles `request`. Each field of the command adds 1 if the request
+/// has the same value, and subtracts 1 if the request's field of that name has another value. A
+/// value also counts under a different name, because the two types may name a field differently.
 fn similarity(command: &Fields<'_>, request: &Fields<'_>) -> i32 {
     let score = |(name, value): &(&str, &str)| {
         match request.iter().find(|(other, _)| other.eq_ignore_ascii_case(name)) {

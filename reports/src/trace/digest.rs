@@ -51,7 +51,8 @@ pub(super) enum DigestEntry<'a> {
     Quiet {
         /// Length of the quiet period, in nanoseconds of simulated time.
         duration_ns: u64,
-        /// Counts of the idle requests during the quiet period, by sender.
+        /// Counts of the requests that changed nothing during the quiet period, such as heartbeats,
+        /// by sender.
         idle: BTreeMap<Server, IdleCounts>,
     },
 }
@@ -177,7 +178,8 @@ impl<'a> Digest<'a> {
     fn push(&mut self, index: usize, event_count: usize, content: DigestEntry<'a>) {
         let at_ns = self.events[index].at_ns;
         self.push_pause(at_ns, index);
-        // Idle requests between two close entries belong to no quiet period.
+        // Reset the counts of idle requests, such as heartbeats. If the gap before this entry was
+        // too short to be shown as a quiet period, its idle requests are not reported.
         self.idle.clear();
         self.last_ns = Some(at_ns);
         self.entries.push(Entry { at_ns, event_count, content });
@@ -210,8 +212,8 @@ impl<'a> Digest<'a> {
                     EventKind::Log { .. } => MergeDecision::Skip,
                     _ => MergeDecision::Stop,
                 });
-                // The row describes the cluster after the actions. Simultaneous actions that the
-                // selection hides belong to that state, too.
+                // This entry also shows the state of the cluster after the test's actions. That
+                // state must include simultaneous actions, even if the user's filter hides them.
                 let is_hidden_action = |index: &usize| {
                     matches!(self.events[*index].what, EventKind::Driven(_))
                         && self.events[*index].at_ns.saturating_sub(event.at_ns)
@@ -238,7 +240,9 @@ impl<'a> Digest<'a> {
                 to.sort_by_key(|(server, _)| *server);
                 DigestEntry::Request { from, message: &request.message, to }
             }
-            // A series of applies hides its commands, which matter to whoever follows an operation.
+            // Merge consecutive applied commands into one entry, which does not show the commands.
+            // Do not merge if the user filters by key or client, because that user needs to see
+            // them.
             (EventKind::Applied { index, command }, Some(applier))
                 if !self.selection.follows_operations() =>
             {

@@ -30,7 +30,8 @@ pub struct Trace {
     /// The names of the *actors*, which are the threads or processes of a test without a cluster.
     /// If there are actors, [`Event::server`] is an index into this list.
     pub actors: Vec<String>,
-    /// The operations of the clients or the calls of the actors, in the order in which they began.
+    /// The operations of the clients, or the calls of the threads and processes in `actors`. They
+    /// are sorted by their start time.
     pub operations: Vec<Operation>,
     /// The events of the run, in chronological order.
     pub events: Vec<Event>,

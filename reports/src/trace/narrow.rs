@@ -15,8 +15,9 @@ use super::model::{
 };
 use super::select::Selection;
 
-/// Returns for each event of `trace` whether it remains after narrowing. Returns `None` if
-/// `selection` names no key, client or group.
+/// Returns for each event of `trace` whether the log still shows the event when it is filtered by
+/// the key, client or group in `selection`. Returns `None` if `selection` has none of these
+/// filters.
 pub(super) fn remaining_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
     let mut remains = matching_events(trace, selection)?;
     add_context(trace, selection, &mut remains);
@@ -31,7 +32,8 @@ impl Trace {
     }
 }
 
-/// Returns for each event whether it concerns all of the selected key, client and group.
+/// Returns for each event whether it passes the key, client and group filters of `selection`.
+/// Returns `None` if `selection` has none of these filters.
 fn matching_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
     let filters = [
         selection.key.as_ref().map(|key| events_of_key(trace, key)),
@@ -100,8 +102,9 @@ fn events_of_group(trace: &Trace, servers: &BTreeSet<Server>) -> Vec<bool> {
     trace.events.iter().map(is_match).collect()
 }
 
-/// Extends `matches` to whole RPCs, to the commands that these RPCs caused, and to the client
-/// operations during which they were sent.
+/// Marks related events in `matches`, which has one flag per event. If one event of an RPC matches,
+/// the RPC's other events match too. So do the commands that the RPC caused, and the client
+/// operation that sent the RPC.
 fn complete_calls(trace: &Trace, mut matches: Vec<bool>) -> Vec<bool> {
     let matching = trace.events.iter().zip(&matches).filter(|(_, is_match)| **is_match);
     let rpcs: BTreeSet<u32> = matching.filter_map(|(event, _)| rpc_id(event)).collect();
@@ -140,14 +143,17 @@ fn is_named(event: &Event, name: TraceEvent) -> bool {
     matches!(&event.what, EventKind::Other { kind, .. } if kind == name.kind().name)
 }
 
-/// Adds the test's steps to `matches`, and the major events of each group that has a match.
+/// Marks the events that help to understand the events in `matches`. These are the test's steps,
+/// and the major events (such as crashes and new leaders) of each replica group that has a matching
+/// event.
 fn add_context(trace: &Trace, selection: &Selection, matches: &mut [bool]) {
     let group_of = |server: Server| (server < trace.servers).then(|| trace.group(server));
     let matching = trace.events.iter().zip(&*matches).filter(|(_, is_match)| **is_match);
     let groups: BTreeSet<usize> =
         matching.filter_map(|(event, _)| group_of(event.server?)).collect();
     let is_involved = |server| group_of(server).is_some_and(|group| groups.contains(&group));
-    // A key can move between groups, but the text of such an RPC rarely lists the keys.
+    // Keep all RPCs between two groups that have matching events. Such an RPC may move the selected
+    // key to the other group, although its text rarely lists the keys.
     let may_move_key = |from: Option<Server>, to: Option<Server>| match (from, to) {
         (Some(from), Some(to)) if selection.key.is_some() => {
             is_involved(from) && is_involved(to) && group_of(from) != group_of(to)

@@ -47,7 +47,8 @@ const MAX_SEARCHED_ENTRIES: usize = 500;
 
 /// Returns the rows for the events of `trace` that match `selection`.
 pub(super) fn selected_rows(trace: &Trace, selection: &Selection) -> Vec<Row> {
-    // Merging moves entries up, which would hide the order in which threads have interleaved.
+    // Do not merge identical entries in a trace of threads. Merging moves a later entry up to an
+    // earlier row, which would hide the order in which the threads ran.
     build_rows(&digest::group_events(trace, selection), trace.actors.is_empty())
 }
 

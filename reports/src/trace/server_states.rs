@@ -43,7 +43,7 @@ impl ServerState {
     }
 }
 
-/// The states of all servers after the first events of a trace.
+/// The states of all servers at one point in a trace, after its first `applied_events` events.
 pub(super) struct ServerStates<'a> {
     trace: &'a Trace,
     cluster: Cluster,

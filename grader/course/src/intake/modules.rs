@@ -217,9 +217,9 @@ fn most_likely_lab(student_files: &TextFiles) -> Labs {
     Labs::single_labs().rev().max_by_key(similarity).unwrap_or_else(Labs::built_in)
 }
 
-/// Reads the Rust files in `folder`, except the sources, tests and examples of the starters at the
-/// paths `starters`. If there are numbered copies, such as `raft.rs` and `raft (1).rs`, only the
-/// newest copy is returned.
+/// Reads the Rust files in `folder`. `starters` contains the paths of starter projects, whose
+/// `src`, `tests` and `examples` folders are skipped. If there are numbered copies, such as
+/// `raft.rs` and `raft (1).rs`, only the newest copy is returned.
 fn read_rust_files(folder: &Path, starters: &[&Path]) -> TextFiles {
     let is_provided = |file: &Path| {
         let is_in_starter = |starter: &&Path| {

@@ -51,7 +51,8 @@ pub fn check_settings(
     if let Some(platform) = platform {
         let mut suites = tests.selection.apply(catalogue)?;
         if matches!(environment.builder, Builder::Go(_)) {
-            // A Go course's suite may have the same ID as one of the toolkit's, but other tests.
+            // Do not estimate a Go course's suite from the toolkit's own measurements. The suite
+            // may have the same ID as a suite of the toolkit, but contain different tests.
             suites.retain(|suite| measured.contains_key(&suite.id));
         }
         let exploration = tests.exploration_limit(catalogue);

@@ -76,7 +76,8 @@ impl Proof<'_> {
         self.check_and_measure().map(drop)
     }
 
-    /// Like [`check`](Self::check), but also returns the times that the references needed.
+    /// Like [`check`](Self::check), but also returns how long the reference solutions needed for
+    /// each suite.
     fn check_and_measure(&self) -> Result<SuiteTimes> {
         let suites = self.suites_to_check()?;
         let temp_dir = tempfile::tempdir().map_err(|error| {
@@ -239,9 +240,12 @@ impl Proof<'_> {
         Ok(times)
     }
 
-    /// Grades one reference or starter with the `suites` that apply to it, and checks the result.
-    /// Returns the times of the suites that a reference passed, or an empty map for a starter.
-    /// Returns `None` if a reference ran out of time before any run failed.
+    /// Grades one reference solution or starter with the `suites` that apply to it, and checks the
+    /// result.
+    ///
+    /// For a reference solution, returns the running time of each suite that passed. For a starter,
+    /// returns an empty map. Returns `None` if a reference solution ran out of time before any run
+    /// failed.
     fn grade_control(
         &self,
         control: &Control,

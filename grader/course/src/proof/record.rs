@@ -49,7 +49,8 @@ struct CachedResults {
     /// else, so that a change of the points or of the test selection does not give a flaky
     /// reference a second try.
     failed: BTreeMap<String, RunParams>,
-    /// The times of the reference solutions, with the same keys as `proven`.
+    /// How long the reference solutions needed for each suite. The key is the hash of the tests,
+    /// points and time limit, as in `proven`.
     #[serde(default)]
     times: BTreeMap<String, SuiteTimes>,
 }
@@ -90,8 +91,9 @@ impl ResultCache {
         Ok(Self { file, conditions_hash: conditions, test_ids: tests.collect() })
     }
 
-    /// Returns the times of the references, if the references and starters have already passed
-    /// their check with at least `count` runs of each test.
+    /// Returns how long the reference solutions needed for each suite in an earlier check. Returns
+    /// `None` unless the reference solutions and starters passed that check with at least `count`
+    /// runs of each test.
     pub(super) fn proven_times(&self, count: u64) -> Option<SuiteTimes> {
         let mut results = self.read();
         results.proven.get(&self.conditions_hash).filter(|proven| **proven >= count)?;

@@ -103,7 +103,8 @@ fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
         .filter(|_| course_table.contains_key("session-time"))
         .unwrap_or(Platform::GRADESCOPE);
     let count = if has_rule_with_count {
-        // A lower count would change the meaning of the course's rule.
+        // The course requires at least N passed runs of each test. Do not reduce the number of runs
+        // to save time, because that would make the requirement stricter.
         max_count
     } else if course_table.contains_key("suite") {
         fitting_count(
@@ -118,8 +119,10 @@ fn default_settings(project: &Project, settings: &Settings) -> Result<String> {
     Ok(render(include_str!("../../../templates/ci/grader.toml"), values))
 }
 
-/// Returns the suites that an autograder grades by default. If one run of each of the starter's
-/// tests would take too long, the suites of the lab that the starter builds on are left out.
+/// Returns the suites that an autograder grades by default.
+///
+/// A starter may also include the suites of an earlier lab that it builds on. Those suites are left
+/// out if running every test once would take too long.
 fn default_suites(project: &Project) -> Vec<&'static str> {
     let mut suites = project.suites();
     let is_too_long = fitting_count(&suites, project.language(), Platform::GRADESCOPE) == 0;

@@ -31,8 +31,8 @@ pub struct WorkerPool<'a> {
     pub interrupt: &'a Interrupt,
     /// The machine's capacity, which is divided equally among all running tasks.
     pub shares: &'a Shares,
-    /// Maximum time for one task. Only the time in which the task holds a share of the machine is
-    /// counted. Time in which other programs keep the task from running is not counted.
+    /// Maximum time for one task. The clock stops while the task waits for its part of the
+    /// machine's capacity (`shares`), and while other programs keep the task from running.
     pub time_limit: Duration,
     /// Maximum number of tasks that run concurrently.
     pub max_concurrent: usize,
@@ -126,7 +126,8 @@ impl WorkerPool<'_> {
     ) {
         let start = meter.read();
         loop {
-            // Each run also reports how long it waited for a CPU, but a short run can only guess.
+            // Extend the time limit by the time that the task has waited for a CPU. Each test run
+            // also reports its own waiting time, but that value is inaccurate for a short run.
             let used = task.holder.used();
             task.cancel.raise_lost(used.mul_f64(meter.read().since(start).waiting_fraction()));
             let remaining = extended_limit(self.time_limit, task.cancel).saturating_sub(used);

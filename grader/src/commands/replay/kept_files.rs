@@ -10,8 +10,8 @@ use crate::session::evidence::save_files;
 use crate::session::logs::LogFolder;
 use crate::terminal::{self, Screen};
 
-/// Saves the files of the run with `result` in a new log folder, and prints their location. Does
-/// nothing if the run has left no files.
+/// Saves the files that a run has left behind in a new log folder, and prints their location. Does
+/// nothing if `result` has no such files.
 pub(super) fn save_and_print(
     result: &RunResult,
     request: &Request,

@@ -12,7 +12,8 @@ use crate::exit::{Result, Stop};
 /// time that the user copies from it can be off by this amount.
 const ROUNDING_NS: u64 = 500;
 
-/// Returns the events of `trace` that `args` selects.
+/// Converts the log options in `args` to a filter for the events of `trace`. Fails if an option
+/// names a server, client or group that the run does not have.
 pub(super) fn select_events(args: &LogArgs, trace: &Trace) -> Result<Selection> {
     let LogArgs { servers, key, client, group, level, targets, from, to, only, all, .. } = args;
     servers.iter().try_for_each(|server| check_server(*server, trace))?;
@@ -49,7 +50,8 @@ fn check_server(server: usize, trace: &Trace) -> Result<()> {
 
 fn check_client(client: usize, trace: &Trace) -> Result<()> {
     let nodes = trace.servers..trace.servers + trace.clients;
-    // A client that is only a thread of the test has no node, but it has operations.
+    // Some clients are plain threads of the test, and not nodes of the simulated network. Their IDs
+    // appear only in the recorded operations.
     let threads = trace.operations.iter().filter(|_| trace.actors.is_empty());
     let clients: BTreeSet<usize> = nodes.chain(threads.map(|operation| operation.client)).collect();
     let reason = match (clients.first(), clients.last()) {

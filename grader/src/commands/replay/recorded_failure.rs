@@ -72,8 +72,8 @@ pub(super) fn find_failure(
         ));
     }
     if !recorded.submission.is_given() {
-        // A replay command from CI has no paths. Later in the same job, the submission is still in
-        // the folder that the report names.
+        // A replay command from a CI job does not include the submission's path. If the replay runs
+        // in that same job, the path in the report is still valid, so use that path.
         let folder = report.submission.path.as_deref().map(Path::new);
         recorded.submission.submission = folder.filter(|path| path.is_dir()).map(Path::to_owned);
     }

@@ -137,8 +137,8 @@ fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> 
     held.into_iter().chain(unobserved).collect()
 }
 
-/// Compares a replayed run with the failure that a report has `recorded`. Returns a message and the
-/// exit code.
+/// Compares a replayed run with `recorded`, the original failure from a report. Returns a message
+/// and the exit code.
 ///
 /// The failure messages are not compared on the real clock, where no two runs are identical, or if
 /// another version of the grader wrote the report.

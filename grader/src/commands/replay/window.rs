@@ -97,9 +97,9 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
         .collect()
 }
 
-/// Returns the time at which the checkers first reported a safety violation in a Go lab. Returns
-/// `None` if there is no such event, or if the run is reported with a later failure. A Go test
-/// keeps running after a violation.
+/// Returns the time of the first safety violation in a run of a Go test. Such a test keeps running
+/// after a violation, and may end with a different failure. Returns `None` if `trace` reports a
+/// different failure, or contains no violation.
 pub(super) fn violation_ns(trace: &Trace) -> Option<u64> {
     let title = protocol::FailureKind::Safety.to_string();
     let headline = trace.end.as_ref().and_then(|end| end.failure.as_ref()?.first());

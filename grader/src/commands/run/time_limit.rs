@@ -18,13 +18,15 @@ use crate::terminal;
 #[derive(Clone, Copy)]
 pub(super) struct Timing<'a> {
     pub(super) start: Instant,
-    /// `None` unless the session has a time limit and awards points.
+    /// Measures how much other programs delay the session. `None` unless the session has a time
+    /// limit and awards points.
     pub(super) meter: Option<&'a DelayMeter>,
 }
 
 impl RunCommand<'_> {
-    /// Builds and tests the submission, and returns the exit code. For a grading platform, a result
-    /// is written before the time limit that began at `start` is over.
+    /// Builds and tests the submission, and returns the exit code. If a grading platform expects
+    /// the result, writes a result before the time limit expires. The limit is measured from
+    /// `start`.
     pub(super) fn run_within_deadline(&self, start: Instant, interrupt: &Interrupt) -> Result<u8> {
         let Self { plan, outputs, .. } = *self;
         let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
@@ -75,8 +77,9 @@ impl RunCommand<'_> {
         Ok(exit::UNDETERMINED)
     }
 
-    /// Checks the machine with a known-good submission, if `report` is used for a grade and the
-    /// machine could have caused its result. If no time is left for the check, adds a note instead.
+    /// Tests a known-good submission to check that the machine works. This happens only if `report`
+    /// is used for a grade, and shows problems that a faulty machine could cause. If no time is
+    /// left for the check, adds a note to `report` instead.
     pub(super) fn check_machine(&self, report: &mut Report, interrupt: &Interrupt) -> Result<()> {
         let is_graded = self.outputs.gives_points() || self.plan.part_file.is_some();
         let has_passed_run = report.totals.runs > report.totals.failed_runs;
@@ -88,7 +91,8 @@ impl RunCommand<'_> {
         let trial =
             |interrupt| BuildContext::new(self.base, interrupt).trial(&self.plan.source, "");
         if !self.outputs.gives_points() {
-            // A shard's deadline may have cancelled the token of `interrupt`.
+            // This session is a shard (one part of a split session). Its deadline may already have
+            // triggered `interrupt`, so the check needs a new `Interrupt`.
             return trial(&Interrupt::listen()?);
         }
         let result = (!interrupt.cancel().is_cancelled()).then(|| trial(interrupt));

@@ -25,7 +25,9 @@ impl Contract for Accounts {
         Some(call.to_string().into())
     }
 
-    /// Lists the accounts after the call, so that `--key 'account 1'` matches no amount.
+    /// Writes the call followed by its accounts, such as `[account 1]`. The log filter
+    /// `--key 'account 1'` can then find the calls on that account, and does not match an amount of
+    /// 1.
     fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match call {
             Call::Transfer(from, to, ..) => write!(f, "{call} [account {from}, account {to}]"),

@@ -106,7 +106,8 @@ pub(super) const DEPOSIT_AND_COMPARE: Test = Test {
 /// The amount of each deposit in the deposit-and-compare test.
 const DEPOSIT_AMOUNT: Amount = 100;
 
-/// The code to look at if the wrong number of calls has reached the threshold.
+/// The hint for a failure in which too many or too few calls report that the balance has reached
+/// the threshold.
 const COMPARISON_HINT: &str = "`deposit_and_compare`. It must add the amount and compare the new \
     balance while holding one lock, and return `true` if that balance is at least the threshold";
 

@@ -42,7 +42,8 @@ impl Bank {
         }
     }
 
-    /// Makes the report print the command that shows only the calls on account `id`.
+    /// If the test fails, makes the report suggest a replay command whose log shows only the calls
+    /// on account `id`.
     pub(crate) fn focus_log_on(&self, id: AccountId) {
         self.1.set_log_focus(LogFocus::on_key(format!("account {id}")));
     }

@@ -64,8 +64,9 @@ fn run_task(app: &dyn Application, folder: &Path, task: &Task) -> Result<(), Err
 
 type Pairs = Vec<(String, String)>;
 
-/// Runs a map task. As the handout says, the intermediate files go into the current directory. The
-/// reduce tasks read them from the job's folder, so a job succeeds only if the two are the same.
+/// Runs a map task, and writes the intermediate files into the current directory, as the handout
+/// says. The reduce tasks read these files from the job's folder. A job therefore succeeds only if
+/// the job's folder is the current directory.
 fn run_map_task(
     app: &dyn Application,
     number: usize,

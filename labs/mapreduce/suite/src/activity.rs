@@ -8,7 +8,8 @@ use labkit::bookkeeping::Lock;
 use labrt::time::Duration;
 use labrt::world;
 
-/// Name of the test itself in the trace.
+/// The name under which the trace lists the actions of the test, as opposed to those of a worker or
+/// the coordinator.
 pub(super) const TEST_ACTOR: &str = "main";
 /// Number of printed lines that are kept from the start of each process's output. The same number
 /// is kept from the end.

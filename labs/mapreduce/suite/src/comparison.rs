@@ -10,7 +10,7 @@ use super::output::{JobOutput, NO_NEWLINE_MARK};
 const MAX_SHOWN_KEYS: usize = 2;
 /// Maximum number of characters of one output line that a failure shows.
 const MAX_SHOWN_CHARS: usize = 60;
-/// Number of characters at the start of an output line in which the key is searched.
+/// The search for an output line's key looks only at this many characters at the start of the line.
 const MAX_KEY_CHARS: usize = 100;
 
 /// The differences between the actual and the expected output of a job.
@@ -26,7 +26,7 @@ pub(super) struct Comparison {
     pub(super) existing_files: BTreeSet<u32>,
 }
 
-/// A key that does not have exactly its expected line in exactly its expected file.
+/// A key whose output line is missing, wrong, repeated or in the wrong file.
 #[derive(Debug)]
 pub(super) struct WrongKey {
     pub(super) key: String,

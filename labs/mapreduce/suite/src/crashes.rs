@@ -117,8 +117,9 @@ impl TestJob<'_> {
             "the job is stuck: no map or reduce call has started or returned for {} s. {advice}",
             timeout.as_secs()
         ));
-        // The wait has left out the time that was lost to the machine's load. Load can make a
-        // correct coordinator reassign more tasks, but cannot stop it from reassigning any.
+        // A busy machine cannot explain this failure. The timeout did not count the time in which
+        // the run waited for a CPU. Also, a busy machine can make a correct coordinator reassign
+        // more tasks, but never prevents a reassignment.
         self.ctx.set_depends_on_timing(false);
         failure
     }

@@ -13,7 +13,7 @@ use super::probe::{Phase, ProbeAction};
 use super::process::Process;
 use super::texts::add_numbered_texts;
 
-/// The first detail of every failure of these tests.
+/// A note that is the first line in the details of every failure in this module.
 const BEYOND_HANDOUT: &str = "this test requires error handling that the handout does not mention. \
                               The starter's README.md lists what is required";
 

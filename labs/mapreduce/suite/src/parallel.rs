@@ -63,8 +63,9 @@ fn run_with_two_workers(ctx: &Context, phase: Phase) -> Result<Vec<JournalEntry>
     Ok(job.journal())
 }
 
-/// Declares that a delay may explain a repeated call, if the test has run for so long that the
-/// coordinator was allowed to reassign a task.
+/// Declares that a busy machine may be the cause of a failure, if the test has run for at least
+/// `reissue_after`. After that time, a correct coordinator may reassign a delayed task, so a map or
+/// reduce call may occur twice.
 fn allow_for_reissue(ctx: &Context, reissue_after: Duration) {
     ctx.set_depends_on_timing(labrt::world::elapsed() >= reissue_after);
 }

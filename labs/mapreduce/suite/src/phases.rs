@@ -25,11 +25,12 @@ pub(super) const MAX_IDLE_CPU_SHARE: Limit = Limit::new(
     0.2,
     "maximum fraction of one CPU core that idle processes may try to use",
 );
-/// Minimum CPU usage that can count as busy-waiting, as a fraction of one core. Processes that
-/// together use less do not fail the check, regardless of `MAX_IDLE_CPU_SHARE`.
+/// Minimum CPU usage that counts as evidence of busy-waiting, as a fraction of one core. Processes
+/// that together use less pass the check regardless of `MAX_IDLE_CPU_SHARE`, unless their threads
+/// were waiting for a CPU all the time.
 const MIN_SPIN_CPU_USAGE: f64 = 0.03;
-/// If on average this many threads are running or waiting for a CPU, the test's two idle workers
-/// hardly ever sleep.
+/// A threshold for the average number of threads that are running or waiting for a CPU. The test
+/// has two idle workers, so an average this high means that the workers hardly ever sleep.
 const MIN_SPINNING_THREADS: f64 = 1.5;
 /// A process counts as busy if it causes more than this fraction of the job's CPU usage.
 const MIN_SPINNER_SHARE: f64 = 0.1;
@@ -222,8 +223,9 @@ impl TestJob<'_> {
                 return Ok(());
             }
             if attempt == MAX_CPU_MEASUREMENTS {
-                // On a busy machine, workers that sleep between polls also wait for a CPU for much
-                // of the time. The result is certain only if the processes clearly do more.
+                // On a busy machine, even a worker that sleeps between polls often waits for a CPU.
+                // Busy-waiting is certain only if the processes really used too much CPU time, or
+                // if their threads hardly ever slept.
                 let is_certain = total_usage.worked >= MAX_IDLE_CPU_SHARE.value()
                     || (is_measurable && runnable >= MIN_SPINNING_THREADS);
                 self.ctx.set_depends_on_timing(!is_certain);
@@ -240,8 +242,9 @@ impl TestJob<'_> {
         Ok(())
     }
 
-    /// Returns the failure for idle processes that tried to use `wanted` cores. `usages` has the
-    /// name of each process and the cores that it used, starting with the coordinator.
+    /// Returns the failure for processes that busy-wait. `wanted` is the fraction of the time in
+    /// which they tried to use a CPU. `usages` contains the name and the CPU usage (in cores) of
+    /// each process, starting with the coordinator.
     fn spin_failure(&mut self, wanted: f64, usages: &[(String, f64)]) -> Failure {
         let total: f64 = usages.iter().map(|(_, usage)| usage).sum();
         let is_busy = |usage: f64| usage > total * MIN_SPINNER_SHARE;

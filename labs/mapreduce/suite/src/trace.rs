@@ -15,10 +15,11 @@ use super::activity::{Activity, TEST_ACTOR};
 use super::job::REDUCES;
 use super::probe::{Call, Phase};
 
-/// A reduce call that takes at least this long gets a span of its own. A pause of this length
-/// between two calls also starts a new span.
+/// The trace merges a worker's consecutive reduce calls into one `Span`. A call is not merged if it
+/// takes at least this long, or if it follows a pause of at least this length.
 const LONG_WAIT: Duration = Duration::from_millis(250);
-/// Maximum number of spans in a job's trace, not counting the blamed calls.
+/// Maximum number of `Span`s in a job's trace. Calls that are evidence of the failure are included
+/// even beyond this limit.
 const MAX_SPANS: usize = 400;
 
 /// The ID of the next span. IDs must be unique within a run, which may have several jobs.
@@ -39,7 +40,7 @@ pub(super) fn job_events(activity: &Activity, calls: &[Call]) -> Vec<Line<String
     let names = activity.process_names();
     let line = |at: Duration, actor: &str, event: TraceEvent, data: u64, text: String| Line {
         ns: at.as_nanos() as u64,
-        // The label alone identifies a process.
+        // No thread number is needed, because `label` contains the unique name of the process.
         thread: 0,
         label: actor.to_owned(),
         code: event.kind().code,
@@ -60,7 +61,8 @@ pub(super) fn job_events(activity: &Activity, calls: &[Call]) -> Vec<Line<String
     let blamed = activity.blamed_calls();
     let mut spans = merge_calls(calls, &blamed, true);
     if spans.len() > MAX_SPANS {
-        // The workers probably assign keys to other tasks than `bucket` does.
+        // The workers probably do not use `bucket` to assign keys to reduce tasks, so their
+        // consecutive keys seem to belong to different tasks. Merge the calls regardless of task.
         spans = merge_calls(calls, &blamed, false);
     }
     if let Some(first_omitted) = spans.get(MAX_SPANS) {
@@ -83,10 +85,12 @@ pub(super) fn job_events(activity: &Activity, calls: &[Call]) -> Vec<Line<String
     lines
 }
 
-/// Groups `calls` into spans. If `splits_tasks` is set, a span has the keys of only one task.
+/// Merges each worker's consecutive quick reduce calls into one `Span`. Every other call gets its
+/// own `Span`, as do the calls whose indices are in `blamed`. If `splits_tasks` is true, calls are
+/// merged only if their keys belong to the same reduce task.
 fn merge_calls<'a>(calls: &'a [Call], blamed: &[usize], splits_tasks: bool) -> Vec<Span<'a>> {
     let mut spans = Vec::<Span<'a>>::new();
-    // The index of the span that each worker's next call may extend.
+    // Maps a worker's process ID to the index of its latest span, if more calls may join that span.
     let mut open_spans = BTreeMap::<u32, usize>::new();
     for (index, call) in calls.iter().enumerate() {
         let is_blamed = blamed.contains(&index);

@@ -94,7 +94,8 @@ impl Coverage {
         });
     }
 
-    /// Disables the checks of entries, because the checkers have misread a custom request.
+    /// Disables the safety checks that depend on log entries. Call this if the checkers may have
+    /// assigned wrong indices to the entries of a custom AppendEntries request.
     pub(crate) fn record_misread_entries(&mut self) {
         self.hidden_entries_reason.get_or_insert_with(|| {
             format!(

@@ -59,9 +59,9 @@ impl Checkers {
             .then(|| ends.find(|end| self.entry_tree.term_at(*end, 0).is_some()))?
     }
 
-    /// Records that `server` has concluded by itself that the log up to `end` is committed, and
-    /// issues a warning. If `is_new_ack` is true, also records that `server` has the log up to
-    /// `end`.
+    /// Records that `server` has treated `index` as committed before any message announced that
+    /// commit, and issues a warning. The server's log then counts as committed up to `end`. If
+    /// `is_new_ack` is true, also records that `server` stores the log up to `end`.
     fn record_early_commit(
         &mut self,
         server: ServerId,

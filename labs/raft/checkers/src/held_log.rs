@@ -149,7 +149,8 @@ impl Checkers {
     }
 
     /// Returns whether `server` may have reported an empty log because all its entries are in a
-    /// snapshot. After a restart, lost state is the more likely cause.
+    /// snapshot. Returns `false` if the server has restarted since its known log last grew,
+    /// because it has then more likely lost its state.
     fn may_ignore_own_snapshot(&self, server: ServerId, reported_end: Position) -> bool {
         let state = &self.servers[server];
         self.takes_snapshots

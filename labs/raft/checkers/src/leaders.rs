@@ -33,8 +33,9 @@ impl Checkers {
         }
     }
 
-    /// Like `record_leader`, for a `server` whose `action` only the leader of `term` may perform.
-    /// If the term already has another leader, the report lists that action.
+    /// Records `server` as the leader of `term`, because it has performed `action`, which only a
+    /// leader may perform. If the term already has another leader, the report of the violation
+    /// lists `action` as evidence.
     fn record_acting_leader(
         &mut self,
         server: ServerId,
@@ -260,8 +261,9 @@ impl Checkers {
         }
     }
 
-    /// Adds a hint to the `violation` of a `server` that has accepted a command in `term`, if the
-    /// server was not even a candidate in that term. The bug is then not in the election.
+    /// Adds a hint to `violation` if `server` has accepted a command in `term`, although it was
+    /// never a candidate in that term. The bug is then in the method that accepts commands, and not
+    /// in the election.
     fn blame_missing_role_check(
         &self,
         violation: Violation,

@@ -379,8 +379,9 @@ impl<'a> FieldReader<'a> {
         })
     }
 
-    /// Returns whether the `index` fields of the entries fail to count up from the previous index.
-    /// Returns `None` if the entries have no such field.
+    /// Returns `true` if the `index` fields of the entries differ from the expected sequence
+    /// `prev_index + 1`, `prev_index + 2`, and so on. Returns `None` if the entries have no such
+    /// field.
     fn has_misnumbered_entry(&mut self) -> Option<bool> {
         let prev_index = self.value(Part::PrevIndex).ok()?.number()?;
         let Value::List(list) = self.value(Part::Entries).ok()? else { return None };

@@ -42,8 +42,9 @@ impl CommandCounts {
 }
 
 impl Checkers {
-    /// Stops the checks of entries if the entries in `append` contradict what leaders have
-    /// reported. `server` is the sender of the request.
+    /// Checks the indices that the checkers have assumed for the entries in `append`, a request
+    /// from `server`. If these indices contradict those that leaders have returned for the
+    /// commands, disables the safety checks that depend on log entries.
     pub(crate) fn check_reading(&mut self, server: ServerId, append: &Append) {
         if append.placement == Placement::Defined || !self.coverage.sees_entries() {
             return;
@@ -54,8 +55,9 @@ impl Checkers {
         }
     }
 
-    /// Call this if the entries in messages contradict an index that a leader has returned. Returns
-    /// whether the checkers may have misread the messages. If so, the checks of entries stop.
+    /// Call this if a leader has returned an index for a command, but the messages show the command
+    /// at another index. Returns whether the checkers may have misread the messages. If so, also
+    /// disables the safety checks that depend on log entries.
     pub(crate) fn misreading_explains_index(&mut self) -> bool {
         if self.has_inferred_entries {
             self.coverage.record_misread_entries();
@@ -68,8 +70,9 @@ impl Checkers {
         let mut entries = (append.prev.index + 1..).zip(&append.entries);
         entries.any(|(index, entry)| {
             let position = Position { index, term: entry.term };
-            // If a leader really gives two commands the same index, the indices that it returns
-            // show that violation.
+            // Treat a different command at this position as a misread message. This hides no bug.
+            // If a leader really gives two commands the same index, the checkers detect the
+            // violation from the indices that the leader returns.
             if let Some(known_command) = self.entry_tree.command_at(position) {
                 return known_command != entry.command;
             }
@@ -79,8 +82,9 @@ impl Checkers {
             // A leader may send an entry before it has returned the entry's index.
             let max_entries = count.accepted + self.servers[server].pending_starts;
             if count.accepted == 0 {
-                // No leader has reported this entry, so only its index field can tell a no-op
-                // entry from a placeholder that followers ignore.
+                // No leader has accepted this command from a client. The entry may be a real no-op
+                // entry, or a placeholder that followers ignore. Only a wrong number in the entry's
+                // index field (`Placement::Doubtful`) reveals a placeholder.
                 return append.placement == Placement::Doubtful && max_entries == 0;
             }
             count.entries + *new_entries > max_entries

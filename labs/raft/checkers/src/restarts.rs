@@ -33,7 +33,8 @@ impl Checkers {
     }
 
     /// Returns a hint to append to the message of `violation`, if a restart may have caused the
-    /// violation. The restart may also be a coincidence, so the hint names a second place.
+    /// violation. The restart may also be a coincidence, so the hint points both to the persistence
+    /// code and to the code that normally ensures the violated property.
     pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
         let server = self.find_restarted_server(violation)?;
         let other_place = match violation.property {

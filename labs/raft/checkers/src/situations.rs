@@ -99,8 +99,9 @@ struct ServerState {
 }
 
 impl ServerState {
-    /// Returns the step of a log repair that this server performs with its `reply` to `request`, if
-    /// any.
+    /// Records how this server's `reply` to `request` helps the leader to repair the server's log.
+    /// The server may refuse entries, accept entries after a refusal, or install a snapshot.
+    /// Returns the matching `Trigger`, or `None` for any other reply.
     fn record_repair_step(&mut self, request: &Request<'_>, reply: &Reply) -> Option<Trigger> {
         let Reply::Append(reply) = reply else { return None };
         match request {

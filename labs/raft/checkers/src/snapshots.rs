@@ -55,7 +55,8 @@ impl Checkers {
     pub(crate) fn begin_install(&mut self, server: ServerId, install: Install) -> u64 {
         self.record_received_snapshot(server, install);
         let state = &mut self.servers[server];
-        // The server refuses a request of an earlier term, so that request explains no lost entry.
+        // Remember the snapshot as a possible cause of lost log entries. A request from an earlier
+        // term cannot be the cause, because the server refuses that request.
         if install.term >= state.terms.highest {
             state.held_log.snapshot_index = Some(install.last.index);
         }

@@ -124,7 +124,8 @@ impl Checkers {
     }
 
     /// Returns a hint to append to the message of `violation`, if a snapshot may have caused the
-    /// violation. `is_suspect` tells whether `describe_suspect_snapshot` has found a request.
+    /// violation. `is_suspect` is true if `describe_suspect_snapshot` has already found an
+    /// InstallSnapshot request that may be the cause.
     pub(crate) fn snapshot_hint(&self, violation: &Violation, is_suspect: bool) -> Option<String> {
         let first_server = violation.servers.first().and_then(|server| self.servers.get(*server));
         let may_have_cut_log = violation.property == AcknowledgedEntriesStay

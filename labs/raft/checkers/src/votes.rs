@@ -200,8 +200,8 @@ impl Checkers {
     }
 
     /// Returns a sentence about the events that may have made `server` forget its `vote` in `term`,
-    /// such as ". The voter restarted in between". A restart is named as the only cause if no other
-    /// cause is known.
+    /// such as ". The voter restarted in between". The sentence blames a restart alone only if the
+    /// server has neither led that term nor followed its leader.
     pub(crate) fn describe_since_vote(
         &self,
         server: ServerId,

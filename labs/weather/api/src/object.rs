@@ -43,8 +43,8 @@ impl Contract for Weather {
         matches!(call, Call::Run | Call::Report(_)).then(|| "caller".into())
     }
 
-    /// Writes each call as the operation that the aggregator sees. Calls that only inspect the
-    /// aggregator are left out.
+    /// Formats a call as the Rust operation that it stands for, such as `out.recv()`. Writes
+    /// nothing for a call that only inspects the aggregator, so that the log omits that call.
     fn format_call(_: &str, call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match call {
             Call::Run => f.write_str("aggregator(…)"),

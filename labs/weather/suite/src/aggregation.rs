@@ -210,7 +210,8 @@ impl<'a> Aggregation<'a> {
         )))
     }
 
-    /// Returns a hint if a station's answer seems to have decided that a report arrived at `time`.
+    /// Returns a hint about a report that arrived too early or too late, at `time`. The hint
+    /// applies if a station answered at that same time, or exactly one period before a late report.
     /// Otherwise returns an empty string.
     fn explain_arrival_time(&self, time: Duration, is_late: bool) -> String {
         let slack = self.latency_probe.slack().max(Duration::from_millis(1));
@@ -271,7 +272,9 @@ impl<'a> Aggregation<'a> {
         }
         if !expected.accepts(report.value) {
             let value = report.value;
-            // A delay can change which answers arrive in time, but not how they are averaged.
+            // A busy machine can change which answers arrive in time, but not how they are
+            // averaged. A delay can therefore explain the value only if it is the average of some
+            // of the answers.
             let may_be_delay = world::clock() == labrt::Clock::Real
                 && self.stations.possible_averages(batch).accepts(value);
             self.ctx.set_depends_on_timing(may_be_delay);

@@ -39,7 +39,8 @@ struct StationEndpoint {
 impl Carrier for StationEndpoint {
     fn carry(&self, _method: &str, request: Vec<u8>) -> labrpc::Answer {
         let (station, batch) = decode(&request).ok_or(RpcError::Failed)?;
-        // The request consists of raw bytes, so only this code can log its values.
+        // Log the call here, where the station and the batch are decoded. The RPC layer sees only
+        // the raw bytes of the request.
         let logged = LoggedCall::begin_for(
             &self.caller,
             format_args!("get_weather_data(station {station}, batch {batch})"),

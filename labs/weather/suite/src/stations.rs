@@ -142,8 +142,9 @@ impl Stations {
         calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
     }
 
-    /// Sorts the answers by their relation to `batch`, which ended at `end`. Each batch starts with
-    /// its first call, and lasts at most `period`. See `expected_average` for `slack`.
+    /// Classifies the stations' answers into the lists of `BatchAnswers`, such as in time or late
+    /// for `batch`. That batch ended at `end`. Each batch starts with its first call to a station,
+    /// and lasts at most `period`. Answers that arrived more than `slack` after `end` are ignored.
     pub(super) fn sort_answers(
         &self,
         batch: usize,
@@ -180,8 +181,8 @@ impl Stations {
         times.any(|time| time.abs_diff(at) <= slack)
     }
 
-    /// Returns the temperatures for the average of `batch`, if any subset of its answers may have
-    /// arrived in time.
+    /// Returns the averages that are acceptable for `batch` if the timing is unknown. Every answer
+    /// for the batch is then optional, because it may or may not have arrived in time.
     pub(super) fn possible_averages(&self, batch: usize) -> ExpectedAverage {
         let calls = self.calls.lock();
         let answers =

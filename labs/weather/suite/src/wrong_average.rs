@@ -26,22 +26,24 @@ pub(super) struct BatchAnswers {
     /// The answers for this batch that the average may include, because the exact end of the batch
     /// is not known.
     pub(super) optional: Vec<StationAnswer>,
-    /// The late answers for earlier batches that arrived since the previous batch ended.
+    /// The answers for earlier batches that arrived too late, after the previous batch had ended.
     pub(super) late: Vec<StationAnswer>,
-    /// The answers for earlier batches that arrived during their own batches.
+    /// The answers for earlier batches that arrived in time for those batches.
     pub(super) earlier: Vec<StationAnswer>,
 }
 
 impl BatchAnswers {
-    /// Returns the text to append to the failure's message. The text is empty if no common mistake
-    /// gives the `reported` value, either with all optional answers or without them.
+    /// Returns a hint to append to the failure's message, if a common mistake would produce the
+    /// `reported` average. Otherwise returns an empty string. Each mistake is tried both without
+    /// and with the `optional` answers.
     pub(super) fn explain(&self, reported: f64) -> String {
         let with_optional = [&*self.in_time, &self.optional].concat();
         let mut counted = [&self.in_time, &with_optional].into_iter();
         counted.find_map(|in_time| self.find_mistake(in_time, reported)).unwrap_or_default()
     }
 
-    /// Describes the mistake that gives the `reported` value if `in_time` are the correct answers.
+    /// Describes a common mistake that would produce the `reported` average. `in_time` contains the
+    /// answers that a correct average includes.
     fn find_mistake(&self, in_time: &[StationAnswer], reported: f64) -> Option<String> {
         let Self { station_count, late, earlier, .. } = self;
         let total = sum(in_time);
@@ -49,7 +51,8 @@ impl BatchAnswers {
         let average_with =
             |others: &[StationAnswer]| (total + sum(others)) / (count + others.len() as f64);
         let is_reported = |value: f64| (value - reported).abs() < TOLERANCE;
-        // With many answers, some answer has almost any value, so a match would prove little.
+        // Check whether the average omits exactly one answer. Skip this check if there are many
+        // answers, because omitting one of them could give the reported value by chance.
         let lacks_one_answer = in_time.len() <= MAX_LISTED_ANSWERS
             && in_time.iter().any(|answer| is_reported((total - answer.value) / (count - 1.0)));
         let (fact, code) = if !late.is_empty() && is_reported(average_with(late)) {

@@ -86,8 +86,9 @@ impl RateJump {
         self.from_ns < other.to_ns && other.from_ns < self.to_ns
     }
 
-    /// Returns whether the later of the two jumps ends at no higher rate than the earlier jump. The
-    /// later jump then only recovers from a dip in the measurements.
+    /// Compares two jumps in the failure rate. Returns `true` if the rate after the later jump is
+    /// no higher than the rate after the earlier jump. The later jump is then not a real increase,
+    /// but only the end of a dip in the measurements.
     fn contradicts(self, other: Self) -> bool {
         let (earlier, later) =
             if self.from_ns < other.from_ns { (self, other) } else { (other, self) };

@@ -30,13 +30,14 @@ const RUNS_PER_DELAY: u64 = 12;
 pub(super) enum Target<'a> {
     /// The failure that ended the run.
     Failure(&'a Failure),
-    /// A violation after which a course's test in Go went on. The test may then pass or fail.
+    /// A safety violation that did not end the run. A course's Go test continues after a violation,
+    /// and may then pass or fail.
     EarlierViolation,
 }
 
 impl<'a> Target<'a> {
-    /// Returns the event that `result` reports. Returns `None` if the run has no verdict, or passed
-    /// without a violation.
+    /// Returns the failure or violation in `result` that the search should explain. Returns `None`
+    /// if the run has no verdict, or passed without a violation.
     pub(super) fn from_result(result: &'a RunResult) -> Option<Self> {
         match result.failure() {
             Some(failure) if failure.kind.says_nothing() => None,

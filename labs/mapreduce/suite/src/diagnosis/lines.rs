@@ -15,7 +15,8 @@ pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
     }
     comparison.wrong_keys.iter().find_map(|WrongKey { key, expected, actual }| {
         let line = &actual.iter().find(|line| line.text != expected.text)?.text;
-        // A further digit makes a different number, which is not a matter of format.
+        // Extra text after the expected line is a format error, unless the text starts with a
+        // digit. For example, `key 123` instead of `key 12` is a wrong value.
         let has_suffix = (line.strip_prefix(&expected.text))
             .is_some_and(|suffix| !suffix.starts_with(|c: char| c.is_ascii_digit()));
         if !has_suffix && value(line, key) != value(&expected.text, key) {
@@ -48,7 +49,8 @@ pub(super) fn wrong_file(comparison: &Comparison) -> Option<Diagnosis> {
     })
 }
 
-/// Finds reduce tasks that all skip their last key, or all skip their first key.
+/// Detects that every reduce task skips its last key, or that every reduce task skips its first
+/// key.
 pub(super) fn dropped_key(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
     let reduced_keys = observed.reduced_keys();
     let (mut is_last, mut is_first, mut example) = (true, true, None);
@@ -109,7 +111,8 @@ pub(super) fn repeated_key(observed: &Observations, comparison: &Comparison) -> 
     Some(diagnosis.with_evidence(format!("`{key}` has {} lines", actual.len())).blaming(calls))
 }
 
-/// Finds a key whose line is missing or cut off, and tells on which side of `reduce` it was lost.
+/// Finds a key whose line is missing or cut off. The diagnosis says whether the data was lost
+/// before or after the call to `reduce`.
 pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
     if comparison.wrong_keys.len() == comparison.key_count()
         && let Some(line) = comparison.unknown_lines.first()
@@ -143,7 +146,8 @@ pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Op
     Some(Diagnosis::new(cause).with_evidence(evidence).blaming([index]))
 }
 
-/// Explains a wrong number from the `credit` application, whose calls the test does not see.
+/// Explains a wrong count in the output of the `credit` application. Students write that
+/// application, so the test cannot observe its map and reduce calls.
 pub(super) fn wrong_result(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
     let has_line = |wrong: &WrongKey| !wrong.actual.is_empty();
     (!observed.sees_calls() && comparison.wrong_keys.iter().any(has_line)).then(|| {

@@ -110,8 +110,9 @@ pub(super) fn find_cause_in_unfinished_job(
         .or_else(|| lines::dropped_key(observed, comparison))
 }
 
-/// Returns the indices of the calls for whose file or key no call had returned at `time`. Calls
-/// that returned an error are ignored.
+/// Returns the indices of the calls whose work was still not done at `time`. The work is done once
+/// any worker's call for the same file or key has returned a result. Calls that returned an error
+/// are ignored.
 pub(super) fn lost_calls(calls: &[Call], time: Duration) -> Vec<usize> {
     let returned = calls.iter().filter(|call| call.had_returned(time));
     let finished: BTreeSet<(Phase, &str)> =
@@ -122,7 +123,8 @@ pub(super) fn lost_calls(calls: &[Call], time: Duration) -> Vec<usize> {
 }
 
 impl Observations {
-    /// Returns whether the test sees the calls. It does not see those of the `credit` application.
+    /// Returns whether the test can observe the job's map and reduce calls. This is not possible
+    /// for the `credit` application, which students write.
     fn sees_calls(&self) -> bool {
         matches!(self.app, Some(App::Probe(_)))
     }
@@ -167,6 +169,6 @@ fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }
 
-/// The advice for files that two attempts at the same task have damaged.
+/// The advice for a failure in which two workers ran the same task and damaged each other's files.
 const PRIVATE_FILES_ADVICE: &str = "Check that each attempt writes a temporary file with a name of \
                                     its own, and renames that file when it is complete";

@@ -40,14 +40,16 @@ pub(super) fn early_reduce(observed: &Observations) -> Option<Diagnosis> {
 /// Explains the exit of a process that could not find a file. A reduce task that starts too early
 /// usually ends in this way, before it can call `reduce`.
 pub(super) fn missing_file(observed: &Observations) -> Option<Diagnosis> {
-    // The standard library prints the first text, and `unwrap` prints the second text.
+    // An `io::Error` shows `(os error 2)` in its `Display` output, and `NotFound` in the panic
+    // message of `unwrap`.
     let is_not_found = |text: &str| text.contains("(os error 2)") || text.contains("NotFound");
     let names_input =
         |text: &str| observed.inputs.iter().any(|(path, _)| text.contains(file_name(path)));
     let errors = observed.errors.iter();
     let errors = errors.filter(|error| is_not_found(&error.text) && !names_input(&error.text));
     let error = errors.min_by_key(|error| error.at)?;
-    // If the folder is empty, no map task has written anything. The error then comes from a map.
+    // Give no diagnosis if the folder is empty. No map task has written a file yet, so the error
+    // probably comes from a map task and not from an early reduce task.
     let files = observed.describe_files(|_| true)?;
     let late_file = existing_file(observed, &error.text);
     let running_map = unfinished_map(observed, error.at).filter(|_| observed.sees_calls());
@@ -129,8 +131,9 @@ pub(super) fn early_done(observed: &Observations, comparison: &Comparison) -> Op
     Some(diagnosis.with_evidence(evidence).blaming(lost_call))
 }
 
-/// Returns an input file for which no map call had returned at `time`, and prefers a file whose
-/// call had started. Empty files that nobody maps are ignored, because they have no pairs.
+/// Returns an input file for which no map call had returned at `time`. Prefers a file for which a
+/// map call has started. An empty file without a map call is ignored, because a solution may skip a
+/// file that produces no pairs.
 fn unfinished_map(observed: &Observations, time: Duration) -> Option<&str> {
     let calls = |file| observed.calls_for(Phase::Map, file).map(|(_, call)| call);
     let files = observed.inputs.iter().map(|(path, text)| (file_name(path), text));
@@ -149,7 +152,8 @@ fn explain_early_reduce(
     time: Duration,
     evidence: String,
 ) -> Diagnosis {
-    // A counter of finished tasks explains the start only if it had reached the number of tasks.
+    // The coordinator may have counted one finished map task twice. That mistake explains the early
+    // reduce task only if there were at least as many finished map calls as map tasks.
     let maps = observed.calls.iter().filter(|call| call.phase == Phase::Map);
     let is_count_reached =
         maps.filter(|call| call.had_returned(time)).count() >= observed.inputs.len();
@@ -164,7 +168,8 @@ fn explain_early_reduce(
     diagnosis.with_evidence(evidence).blaming(unfinished_call)
 }
 
-/// Finds a file or key for which two workers had finished a call in `phase` at `time`.
+/// Finds a file or key that two different workers had both finished processing by `time`. Only the
+/// calls in `phase` are considered.
 fn finished_twice(observed: &Observations, phase: Phase, time: Duration) -> Option<Diagnosis> {
     let mut first_calls = BTreeMap::new();
     let calls = observed.calls.iter().enumerate();

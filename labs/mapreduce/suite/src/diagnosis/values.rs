@@ -14,7 +14,8 @@ struct EmittedValues<'a> {
     count: usize,
 }
 
-/// Explains a wrong output line whose reduce call got other values than the map calls emitted.
+/// Explains a wrong output line, if `reduce` did not receive the values that `map` had emitted for
+/// the line's key.
 pub(super) fn wrong_values(observed: &Observations, comparison: &Comparison) -> Option<Diagnosis> {
     let has_wrong_line =
         |call: &&WrongValues| comparison.wrong_keys.iter().any(|wrong| wrong.key == call.key);
@@ -68,7 +69,8 @@ pub(super) fn wrong_values(observed: &Observations, comparison: &Comparison) -> 
     Some(diagnosis.blaming(map_calls.chain(reduce_call)))
 }
 
-/// Returns the values for `key` from each input file that has any.
+/// Returns the values that `map` emits for `key`, grouped by input file. Files without that key are
+/// left out.
 fn emitted_values<'a>(observed: &'a Observations, key: &str) -> Option<Vec<EmittedValues<'a>>> {
     let app = observed.app.as_ref()?.model();
     let mut all = Vec::new();

@@ -22,13 +22,15 @@ impl TestJob<'_> {
     /// Returns a failure whose message is `symptom`, followed by the cause if it is known. The
     /// details describe each process and the unfinished calls.
     pub(crate) fn failure(&mut self, symptom: impl Into<String>) -> Failure {
-        // The output shows mistakes only after the coordinator has reported that it is complete.
+        // Check the output only if the coordinator has reported that the job is done. Until then,
+        // missing output is not a mistake.
         let app = self.done_time().and(self.app.clone());
         let comparison = app.and_then(|app| self.compare_output(&app).ok());
         self.output_failure(&symptom.into(), comparison.as_ref())
     }
 
-    /// Like [`failure`](Self::failure), with the `comparison` of the job's final output.
+    /// Like [`failure`](Self::failure), but the caller passes `comparison`, the differences between
+    /// the job's final output and the expected output.
     pub(crate) fn output_failure(
         &mut self,
         symptom: &str,
@@ -40,8 +42,9 @@ impl TestJob<'_> {
         self.build_failure(symptom, diagnosis.unwrap_or_default(), differences)
     }
 
-    /// Returns a failure for an output file that is wrong while the job is unfinished. `advice`
-    /// says how to write files, and is omitted if the file is wrong for another reason.
+    /// Returns a failure for an output file that is wrong before the job has ended. The message
+    /// ends with the diagnosed cause. If no cause is found, the message ends with `advice`, which
+    /// explains how to write output files.
     pub(crate) fn unfinished_file_failure(
         &mut self,
         symptom: &str,
@@ -55,8 +58,9 @@ impl TestJob<'_> {
         self.build_failure(symptom, diagnosis.unwrap_or_else(|| Diagnosis::new(advice)), Vec::new())
     }
 
-    /// Marks the calls whose work no worker has finished as evidence of the failure. Returns
-    /// whether there is such a call.
+    /// Finds the calls for a file or key that no worker has finished processing. Marks the first
+    /// few of these calls in the trace as evidence of the failure. Returns whether there is such a
+    /// call.
     pub(crate) fn blame_lost_calls(&self) -> bool {
         let lost_calls = diagnosis::lost_calls(&self.journal.calls(), Duration::MAX);
         self.activity.blame(lost_calls.iter().copied().take(MAX_SHOWN_CALLS));

@@ -16,7 +16,8 @@ pub(super) struct JobFolders {
     /// The folder with the inputs, the socket and the submission's files. It outlives the job, so
     /// that the grader can keep its files after a failure.
     pub(super) files: PathBuf,
-    /// The folder with the marker files that the judge exchanges with the processes.
+    /// The folder for marker files, through which the test and the job's processes signal each
+    /// other. For example, one such file says that the coordinator is ready.
     pub(super) markers: TempDir,
 }
 
@@ -29,7 +30,8 @@ impl JobFolders {
         let parent = if is_short { &temp } else { Path::new("/tmp") };
         let markers = tempfile::Builder::new().prefix("mr-").tempdir_in(parent)?;
         if !is_short || env::var_os(RUN_MARKER).is_none() {
-            // The grader does not clean up this location, so the files are removed with the job.
+            // The grader will not delete any files in this case. Put the job's files into
+            // `markers`, which is deleted when the job is dropped.
             return Ok(Self { files: markers.path().to_owned(), markers });
         }
         let files = temp.join(KEPT_FOLDER);

@@ -78,15 +78,16 @@ pub(super) struct TestJob<'a> {
     /// The folder through which the judge requests and receives thread dumps from the processes.
     dump_folder: DumpFolder,
     folders: JobFolders,
-    /// Measures the time since the test first saw that all workers had exited while the coordinator
-    /// was still running.
+    /// Runs while the coordinator is alive but all workers have exited. The stopwatch starts when
+    /// the test first notices this state.
     no_workers_since: Option<Stopwatch>,
 }
 
 impl<'a> TestJob<'a> {
     pub(super) fn new(ctx: &'a Context) -> Result<Self, Failure> {
-        // The waits of a job do not count lost time. The few checks that a delay can still fail
-        // declare that themselves.
+        // A busy machine does not excuse a failure here, because the job's timeouts do not count
+        // the time in which the run waits for a CPU. The few checks that can still fail because of
+        // a delay set this flag back to `true`.
         ctx.set_depends_on_timing(false);
         let folders = JobFolders::create().map_err(|error| {
             ctx.failure(format!("cannot create a temporary folder for the test: {error}"))
@@ -121,7 +122,7 @@ impl<'a> TestJob<'a> {
         self.folders.files.join(name)
     }
 
-    /// Returns the path of a file through which a process signals the judge.
+    /// Returns the path of a marker file. A process creates this file to signal the test.
     pub(super) fn marker_path(&self, name: &str) -> PathBuf {
         self.folders.markers.path().join(name)
     }

@@ -12,7 +12,7 @@ use crate::probe::{Phase, first_repeated_call};
 use crate::process::{Process, still_running_message};
 
 /// Maximum time to wait for the thread dumps of the processes. Resolving the source locations can
-/// take several seconds. Time that the run loses to the machine's load does not count.
+/// take several seconds. Delays caused by a busy machine do not count towards this limit.
 const DUMP_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 

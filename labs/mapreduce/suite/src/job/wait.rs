@@ -144,8 +144,9 @@ impl TestJob<'_> {
 
     /// Returns the failure for a coordinator that keeps running although the output is complete.
     ///
-    /// The machine's load can make a correct coordinator reassign a task and wait for the new
-    /// attempt. That does not excuse the coordinator if no attempt is running or blocked.
+    /// On a busy machine, a correct coordinator may reassign a task and wait for the second
+    /// attempt. However, if no map or reduce call is running, blocked or recent, the coordinator
+    /// has nothing to wait for. The failure then counts even on a busy machine.
     fn never_done_failure(&mut self, has_no_recent_calls: bool) -> Failure {
         let failure = self.timeout_failure(format!(
             "the output has been complete for {} s, but the coordinator is still running. Check \

@@ -55,7 +55,8 @@ impl JournalEntry {
     }
 }
 
-/// The arguments of a reduce call whose values are not the values that the map calls emit.
+/// The arguments of a reduce call that got wrong values. The values differ from those that `map`
+/// emits for the key.
 #[derive(Clone, Debug)]
 pub(crate) struct WrongValues {
     pub(crate) key: String,
@@ -106,8 +107,8 @@ impl Journal {
     }
 }
 
-/// Measures how long a journal has had no new event, without the time that the run loses to the
-/// machine's load.
+/// Measures the time since the last new event in a journal. Delays caused by a busy machine are not
+/// counted.
 pub(crate) struct IdleTimer {
     journal: Journal,
     event_count: usize,

@@ -72,8 +72,9 @@ fn big_snapshots(cluster: &Cluster) -> Result {
     })
 }
 
-/// Lets a follower fall behind, and calls `disturb` while the snapshot's transfer is paused.
-/// Returns whether the transfer had begun by then.
+/// Lets a follower fall behind so that it needs a snapshot. Pauses the snapshot's transfer by
+/// holding back the follower's replies, and calls `disturb`. Returns whether the transfer had begun
+/// before `disturb` was called.
 fn disturb_transfer(cluster: &Cluster, extra_lag: usize, disturb: Disturbance) -> Result<bool> {
     cluster.step(1);
     let leader = cluster.one_leader()?;

@@ -9,16 +9,18 @@ use labkit::Result;
 use super::SNAPSHOT_INTERVAL;
 use crate::Cluster;
 
-/// The numbers of extra entries that a follower misses, in the order in which they are tried. The
-/// final 0 is for a leader that never sends an InstallSnapshot, so that later rounds are short.
+/// How many extra entries a follower misses in each attempt to make the leader send a snapshot. If
+/// all attempts fail, the leader probably never sends snapshots. The test's remaining rounds then
+/// use the final 0, which keeps them short.
 const EXTRA_ENTRY_COUNTS: [usize; 5] =
     [0, SNAPSHOT_INTERVAL, 3 * SNAPSHOT_INTERVAL, 10 * SNAPSHOT_INTERVAL, 0];
 
-/// The number of extra entries that a follower must miss to get a snapshot. One test uses the same
-/// `SnapshotLag` for all of its rounds.
+/// Finds out how many extra entries a follower must miss before its leader sends a snapshot. A test
+/// uses one `SnapshotLag` for all of its rounds, so that the search is not repeated.
 pub(super) struct SnapshotLag<'a> {
     cluster: &'a Cluster,
-    /// Index into `EXTRA_ENTRY_COUNTS`.
+    /// Number of attempts in which no leader sent a snapshot. This number selects the next value
+    /// from `EXTRA_ENTRY_COUNTS`, and stops growing at the last value.
     attempt: usize,
 }
 

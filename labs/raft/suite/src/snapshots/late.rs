@@ -52,7 +52,8 @@ fn late_snapshots(cluster: &Cluster) -> Result {
     })
 }
 
-/// Plays one round of the test. Returns whether the round reached the situation of the test.
+/// Runs one round of `late-snapshots`. Returns whether the round tested what it should: the leader
+/// sent the follower a snapshot, and an election then revealed the follower's last log entry.
 fn late_snapshot_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
     cluster.step(1);
     let leader = cluster.one_leader()?;
@@ -146,7 +147,8 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
     })
 }
 
-/// Plays one round of the test. Returns whether the round reached the situation of the test.
+/// Runs one round of `conflicting-logs`. Returns whether the round tested what it should: the old
+/// leader installed the snapshot, and an election then revealed its last log entry.
 fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
     cluster.step(1);
     let old_leader = cluster.one_leader()?;
@@ -292,7 +294,9 @@ fn late_replies(cluster: &Cluster) -> Result {
     })
 }
 
-/// Plays one round of the test. Returns whether the round reached the situation of the test.
+/// Runs one round of the test for late InstallSnapshot replies. Returns whether the round tested
+/// what it should: a reply was delayed, and in round 2 the leader was also replaced and elected
+/// again.
 fn late_reply_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<bool> {
     cluster.step(1);
     let leader = cluster.one_leader()?;

@@ -176,8 +176,9 @@ impl Cluster {
         self.agree_on_any(self.connected().len()).map(drop)
     }
 
-    /// Crashes a follower, commits enough commands for two snapshots and `extra_lag` more, and lets
-    /// the follower catch up. Returns the ID of the follower.
+    /// Crashes a follower, commits commands without it, and then lets the follower catch up. The
+    /// follower misses enough commands for two snapshots, plus `extra_lag` commands. Returns the ID
+    /// of the follower.
     fn let_follower_catch_up(&self, extra_lag: usize) -> Result<ServerId> {
         let follower = self.after(self.one_leader()?, 1);
         self.crash(follower);
