@@ -40,8 +40,8 @@ fn downloads_and_clones_give_the_grades_of_the_story() {
     }
 }
 
-/// Runs all `grader class` invocations of the generated semester `term` in the new directory
-/// `folder`. Returns the rows of the final summary.
+/// Runs `grader class` at each grading time of `term`, which is a randomly generated semester. All
+/// files are written to the new directory `folder`. Returns the rows of the final summary.
 fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
     fs::create_dir(folder).and_then(|()| env::set_current_dir(folder)).expect("a folder");
     write_package("starter", Version::default());
@@ -93,13 +93,19 @@ fn count_downloads() -> usize {
     file["ledger"]["downloads"].as_array().expect("a list").len()
 }
 
-/// Returns the options that the instructor uses for `twist`, one per invocation.
+/// Returns the command-line options, such as `--use` or `--ignore`, with which the instructor
+/// chooses between a team's two uploads in the scenario `twist`. Each option is passed in a
+/// separate invocation.
 fn ruling_options(twist: Twist) -> impl Iterator<Item = &'static str> {
     twist.option().into_iter().chain(twist.is_withdrawn().then_some("--withdraw"))
 }
 
-/// Returns the arguments for `option` that the explanation of `row` shows for the upload of
-/// `twist`. Returns nothing if the explanation offers no `--use`, because the upload is graded.
+/// Returns the complete command-line arguments for `option`, such as `--use`. The summary `row`
+/// suggests such arguments for each upload, and the scenario `twist` determines which upload is
+/// meant.
+///
+/// Returns an empty string if there is no such suggestion. For example, `--use` is not suggested
+/// for the upload that is already graded.
 fn find_arguments(row: &Row, twist: Twist, option: &str) -> String {
     let mut uploads = row.hand_ins.iter().filter(|upload| !is_from_wrong_download(upload));
     let upload = uploads.nth(usize::from(twist.option() == Some("--ignore"))).expect("two uploads");
@@ -138,7 +144,8 @@ fn write_settings(settings: Settings, platform: Platform) {
     write("./grader.toml", &text);
 }
 
-/// Writes `download`, and the student list and the exceptions table as they are at that time.
+/// Writes the input files of `grader class`: the students' uploads and git clones, the student
+/// list, and the table of exceptions. The files show the state at the time `download.hour`.
 fn write_download(term: &Term, download: Download) {
     let hour = download.hour;
     let _ = fs::remove_dir_all("class");

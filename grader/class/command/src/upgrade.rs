@@ -51,9 +51,9 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
         let link = out.join(reports_of(&entry.row.id));
         if entry.marked.is_empty() {
             entry.cause.clone_from(&entry.row.reason);
-            // If this path is a folder and not a symlink, the folder is outdated. The current
-            // grader wrote the folder while the student had no submission. The old grader has
-            // graded the student since then.
+            // If `link` is a real folder and not a symlink, delete it, because its reports are
+            // outdated. The current version of the grader created the folder when the student had
+            // no submission. Later, an old version graded a submission of this student.
             if !link.is_symlink() {
                 for file in ["report.txt", "student.txt"] {
                     let _ = fs::remove_file(link.join(file));
@@ -90,9 +90,10 @@ pub(crate) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
     Ok(())
 }
 
-/// Gives each student the ID that an earlier version of the grader used for the student's
-/// submission. The old ID is the path of the package or of the package's folder. If no file name
-/// pattern was configured at that time, the old ID can also be the name of an uploaded file.
+/// Changes the students' IDs back to the IDs under which an earlier version of the grader stored
+/// their grades. Such an ID is the path of the submitted package, or of the folder that contains
+/// the package. It can also be the name of an uploaded file, if the course had not configured a
+/// pattern for file names when the earlier version ran.
 pub(crate) fn restore_former_ids(
     roster: &mut Roster,
     recorder: &Recorder,
@@ -139,7 +140,9 @@ pub(crate) fn is_needed(grades: &RecordedGrades) -> bool {
     grades.rows().any(|entry| entry.account.is_none())
 }
 
-/// Converts the rows of a class from version 1.2 or earlier to ledger entries.
+/// Converts the stored grades of a class that version 1.2 or earlier of the grader graded. Those
+/// versions had no ledger (the record of all submissions), so the conversion adds the graded
+/// submissions to the ledger.
 pub(crate) struct Conversion<'a> {
     pub(crate) plan: &'a ClassPlan,
     pub(crate) members: &'a [Member],
@@ -149,8 +152,9 @@ pub(crate) struct Conversion<'a> {
 }
 
 impl Conversion<'_> {
-    /// Assigns a ledger account to each row of `grades` that has none, and records the row's
-    /// submission in the ledger.
+    /// Converts the rows of `grades` that an old version of the grader wrote. Each such row gets an
+    /// account, which is the name under which the student's uploads arrive. The row's submission is
+    /// added to the ledger, which is the record of all submissions.
     pub(crate) fn convert(&mut self, grades: &mut RecordedGrades) -> Result<()> {
         let member_indices: BTreeMap<&str, usize> =
             self.members.iter().enumerate().map(|(index, member)| (&*member.id, index)).collect();
@@ -183,9 +187,10 @@ impl Conversion<'_> {
         Ok(())
     }
 
-    /// Gives `entry` the current digest of its upload, if version 1.1 rejected the upload and this
-    /// version rejects it too. Version 1.1 identified such an upload by a hash of the error
-    /// message, and the message has been reworded since.
+    /// Updates the digest in `entry` if both version 1.1 of the grader and the current version
+    /// reject the upload. Version 1.1 used a hash of the error message as the digest of a rejected
+    /// upload. The wording of the message has changed, so the stored digest no longer matches the
+    /// upload.
     fn renew_digest_of_rejected(&mut self, entry: &mut JournalEntry, account: &str) {
         let is_from_version_1_1 = self.recorder.finder.digests.legacy_write_time.is_some();
         let is_upload = entry.row.handed_in.commit.is_none();
@@ -212,7 +217,9 @@ impl Conversion<'_> {
         }
     }
 
-    /// Replaces the digest of `entry` with `digest`, also in the facts that refer to the upload.
+    /// Replaces the digest of `entry` with `digest`. Also replaces the old digest in the stored
+    /// records of manual scores, submission times and exported grades, so that they still refer to
+    /// the same upload.
     fn renew_digest(&mut self, entry: &mut JournalEntry, digest: &str) {
         let ClassState { facts, ledger, .. } = &mut *self.state;
         facts.contents.given = std::mem::take(&mut ledger.statements);
@@ -221,9 +228,12 @@ impl Conversion<'_> {
         digest.clone_into(&mut entry.digest);
     }
 
-    /// Looks up the graded submission of `entry` in the ledger, and adds the submission if it is
-    /// missing. If the student's grade must still come from this submission, returns a `Pin` that
-    /// ties the student's result row to the submission.
+    /// Looks for the graded submission of `entry` in the ledger (the record of all submissions),
+    /// and adds the submission if it is missing.
+    ///
+    /// Returns a `Pin` if the student's grade must continue to come from this submission. The `Pin`
+    /// prevents the grader from choosing another submission until the student's team submits
+    /// something new.
     fn find_or_add_hand_in(
         &mut self,
         entry: &mut JournalEntry,
@@ -258,9 +268,9 @@ impl Conversion<'_> {
         let has_new_commit =
             history.is_some_and(|history| has_newer_commit(history, &self.plan.out_folder));
         if is_in_clone && !is_repaired && current_work.is_none() && !entry.row.id.contains('/') {
-            // Replace the stored digest with the digest of this commit. The stored digest may
-            // differ, because the earlier grader hashed all candidate commits together if there
-            // were several.
+            // Replace the stored digest with the digest of the graded commit. The two digests may
+            // differ: if several commits could have been graded, the old version of the grader
+            // stored one digest for all of them.
             let hand_in = ledger.unread_commit(account, &commit, "", handed_in.branch.clone());
             let reading =
                 self.recorder.read_hand_in(account, &hand_in, &Assumptions::new(), ledger)?;
@@ -268,9 +278,9 @@ impl Conversion<'_> {
                 self.renew_digest(entry, &reading.works[0].digest);
             }
         }
-        // If the current clone contains the commit, use the dummy folder name "as graded". The
-        // ledger then has two separate records: the commit as it was graded, and the same commit in
-        // the clone.
+        // The old version's result needs its own record in the ledger. If the current git clone
+        // also contains the commit, the two records would have the same key. The dummy folder name
+        // "as graded" makes the keys different.
         let folder = if is_in_clone { stored_keys::AS_GRADED } else { "" }.to_owned();
         let graded_hand_in = former_hand_in(
             entry,
@@ -333,8 +343,9 @@ fn has_newer_commit(history: &History, out: &Path) -> bool {
     history.commits.iter().any(|commit| (graded_at..Timestamp::now()).contains(&commit.time))
 }
 
-/// Records a placeholder for a late commit that was graded and then removed from the git history.
-/// The commits that replaced it then count as equally late.
+/// Records the time of a late commit that was graded, but that the student then removed from the
+/// git history. The remaining commits then count as at least equally late, so rewriting the history
+/// does not avoid the late penalty.
 ///
 /// `handed_in.not_before` is the time of the removed commit. Does nothing if that field is `None`.
 fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedIn) {
@@ -356,8 +367,9 @@ fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedI
     ledger.account_mut(account).hand_ins.insert(removed.key(), removed.into());
 }
 
-/// Preserves the late penalties of students who rewrote their git history, when `--take-over`
-/// imports a class that has no ledger.
+/// Preserves the late penalties of students who removed a graded commit from their git history.
+/// This is needed only if `--take-over` copies data from a grades folder that an old version of the
+/// grader wrote. Such a folder has no ledger (the record of all submissions).
 pub(crate) fn take_over_removed_commits(plan: &ClassPlan, members: &[Member], ledger: &mut Ledger) {
     let is_old =
         plan.take_over.as_ref().is_some_and(|folder| !folder.join(state::LEDGER_FILE).exists());
@@ -373,11 +385,12 @@ pub(crate) fn take_over_removed_commits(plan: &ClassPlan, members: &[Member], le
     }
 }
 
-/// Carries over the instructor's answers from version 1.1 of the grader. That version stored a
-/// single answer for a question that several result rows share.
+/// Converts the instructor's answers from version 1.1 of the grader. If a question applied to
+/// several rows of the summary, version 1.1 stored one answer for all rows. The current version
+/// needs one answer for each row.
 ///
-/// If a row had no unanswered questions in that version, this function answers `accept` to the
-/// row's shared questions about lateness or about the whole class.
+/// This function handles only such questions about lateness or about the whole class. It answers
+/// them with `accept` for each row that had no unanswered questions in version 1.1.
 pub(crate) fn migrate_shared_answers(
     plan: &ClassPlan,
     decision: &Decision,
@@ -407,11 +420,12 @@ pub(crate) fn migrate_shared_answers(
     }
 }
 
-/// Looks up the instructor's answer to a question that version 1.1 of the grader asked about the
-/// git branches in `doubt`. Returns the answer and the selected branch.
+/// `doubt` is a question about which git branch to grade. This function looks for the instructor's
+/// answer to the equivalent question in version 1.1 of the grader. Returns the answer and the
+/// selected branch.
 ///
-/// That version asked about the working tree and about sets of branches. It derived the question's
-/// ID from the last commits of the branches.
+/// Version 1.1 asked one question about the working tree, and one about a set of unmerged branches.
+/// The ID of the second question was a hash of the last commits of these branches.
 pub(crate) fn former_branch_answer(
     grade: &Grade,
     doubt: &Doubt,
@@ -419,7 +433,8 @@ pub(crate) fn former_branch_answer(
     answers: &Answers,
     ledger: &Ledger,
 ) -> Option<(String, Line)> {
-    // Version 1.1 never asked about work after the merge of the configured branch.
+    // The question may be about commits that were made after the branch from the setting `branch`
+    // was merged. Version 1.1 never asked such a question, so there is no old answer.
     let offer = doubt.branch_answer.as_ref().filter(|offer| offer.configured_branch.is_none())?;
     let is_ruled = answers.decision(&offer.repository).is_some();
     let answer_to = |id: &str| if is_ruled { answers.typed(id) } else { answers.former(id) };

@@ -12,11 +12,12 @@ use crate::selection::RowSelection;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// Withdraws three kinds of results:
-/// - results that were selected with `--again`,
-/// - results with an unanswered question for the instructor about a failure that may not be the
-///   submission's fault, such as a test that gave no verdict,
-/// - zeros that an earlier version of the grader gave to a submission that now builds and starts.
+/// Discards stored test results, so that the submissions are tested again. A result is discarded in
+/// three cases:
+/// - The instructor requested a new test with `--again`.
+/// - A failure may not be the submission's fault, for example because a test ended without a
+///   verdict. The instructor has not yet answered the question about this failure.
+/// - An earlier version of the grader gave 0 points, but the submission now builds and starts.
 pub(crate) fn withdraw_results(
     class: &mut DecidedClass,
     selection: &RowSelection,
@@ -46,9 +47,9 @@ pub(crate) fn withdraw_results(
             continue;
         }
 
-        // Also recheck build failures that another grader version recorded. Graders up to version
-        // 1.1 could fail to build a student's server because of a symlink or the name of an
-        // interpreter.
+        // If another version of the grader could not build the submission, try again. The failure
+        // may have been the grader's fault: versions up to 1.1 could not handle some symlinks and
+        // some names of interpreters.
         let may_be_wrong = entry.is_unverified_zero()
             || (is_other_version && entry.row.status == Status::DoesNotBuild);
         let read =

@@ -23,7 +23,7 @@ use class_import_export::files::report_prefix;
 use class_ledger::penalty::Adjustment;
 use grader_core::plan::scoring::ScoringRules;
 
-/// Computes the points and writes the reports for one summary row.
+/// Computes the points and writes the reports for one row of the class's table of grades.
 pub(crate) struct ReportWriter<'a> {
     /// The scoring rules, and the tests that are hidden from students.
     pub scoring: &'a ScoringRules,
@@ -33,13 +33,15 @@ pub(crate) struct ReportWriter<'a> {
     pub folders: &'a ReportFolders,
     /// The maximum score of a submission.
     pub full_score: f64,
-    /// The late penalty and the instructor's exception that apply to the row's points.
+    /// The changes to the points from the tests: the late penalty, and any exception that the
+    /// instructor made for this student, such as bonus points.
     pub adjustment: &'a Adjustment,
     /// Whether the points are provisional, because the row has an unanswered question for the
     /// instructor.
     pub is_provisional: bool,
-    /// Whether to ignore passes on the real clock and in second attempts, so that the original
-    /// simulated runs decide each test.
+    /// Whether only the original simulated runs decide if a test passes. A test that failed in the
+    /// simulation may have passed when it was repeated, for example in real time. If this field is
+    /// true, such passes are ignored.
     pub overrules_real_clock: bool,
     /// The name of the time zone of the class. `None` if the class has no due date.
     pub(crate) time_zone: Option<String>,
@@ -108,12 +110,14 @@ impl ReportWriter<'_> {
         ]))
     }
 
-    /// Returns the [`settings_hash`](Self::settings_hash), followed by a hash of the other inputs
-    /// to the submission's points and reports. The test results are not included.
+    /// Returns a hash that shows whether the points and reports of `entry` are outdated. It
+    /// consists of the [`settings_hash`](Self::settings_hash) and a hash of all other inputs,
+    /// except for the test results.
     ///
-    /// The hash includes the notes on the submission, because the reports quote them and nothing
-    /// else records their facts. If a note is reworded, the row's reports are rewritten once from
-    /// the stored results. No test is run, and the points and questions stay the same.
+    /// The inputs include the text of the notes about the submission. The reports quote these
+    /// notes, and their information is not stored anywhere else. If the wording of a note changes,
+    /// the reports are therefore rewritten once from the stored test results. No test is run, and
+    /// the points and the questions for the instructor stay the same.
     fn inputs_hash(&self, entry: &JournalEntry) -> String {
         let Row { name, columns, path, handed_in, grace, .. } = &entry.row;
         let flags = [self.is_provisional, self.overrules_real_clock, entry.is_exception];
@@ -253,8 +257,9 @@ impl ReportWriter<'_> {
         Ok(())
     }
 
-    /// Returns the file name for the report `name` in the folder of the row `id`. Such a report
-    /// describes a submitted version that is not used for the grade.
+    /// Returns `name` with the extension `.html` or `.txt`, depending on the format of the reports
+    /// for the summary row `id`. The result is the file name for a report on a version of the
+    /// submission that is not used for the grade.
     pub(crate) fn other_version_file(&self, id: &str, name: &str) -> String {
         format!("{name}.{}", if self.writes_html(id) { "html" } else { "txt" })
     }
@@ -312,9 +317,9 @@ impl ReportWriter<'_> {
         };
         let mut heading = self.heading(entry);
         if let Some(points) = points {
-            // Omit `entry.cause` for a graded row. The cause may list tests that the grader
-            // abandoned, including hidden tests. The report body already lists the abandoned tests
-            // that are not hidden.
+            // Omit `entry.cause` if the submission was graded, because this text may name hidden
+            // tests. It lists the tests that the grader stopped because they hung. The body of the
+            // report already shows which of the visible tests were stopped.
             let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
             let adjustment_reason = self.adjustment.why.clone();
             let reasons = cause
@@ -387,14 +392,16 @@ fn hash_json(value: &Value) -> String {
     format!("{:016x}", xxh3_64(value.to_string().as_bytes()))
 }
 
-/// Returns the line that names the graded upload or commit in the report `page`.
+/// Returns the line of text that tells the reader which upload or commit was graded. `page` is the
+/// name of the report, because the report for a group has a different line.
 fn version_line<'a>(entry: &'a JournalEntry, page: &str) -> Option<&'a str> {
     let version = entry.graded_version.as_ref()?;
     Some(if page == GROUP_PAGE { &version.for_group } else { &version.for_student })
 }
 
-/// Formats the beginning of a text report. The graded `version` gets its own paragraph, because
-/// exports quote the first paragraph in a short comment.
+/// Formats the beginning of a text report. `version` is a line that says which upload or commit was
+/// graded. This line is a separate paragraph, because the first paragraph must stay short: it is
+/// copied into a comment when the grades are exported to a course platform.
 fn opening_text(heading: &Heading, version: Option<&str>) -> String {
     heading_to_text(heading) + &version.map(|line| format!("{line}\n\n")).unwrap_or_default()
 }

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use crate::{Error, Result, names, stored};
 pub use class_ledger::doubt::{ACCEPT, id_of};
 
-/// The question ID in `--answer all=accept`. This argument answers the unanswered questions that
-/// offer the choice `accept`.
+/// The special question ID in `--answer all=accept`. It stands for all unanswered questions that
+/// can be answered with `accept`.
 const ALL: &str = "all";
 
 /// Name of the file that stores the answers. The file is in the output folder of the class.
@@ -24,8 +24,9 @@ pub const FILE: &str = "answers.json";
 /// Schema identifier of the file that stores the answers.
 pub const SCHEMA: &str = "lab-class-answers/1";
 
-/// Creates a question whose ID is a hash of `facts`. The facts must not depend on the machine or on
-/// the location of the class folder.
+/// Creates a question for the instructor. Its ID is a hash of the strings in `facts`, which
+/// describe what the question is about. These strings must not depend on the machine or on the
+/// location of the class folder, because stored answers are looked up by the ID.
 pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
     let (id, text) = (id_of(facts), harmless::line(&cut(text)));
     Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
@@ -43,7 +44,8 @@ pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Que
     Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
 }
 
-/// Maps the ID of a combined question to the IDs of the per-student questions that it covers.
+/// Maps the ID of a combined question to the IDs of its parts. A combined question is shown instead
+/// of many similar questions (the parts), each of which is about one student.
 type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 
 /// The state of a combined question. If the same question applies to many students, the instructor
@@ -53,14 +55,14 @@ type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 pub struct Shared {
     /// The chosen answer to each per-student question, or `None` if that question is still open.
     pub choices: Vec<Option<String>>,
-    /// The ID of the combined question. It covers all per-student questions that are still
-    /// unanswered.
+    /// The ID of the combined question. An answer to this ID applies to every student whose own
+    /// question is still unanswered.
     pub id: String,
 }
 
 impl Shared {
-    /// Returns the items of `rows` whose question is still open. `rows` must have one item for each
-    /// entry of `choices`, in the same order.
+    /// Returns the items of `rows` for the students whose question is still unanswered. `rows` must
+    /// have one item for each entry of `choices`, in the same order.
     pub fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
         let parts = rows.into_iter().zip(&self.choices);
         parts.filter(|(_, choice)| choice.is_none()).map(|(row, _)| row).collect()
@@ -72,7 +74,8 @@ impl Shared {
 struct AnswersFile {
     /// The stored answers, keyed by question ID.
     answers: BTreeMap<String, AnswerRecord>,
-    /// The combined questions that are still open, each with the IDs of the questions it covers.
+    /// The unanswered questions that combine similar questions about several students. Maps the ID
+    /// of each combined question to the IDs of the individual questions.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     open: PartIdsByQuestion,
 }
@@ -81,12 +84,14 @@ struct AnswersFile {
 struct AnswerRecord {
     /// The text of the question, stored for people who read the file.
     question: String,
-    /// The ID of the combined question under which this question was shown to the instructor.
+    /// Similar questions about several students are shown as one combined question. If this
+    /// question was shown in that way, this field is the ID of the combined question.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     asked_as: Option<String>,
     choice: String,
-    /// Hashes of the students who were on the student list when the instructor answered, separated
-    /// by spaces. Set only if the answer says that an upload belongs to none of these students.
+    /// Set only if the instructor answered that an upload belongs to nobody on the student list.
+    /// Contains one hash for each student who was on the list at that time, separated by spaces.
+    /// The answer expires if a student is added to the list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
     /// The chosen branch, if the question is about the branches of a repository.
@@ -98,35 +103,42 @@ struct AnswerRecord {
 #[derive(Debug, Default)]
 pub struct Answers {
     stored_records: BTreeMap<String, AnswerRecord>,
-    /// The combined questions that were still unanswered after the previous invocation.
+    /// The questions about several students at once that were still unanswered after the previous
+    /// invocation. Maps the ID of each to the IDs of the per-student questions that it combines.
     open_parts: PartIdsByQuestion,
-    /// Whether `stored_records` includes answers from the folders of merged shards. If so, the
-    /// answers file of the class must be rewritten.
+    /// Whether `stored_records` includes answers from shards, which are parts of the class that
+    /// were graded separately. If so, the answers file of the whole class must be rewritten.
     is_merged: bool,
     /// The choices passed with `--answer` in this invocation, keyed by question ID.
     typed_choices: BTreeMap<String, String>,
     question_log: Mutex<QuestionLog>,
 }
 
-/// Records which questions one invocation has asked, and which answers those questions used.
+/// Records the questions that were asked during one invocation of the command, and the answers that
+/// were found for them.
 #[derive(Debug, Default)]
 struct QuestionLog {
-    /// Maps the current ID of a question to its other IDs, such as the IDs from earlier versions.
+    /// Maps the current ID of a question to other IDs under which it can be answered, such as the
+    /// ID that an earlier version of the grader gave it.
     former_ids: BTreeMap<String, BTreeSet<String>>,
-    /// The question IDs from `--answer` arguments that matched a question of this invocation. Each
-    /// ID maps to `None` if its choice was valid, and to the question if its choice was invalid.
+    /// The IDs from `--answer ID=CHOICE` arguments that matched a question of this invocation. The
+    /// value is `None` if `CHOICE` was valid. Otherwise the value is the question, so that the
+    /// error message can list the valid choices.
     used_ids: BTreeMap<String, Option<Question>>,
     /// The answers that will be stored, keyed by the current question ID.
     records: BTreeMap<String, AnswerRecord>,
     open_parts: PartIdsByQuestion,
-    /// If set, `all=accept` answers only the questions with these IDs. `None` means that
-    /// `all=accept` is not restricted.
+    /// Restricts `--answer all=accept` to the questions with these IDs. If `None`, that argument
+    /// applies to all unanswered questions.
     shown_ids: Option<BTreeSet<String>>,
 }
 
 impl Answers {
-    /// Reads the stored answers from the output folder `out` and from the folders of the `merged`
-    /// shards. Each string in `typed` has the form `QUESTION=CHOICE` and overrides a stored answer.
+    /// Reads the stored answers from the output folder `out` and from the folders in `merged`.
+    /// Those folders contain the results for parts of the class that were graded separately.
+    ///
+    /// `typed` contains the values of the `--answer` arguments, in the form `QUESTION=CHOICE`. They
+    /// override the stored answers.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>], typed: &[String]) -> Result<Self> {
         let mut answers = Self::default();
         for folder in merged {
@@ -149,8 +161,9 @@ impl Answers {
         Ok(answers)
     }
 
-    /// Returns `question` with a new ID that also depends on `facts`. An answer that version 1.0
-    /// stored under the original ID still applies, and is stored again under the new ID.
+    /// Returns `question` with a new ID, which is a hash of the original ID and the strings in
+    /// `facts`. Version 1.0 of the grader stored its answer under the original ID. Such an answer
+    /// still applies, and is stored again under the new ID.
     #[doc(hidden)]
     pub fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
         let former_id = question.id.clone();
@@ -159,8 +172,9 @@ impl Answers {
         question
     }
 
-    /// Registers `former` as another ID of `question`, so that an answer to that ID also applies.
-    /// For example, an earlier version may have given the question that ID.
+    /// Registers `former` as an alias for the ID of `question`, so that an answer to `former` also
+    /// answers `question`. For example, `former` may be the ID that an earlier version of the
+    /// grader gave to the question.
     pub fn add_former_id(&self, question: &Question, former: &str) {
         if former != question.id {
             self.lock_log()
@@ -178,12 +192,12 @@ impl Answers {
         self.choice_if(question, is_valid, &[])
     }
 
-    /// Returns the instructor's answer to `question`, if there is an answer and `is_valid` accepts
-    /// it.
+    /// Returns the instructor's answer to `question`, if there is an answer and `is_valid` returns
+    /// `true` for it.
     ///
-    /// The choice [`ACCEPT`] confirms that an upload belongs to none of the students in
-    /// `ruled_out`, which must be sorted. A stored `accept` expires when `ruled_out` contains a new
-    /// student.
+    /// `ruled_out` is for questions about who owns an upload. It is a sorted list of students, and
+    /// the answer [`ACCEPT`] confirms that the upload belongs to none of them. A stored `accept`
+    /// expires when a student is added to this list.
     pub(crate) fn choice_if(
         &self,
         question: &Question,
@@ -201,7 +215,8 @@ impl Answers {
             let is_current = |hashes: &String| {
                 let stored_hashes: BTreeSet<&str> = hashes.split(' ').collect();
                 let is_known = |student: &&str| stored_hashes.contains(&*id_of(&[student]));
-                // Earlier versions stored a single hash of all students, so accept that format too.
+                // Earlier versions of the grader stored one hash for the whole list of students,
+                // instead of one hash per student. Accept that format too.
                 let has_all = ruled_out.iter().all(is_known) || *hashes == id_of(ruled_out);
                 has_all && !ruled_out.is_empty()
             };
@@ -255,8 +270,11 @@ impl Answers {
         }
     }
 
-    /// Calls `ask` if this invocation has at least one `--answer` argument. While `ask` runs,
-    /// `all=accept` answers only the questions in `shown`, which the instructor has already seen.
+    /// Lets `--answer` arguments answer the questions of the previous invocation. The callback
+    /// `ask` must ask those questions again. It is called only if there is an `--answer` argument.
+    ///
+    /// While `ask` runs, `--answer all=accept` applies only to the questions in `shown`, which the
+    /// instructor has already seen.
     pub fn ask_again<'a>(&self, shown: impl Iterator<Item = &'a Question>, ask: impl FnOnce()) {
         if !self.typed_choices.is_empty() {
             self.lock_log().shown_ids = Some(shown.map(|question| question.id.clone()).collect());
@@ -292,11 +310,11 @@ impl Answers {
         choice
     }
 
-    /// Removes and returns the `--answer` arguments for questions that were `shown` earlier but
-    /// were not asked in this invocation.
+    /// Removes and returns the `--answer` arguments whose questions no longer exist. These are the
+    /// questions in `shown`, from an earlier invocation, that this invocation did not ask.
     ///
-    /// Such an argument is tolerated because another answer may have made its question unnecessary.
-    /// If no `--answer` argument matched a question, nothing is removed.
+    /// Such an argument is not an error, because another answer may have made its question
+    /// unnecessary. If none of the `--answer` arguments matched a question, nothing is removed.
     pub fn drop_lapsed<'a>(&mut self, shown: impl Iterator<Item = &'a Question>) -> Vec<String> {
         let used_ids: BTreeSet<String> = self.lock_log().used_ids.keys().cloned().collect();
         let lapsed =
@@ -307,8 +325,9 @@ impl Answers {
 
     /// Stores the answers of this invocation in the output folder `out`.
     ///
-    /// Call this method after asking every question that the instructor may have seen. `all=accept`
-    /// does not answer questions that are asked afterwards.
+    /// Before calling this method, look up the answer to every question that the instructor may
+    /// have seen. Afterwards, the `--answer` arguments no longer apply, including
+    /// `--answer all=accept`.
     pub fn keep(&mut self, out: &Path) -> Result<()> {
         let log = std::mem::take(&mut *self.lock_log());
         for (id, choice) in

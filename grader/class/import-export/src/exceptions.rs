@@ -23,7 +23,8 @@ use class_late_work::time::{Calendar, Meaning};
 pub use class_ledger::policy::Exception;
 use reports::suggest::hint;
 
-/// The parsed table of exceptions for individual students.
+/// The instructor's table of exceptions for individual students, such as deadline extensions and
+/// bonus points.
 #[derive(Debug, Default)]
 pub struct Exceptions {
     file: PathBuf,
@@ -40,15 +41,17 @@ struct ExceptionLine {
     ids: Vec<String>,
     /// Whether the first entry of `ids` comes from the column `id`.
     has_id_cell: bool,
-    /// The student's name. If the line also has an ID, the ID selects the student. The line is then
-    /// rejected if the name belongs to a different student.
+    /// The student's name. If the line also has an ID, the student is looked up by the ID, and the
+    /// name is only a check. It is an error if the name belongs to a different student.
     person_name: Option<String>,
     exception: Exception,
-    /// This value is not a field of `Exception`, because that struct is released and exhaustive.
+    /// Additional days by which the student may be late without a penalty. This value is not in
+    /// `Exception`, because adding a field to that public struct would be a breaking change.
     extra_grace_days: Option<u64>,
 }
 
-/// The columns that can change a grade, except for the extra grace days.
+/// The columns of the table that can change a grade. The column for extra grace days (late days
+/// without a penalty) can do so too, but is handled separately.
 const EXCEPTION_COLUMNS: [Column; 4] =
     [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
 
@@ -90,8 +93,10 @@ impl Exceptions {
         calendar: &Calendar,
         class_due: Option<&Zoned>,
     ) -> anyhow::Result<Self> {
-        // If the table is a copy of the grader's summary, `score` holds the computed score and is
-        // not an override. In that case, use only the columns with standard headings.
+        // The instructor may have made this table by copying the grader's summary. The column
+        // `score` then contains the computed score, and must not be read as points that the
+        // instructor set. In such a table, accept only the standard headings and not their
+        // synonyms.
         let is_summary = ["status", "score", "of"]
             .iter()
             .all(|name| table.headings.iter().any(|heading| heading == name));
@@ -151,8 +156,9 @@ impl Exceptions {
         Ok(Self { file: PathBuf::new(), lines, remarks })
     }
 
-    /// Returns the exceptions, keyed by the ID of the submission or student that each applies to.
-    /// `ids` lists all rows of the grade summary, including rows that are not in `entries`.
+    /// Matches each line of the table with the students in `entries`. Returns the exceptions, keyed
+    /// by the ID of the student or submission. `ids` contains the IDs of all rows of the grade
+    /// summary, including rows that are not in `entries`.
     ///
     /// # Errors
     /// Fails if a line matches no student, is ambiguous, or matches a student who already has an
@@ -166,8 +172,8 @@ impl Exceptions {
         Ok(lines.map(|(id, line)| (id, line.exception.clone())).collect())
     }
 
-    /// Returns the extra grace days that the table states, with the same keys and errors as
-    /// [`by_id`](Self::by_id).
+    /// Returns each student's extra grace days, which are additional late days without a penalty.
+    /// The keys of the result and the possible errors are the same as for [`by_id`](Self::by_id).
     #[doc(hidden)]
     pub fn extra_grace_days_by_id(
         &self,
@@ -258,8 +264,9 @@ impl<'a> StudentIndex<'a> {
     /// Returns the IDs of the students that match the text in `cell`.
     fn find_by_cell(&self, cell: &str) -> BTreeSet<&'a str> {
         let mut names = vec![Name::from_id(cell)];
-        // If the students have email addresses, an address must match in full. Otherwise, also try
-        // the part before the `@`.
+        // If `cell` is an email address and the students' addresses are known, compare only the
+        // whole address. Otherwise, also try the part before the `@`, a participant number, and a
+        // personal name.
         if !(self.has_emails && cell.contains('@')) {
             let number = cell.starts_with("Participant ").then(|| participant_number(cell));
             let number = Name::new("", number.into_iter().collect());
@@ -284,10 +291,10 @@ impl<'a> StudentIndex<'a> {
             row_students.insert(name);
         }
         let mut matched = self.find_by_cell(name);
-        // `name` may be the ID of a row in the grade summary. Select only that row if `name` is in
-        // the column `id`, or if `find_by_cell` did not find the row's student. Otherwise keep all
-        // matches, because in another column the same text may be the number of a different
-        // student.
+        // `name` may be both the ID of a row in the grade summary and, for example, the student
+        // number of another student. Use only the summary row if `name` comes from the column `id`,
+        // or if `find_by_cell` did not find the student of that row. Otherwise keep all matches,
+        // because `name` could mean any of them.
         if is_row && (line.has_id_cell || matched.is_disjoint(&row_students)) {
             matched.clone_from(&row_students);
         }
@@ -324,8 +331,9 @@ impl<'a> StudentIndex<'a> {
         if matched.is_subset(&row_students) {
             return Ok([name].into());
         }
-        // The name of a group's upload selects all members of the group. The personal name or ID of
-        // one member does not select the group.
+        // If `name` is the name of a group's upload, the exception applies to all members of the
+        // group. If `name` is the personal name or ID of one member, it does not apply to the
+        // group.
         let is_group = || {
             let members = self.entries.iter().filter(|entry| matched.contains(&*entry.id));
             members.map(|entry| entry.upload_paths.first()).collect::<BTreeSet<_>>().len() == 1
@@ -364,8 +372,8 @@ fn check_unused_columns(
             || standard
                 .iter()
                 .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
-        // If the table also has a column with the standard heading, treat a column with a
-        // synonymous heading as a harmless note.
+        // A table may have two columns with the same meaning: one with the standard heading, and
+        // one with a synonym. Ignoring the column with the synonym is then not an error.
         let is_synonym = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
         ensure!(
             !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
@@ -441,9 +449,9 @@ pub fn of<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&
     matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
 }
 
-/// Checks that every submission in `before` still has an exception. `before` lists the submissions
-/// that had one earlier. A missing exception is an error, because the points would change, and the
-/// instructor may simply have forgotten to pass the file.
+/// Fails if an exception, such as a deadline extension, has disappeared. `before` lists the
+/// submissions that had an exception in an earlier invocation. Losing an exception would change the
+/// points, and the instructor may simply have forgotten to pass the exceptions file.
 pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
     let missing_ids = before.iter().filter(|id| of(exceptions, id).is_none());
     let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();

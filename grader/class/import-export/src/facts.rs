@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Result, stored};
 
-/// Name of the file that stores the recorded facts. The file is in the output folder of the class.
+/// Name of the file that records the uploads, manual scores and exported grades of a class. The
+/// file is in the output folder of the class.
 pub const FILE: &str = "facts.json";
 /// Schema identifier of the file `facts.json`.
 pub const SCHEMA: &str = "lab-class-facts/1";
@@ -22,13 +23,13 @@ pub struct Facts {
     pub contents: Noted,
     /// The data that is in the file on disk, used to detect changes.
     on_disk: Noted,
-    /// The output folders that have no [`FormerDigests`] yet. Each folder belongs to the class or
-    /// to one of its shards.
+    /// The output folders whose `facts.json` does not contain [`FormerDigests`] yet. Each is the
+    /// folder of the whole class, or of a part of the class that was graded separately (a shard).
     unmigrated_folders: Vec<PathBuf>,
 }
 
-/// The digests that an earlier version of the grader computed for submissions. The outer key is the
-/// current digest, and the inner key is the folder of the submission.
+/// Maps the current digest of a submission to the digests that an earlier version of the grader
+/// computed for it. The inner map is keyed by the folder of the submission.
 pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 
 /// The content of the file `facts.json`.
@@ -38,17 +39,19 @@ pub struct Noted {
     /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
     /// without a submission are omitted.
     pub uploads: BTreeMap<String, String>,
-    /// Records which work each manual score, and each submission time from a table, belongs to. The
-    /// outer key is the student ID, and the inner key identifies the score or the time. The value
-    /// is the digest that the student's work had when the grader first saw that score or time.
+    /// The instructor can enter a score or a submission time in a table. This map records which
+    /// version of the student's work each such entry was meant for.
+    ///
+    /// The outer key is the student ID, and the inner key identifies the score or the time. The
+    /// value is the digest that the student's work had when the grader first saw the entry.
     pub given: BTreeMap<String, BTreeMap<String, String>>,
     /// The past exports, keyed by file name and then by the heading of the grade column.
     pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
     /// The students who were removed from the student list, keyed by student ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left: BTreeMap<String, Leaver>,
-    /// The digests that earlier versions of the grader computed. `None` if only version 1.1 or
-    /// earlier has graded the class.
+    /// The digests that earlier versions of the grader computed for the submissions. `None` if the
+    /// class has not been graded by any version newer than 1.1.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_digests: Option<FormerDigests>,
 }
@@ -61,18 +64,20 @@ pub(crate) type GradesById = BTreeMap<String, String>;
 pub struct ExportHistory {
     /// The most recently exported grade of each student.
     pub(crate) last: GradesById,
-    /// The grades that were exported for each student before the latest grade, oldest first. The
-    /// platform may still hold any of these grades, or may import it later. When a student list
-    /// shows one of these grades, the grades before it are removed from this list.
+    /// The older exported grades of each student, oldest first, without the grade in `last`. The
+    /// course platform may still have any of them, or the instructor may import an old file later.
+    ///
+    /// If a student list from the platform shows one of these grades, that grade has been imported.
+    /// All older grades of the student are then removed from this field.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, Vec<String>>,
     /// The previous exported grade of each student, as version 1.1 of the grader stored it. This
     /// field is read from the file, but never written.
     #[serde(default, skip_serializing)]
     pub(crate) before: GradesById,
-    /// Each student's grade cell in the latest student list, and how often that cell has changed.
-    /// The count reveals a change even if an earlier grade is entered again. Such a change
-    /// invalidates the instructor's answer to a question about the grade.
+    /// For each student, the grade that the platform's latest student list showed, and how often
+    /// this grade has changed. If the grade changes, the instructor's answer about overwriting it
+    /// no longer applies. The count detects this even if the grade is later changed back.
     pub(crate) cells: BTreeMap<String, (String, u64)>,
     /// The digest of each row's submission at the time of the export, keyed by row ID.
     pub(crate) uploads: BTreeMap<String, String>,
@@ -89,7 +94,9 @@ pub struct Leaver {
 }
 
 impl Facts {
-    /// Reads the facts from the output folder `out`, and adds the facts of the `merged` shards.
+    /// Reads `facts.json` from the output folder `out`, and adds the data from the folders in
+    /// `merged`. Those folders contain the results for parts of the class that were graded
+    /// separately.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
         let read_file = |folder: &Path| {
             stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|reason| {
@@ -118,7 +125,8 @@ impl Facts {
         Ok(Self { out_folder: out.to_owned(), contents: noted, on_disk, unmigrated_folders })
     }
 
-    /// Replaces `old_digest` with `new_digest` in all recorded facts and exports of the row `id`.
+    /// Replaces `old_digest` with `new_digest` for the summary row `id`. This affects the records
+    /// of manual scores, submission times and exported grades.
     pub fn renew_digest(&mut self, id: &str, old_digest: &str, new_digest: &str) {
         let stated_digests =
             self.contents.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
@@ -136,8 +144,8 @@ impl Facts {
         self.on_disk.uploads.is_empty()
     }
 
-    /// Returns the recorded digests that earlier versions of the grader computed, and the output
-    /// folders that have no such record yet.
+    /// Returns the stored digests that earlier versions of the grader computed for the submissions.
+    /// Also returns the output folders in which these digests have not been stored yet.
     pub fn former_digests(&self) -> (FormerDigests, &[PathBuf]) {
         (self.contents.former_digests.clone().unwrap_or_default(), &self.unmigrated_folders)
     }
@@ -147,8 +155,8 @@ impl Facts {
         self.contents.former_digests = Some(digests);
     }
 
-    /// Records in `facts.json` that the class has no digests of earlier versions to convert. Does
-    /// not write any other change.
+    /// Records in `facts.json` that no digests from earlier versions of the grader need to be
+    /// converted. Other unsaved changes in `self` are not written to the file.
     pub fn mark_as_current_version(&mut self) -> Result<()> {
         if self.on_disk.former_digests.is_none() {
             self.on_disk.former_digests = Some(FormerDigests::new());

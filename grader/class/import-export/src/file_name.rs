@@ -20,7 +20,8 @@ pub(crate) struct ParsedName {
     pub(crate) attempt: u64,
     /// The time of the upload attempt, as unparsed text.
     pub(crate) time: Option<String>,
-    /// Whether the file is marked as late. `None` if the platform has no late marks.
+    /// Whether the file name says that the upload was late, as `_LATE` does on Canvas. `None` if
+    /// the platform's file names never contain this information.
     pub(crate) is_late: Option<bool>,
     /// The platform's ID for the file, if the platform assigns file IDs. Later uploads have higher
     /// IDs.
@@ -29,15 +30,16 @@ pub(crate) struct ParsedName {
     pub(crate) original: String,
 }
 
-/// Matches a file name with a copy number. Canvas, browsers and file managers insert such a number
-/// before the extension if the name is already in use. Canvas numbers the copies up to `-7`, and
-/// inserts a UUID in later copies.
+/// Matches a file name with a copy number, such as `raft (2).go` or `raft-2.go`. Browsers, file
+/// managers and the course platform Canvas insert such a number if the name is already in use.
+/// Canvas numbers the copies up to `-7`, and inserts a UUID in later copies.
 static COPY_NUMBER_REGEX: LazyLock<Regex> = LazyLock::new(|| {
     let uuid = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     compile_regex(&format!(r"^(.+?)(?: ?\((\d{{1,3}})\)|-(\d{{1,3}}|{uuid}))((?:\.[A-Za-z]\w*)*)$"))
 });
-/// The copy number assigned to a file name with a UUID. The value is higher than any real copy
-/// number, because such a copy is newer than all numbered copies.
+/// The copy number to use if a file name contains a UUID instead of a number. Canvas switches to
+/// UUIDs after several numbered copies. Such a file is newer than all numbered copies, so this
+/// value is higher than any real copy number.
 const UUID_COPY_NUMBER: u64 = 1000;
 
 pub(crate) fn compile_regex(pattern: &str) -> Regex {

@@ -17,7 +17,7 @@ use class_late_work::time::{Calendar, Meaning};
 use class_ledger::policy::Listing;
 use jiff::Zoned;
 
-/// The part of a student list by which students were matched with uploads.
+/// The data in the student list that was used to match students with their uploads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum MatchedBy {
     /// The column with this heading.
@@ -63,11 +63,12 @@ impl List {
         Ok(list)
     }
 
-    /// Returns the platform's student list that is stored in the summary in the output folder
-    /// `out`, if there is such a list.
+    /// Returns the student list that an earlier invocation stored in the summary in the output
+    /// folder `out`. Returns `None` unless there is a stored list and it came from a course
+    /// platform.
     ///
-    /// A later invocation that exports grades needs the stored list. Without it, that invocation
-    /// would match students differently than the first invocation did.
+    /// The instructor may export the grades later without passing the list again. The stored list
+    /// ensures that students are then matched with uploads in the same way as before.
     pub fn remembered(out: &Path) -> Option<Self> {
         Self::of_summary(&Class::read(out).ok()?, out)
     }
@@ -152,8 +153,8 @@ impl List {
             || (self.table.first(Column::Path).is_some() && !self.table.rows.iter().any(is_url))
     }
 
-    /// Returns a copy of the table in which the rows that have a path are blank. Only the rows
-    /// without a path can then be matched by ID or name.
+    /// Returns a copy of the table for matching students with uploads by ID or name. Rows that
+    /// already specify the path of a submission are cleared in the copy, so that they cannot match.
     pub(crate) fn rows_without_paths(&self) -> Table {
         let mut table = self.table.clone();
         for row in table.rows.iter_mut().filter(|row| self.table.cell(row, Column::Path).is_some())
@@ -169,10 +170,10 @@ impl List {
         (!id.is_empty()).then(|| names::plain(id))
     }
 
-    /// Returns the ID for the student in `row`, for use if no upload provides an ID.
+    /// Returns an ID for the student in `row`. This ID is used if no upload provides one.
     ///
-    /// The ID is preferably taken from `matched_by`, the column by which the other students were
-    /// matched, so that all IDs are of the same kind.
+    /// `matched_by` says which column was used to match the other students with their uploads. That
+    /// column is preferred, so that all students have the same type of ID, such as a login.
     pub(crate) fn student_id(&self, row: &Row, matched_by: Option<&MatchedBy>) -> String {
         let table = &self.table;
         let matched_columns = table.identifying().filter(|index| {
@@ -223,8 +224,8 @@ fn is_id_heading(heading: &str) -> bool {
     !matches!(Column::of(heading), Some(Column::Name | Column::FirstName | Column::LastName))
 }
 
-/// Returns the normalized keys that identify the student in `row`. The keys for IDs come before the
-/// keys for the name.
+/// Returns the IDs and the name of the student in `row`, normalized for comparison. Each may appear
+/// in several forms, such as an email address with and without its domain. The IDs come first.
 pub(crate) fn row_aliases(table: &Table, row: &Row) -> Vec<String> {
     let ids = table.identifying().filter(|index| is_id_heading(&table.headings[*index]));
     let keys = |index: usize| {
@@ -249,8 +250,8 @@ pub fn listings(
     let headings: BTreeSet<&String> =
         students.iter().flat_map(|(_, columns)| columns.keys()).collect();
     let mut headings = Vec::from_iter(headings);
-    // Sort the standard heading `submitted` first, because the first submission time that is found
-    // is used.
+    // Several columns may contain a submission time, and the first time that is found is used. Move
+    // the column with the standard heading `submitted` to the front, so that it has priority.
     headings.sort_by_key(|heading| !heading.eq_ignore_ascii_case(Column::Submitted.heading()));
     for heading in headings.into_iter().filter(|_| due.is_some()) {
         let Some(meaning @ (Column::Submitted | Column::Due)) = Column::of(heading) else {

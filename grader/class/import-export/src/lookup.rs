@@ -46,7 +46,8 @@ pub(crate) fn participant_number(text: &str) -> String {
     key(text.trim_start_matches(|letter: char| !letter.is_ascii_digit()))
 }
 
-/// A name or ID, in the exact and loose forms in which it is compared. An empty form never matches.
+/// A name or ID, prepared for comparison. `exact` is the text itself, and `loose` contains
+/// normalized variants, for example in lowercase. Empty strings never match.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Name {
     exact: String,
@@ -54,31 +55,32 @@ pub(crate) struct Name {
 }
 
 impl Name {
-    /// Creates a name whose exact form is `text`. The name loosely matches every name that shares
-    /// one of the `loose` keys.
+    /// Creates a `Name` from `text` and its normalized variants `loose`. Two names match exactly if
+    /// their texts are equal, and loosely if they have a normalized variant in common.
     pub(crate) fn new(text: &str, loose: Vec<String>) -> Self {
         Self { exact: names::seen(&names::plain(text)), loose }
     }
 
-    /// Creates a name for an ID, a login or an email address. A loose match ignores case and
-    /// leading zeros.
+    /// Creates a `Name` for an ID, a login or an email address. It also matches text that differs
+    /// only in case or in the leading zeros of a number.
     pub(crate) fn from_id(text: &str) -> Self {
         Self::new(text, vec![key(text)])
     }
 
-    /// Creates a name for the part of an email address before the `@`. This name can only match
-    /// loosely.
+    /// Creates a `Name` for the part of an email address before the `@`. A match with this `Name`
+    /// never counts as exact.
     pub(crate) fn from_mailbox(address: &str) -> Self {
         Self::new("", vec![mailbox(address)])
     }
 
-    /// Creates a name for a sequence of words. A loose match ignores case, punctuation and accents.
+    /// Creates a `Name` for a sequence of words. It also matches text that differs only in case,
+    /// spaces, punctuation or accents.
     pub(crate) fn from_words(text: &str) -> Self {
         Self::new(text, vec![letters_key(text)])
     }
 
-    /// Creates a name for a person. A loose match ignores case, punctuation and accents. The words
-    /// may also be rotated, so `Ann Lee` matches `Lee Ann`.
+    /// Creates a `Name` for a person. It also matches text that differs only in case, punctuation
+    /// or accents. The words may be rotated too, so `Ann Lee` matches `Lee Ann`.
     pub(crate) fn from_person(text: &str) -> Self {
         Self::new(text, name_keys(text))
     }
@@ -87,14 +89,15 @@ impl Name {
 /// How much a match differs from an exact match. Closer matches sort first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct MatchDistance {
-    /// Whether only a fallback name matched, such as a folder name without its prefix.
+    /// Whether the first name of the query matched nothing, so that an alternative name was used.
+    /// An example of an alternative is a folder name without its prefix.
     is_fallback: bool,
     /// Whether the two names match only after normalization.
     is_loose: bool,
 }
 
 impl MatchDistance {
-    /// Returns `true` if the names matched exactly, and the match did not need a fallback name.
+    /// Returns `true` if the first name of the query matched, and the match is exact.
     pub(crate) fn is_exact(self) -> bool {
         self == Self::default()
     }
@@ -108,8 +111,8 @@ pub(crate) struct ClosestMatches {
     pub(crate) positions: BTreeSet<usize>,
 }
 
-/// An unambiguous match between an entry of a [`NameIndex`] and a query. The entry and the query
-/// are each other's only closest match.
+/// An unambiguous match between an entry of a [`NameIndex`] and a query. No other entry matches the
+/// query equally well, and no other query matches the entry equally well.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct UniqueMatch {
     pub(crate) distance: MatchDistance,
@@ -161,8 +164,9 @@ impl NameIndex {
         let mut claims = BTreeMap::<usize, Vec<(MatchDistance, Option<usize>)>>::new();
         for (query, names) in queries.iter().enumerate() {
             let Some(ClosestMatches { distance, positions }) = self.find(names) else { continue };
-            // A query that matches several entries gets no entry, but still competes with other
-            // queries for each of those entries.
+            // A query that matches several entries is ambiguous, and is not paired with any of
+            // them. It still prevents other queries from being paired with these entries, unless
+            // they match better.
             let query = (positions.len() == 1).then_some(query);
             for position in positions {
                 claims.entry(position).or_default().push((distance, query));

@@ -20,15 +20,16 @@ pub struct Member {
     /// The student's other IDs and names, normalized for matching.
     pub aliases: BTreeSet<String>,
     pub name: Option<String>,
-    /// The remaining cells of the student's row in the student list, keyed by heading.
+    /// The values in the student's row of the student list, keyed by column heading. Columns that
+    /// only repeat the student's ID, name or path are omitted.
     pub columns: BTreeMap<String, String>,
     /// The platform's metadata about the student's upload. The `notes` in the metadata explain how
     /// the upload was assigned to the student.
     pub handed_in: HandedIn,
     /// Whether the student's upload is filed under this student's ID, and not under a partner's ID.
     pub is_author: bool,
-    /// The accounts of the student's team, starting with the student's own account. An account is
-    /// the name under which uploads arrive, such as a platform user or a folder.
+    /// The names under which the student and the student's partners upload their work, such as a
+    /// user ID on the course platform or a folder name. The student's own account comes first.
     pub accounts: Vec<String>,
     pub group: Option<Group>,
     /// The paths of the files in the student's upload, and of the folder into which they are
@@ -38,9 +39,10 @@ pub struct Member {
     pub questions: Vec<Question>,
 }
 
-/// A type that can be viewed as a student (`Member`). This trait does not use `S`. The parameter
-/// exists so that the deprecated `Entry<S>` of the `classroom` crate can implement the trait for
-/// its package type `S`.
+/// A type that can be converted to a `Member`, which represents a student.
+///
+/// The trait does not use the type parameter `S`. The parameter exists only so that the deprecated
+/// type `Entry<S>` in the `classroom` crate can implement this trait.
 pub trait AsMember<S = ()> {
     fn as_member(&self) -> Cow<'_, Member>;
 }

@@ -56,9 +56,9 @@ impl Ids<'_> {
         folders.chain([id]).any(|name| self.0.contains(name))
     }
 
-    /// Returns `true` if the set contains `id`, a parent folder of `id`, or a path inside `id`. The
-    /// last two cases occur if a student had one submission (`ann`) and now has several (`ann/a`,
-    /// `ann/b`), or the reverse.
+    /// Returns `true` if the set contains `id`, a parent folder of `id`, or a path inside `id`.
+    /// This finds a student even if the number of submissions has changed: a single submission has
+    /// an ID such as `ann`, but several have IDs such as `ann/a` and `ann/b`.
     pub fn overlap(&self, id: &str) -> bool {
         let prefix = format!("{id}/");
         let next = self.0.range(prefix.as_str()..).next();

@@ -43,8 +43,8 @@ pub struct Platform {
     /// Sets the `Origin` of each upload. The origin contains the IDs that the platform needs to
     /// accept feedback on the upload.
     pub(crate) set_origins: fn(&mut [&mut Upload]),
-    /// Parses the submission status from a student's cells. Returns `None` if the cells do not come
-    /// from this platform's student list.
+    /// Parses the submission status from the values in a student's row of the student list. Returns
+    /// `None` if the row does not come from this platform's student list.
     pub(crate) parse_status: fn(&CellsByHeading) -> Option<StatusWithDue>,
     pub importer: Option<Importer>,
 }
@@ -96,7 +96,8 @@ pub(crate) enum Identity {
     /// The platform assigns a number to each student. Its student list has the number in the given
     /// column.
     Number(Column),
-    /// The platform uses an email address, and a student ID that was entered manually.
+    /// The platform identifies a student by an email address. It may also store the school's
+    /// student number, which a person typed in.
     Email,
     /// The grader identifies the student by the parts of the upload's file name.
     FileName,
@@ -106,10 +107,11 @@ pub(crate) enum Identity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GroupIds {
     None,
-    /// The upload has the ID of one group member. Only the name distinguishes the group's upload
-    /// from an individual upload by that member.
+    /// The upload has the ID of one group member. Only the owner's name in the file name shows
+    /// whether the upload is from the group or from that member alone.
     OfMember,
-    /// Groups have separate IDs, so the ID of a group may equal the ID of a student.
+    /// Groups and students are numbered independently, so a group may have the same ID as a
+    /// student.
     Separate,
 }
 
@@ -122,11 +124,12 @@ pub struct Importer {
     pub platform: class::Platform,
     /// The label of the button on the platform's website that uploads the zip file with feedback.
     pub feedback_button: &'static str,
-    /// Whether the platform's student list contains all assignments. If so, the grader must store
-    /// which of these assignments is being graded.
+    /// Whether the platform's student list has a grade column for every assignment of the course.
+    /// If so, the grader must store which of these assignments is being graded.
     pub lists_all_assignments: bool,
-    /// The heading of the column for feedback comments. It is set if importing a grade file also
-    /// replaces the comments on the platform.
+    /// The heading of the column for feedback comments in the grade file. `None` if the platform
+    /// does not import comments. Otherwise, an import replaces the existing comments on the
+    /// platform.
     pub comment_column: Option<&'static str>,
     /// Whether the platform accepts more points than the maximum of the assignment.
     pub(crate) accepts_bonus: bool,
@@ -136,12 +139,12 @@ pub struct Importer {
     /// uploaded.
     pub(crate) renames_feedback: bool,
     pub(crate) recognizes_list: fn(&List) -> bool,
-    /// Builds the table to import for a class, without filling in the grades.
+    /// Builds the table of students that the platform will import. The grades are filled in later.
     pub(crate) build_sheet: fn(&Class) -> Result<Sheet>,
     /// Returns the number by which the platform identifies an upload.
     pub(crate) upload_number: fn(&Origin) -> Option<u64>,
-    /// Returns the file name prefix that routes a feedback file to its recipients, or the reason
-    /// why the platform cannot deliver the file.
+    /// Returns the prefix for the name of a feedback file. The platform uses this prefix to deliver
+    /// the file to the right students. If the platform cannot deliver the file, returns the reason.
     pub(crate) feedback_prefix: fn(&FeedbackRecipients<'_>) -> Result<String, &'static str>,
 }
 
@@ -149,7 +152,7 @@ pub struct Importer {
 pub(crate) struct FeedbackRecipients<'a> {
     /// The platform's numeric IDs of the students who should receive the feedback.
     pub(crate) student_ids: Vec<u64>,
-    /// The `Origin` of the students' upload, and the number by which the platform identifies that
+    /// The platform's metadata about the students' upload, and the platform's numeric ID for the
     /// upload. `None` if no upload came from this platform.
     pub(crate) upload: Option<(&'a Origin, u64)>,
     pub(crate) is_from_platform: bool,

@@ -10,15 +10,15 @@ use super::{ALL, AnswerRecord, Answers};
 
 #[doc(hidden)]
 impl Answers {
-    /// Returns the stored choices, keyed by question ID. Omits choices of a Git branch, because
-    /// those need further validation.
+    /// Returns the instructor's stored answers, keyed by question ID. Omits the answers that choose
+    /// which Git branch to grade, because those need further validation.
     pub fn stored(&self) -> BTreeMap<String, String> {
         let without_branches =
             self.stored_records.iter().filter(|(_, record)| record.decision.is_none());
         without_branches.map(|(id, record)| (id.clone(), record.choice.clone())).collect()
     }
 
-    /// Returns the stored choices of a Git branch, keyed by repository name.
+    /// Returns the stored answers that choose which Git branch to grade, keyed by repository name.
     pub fn branch_answers(&self) -> BTreeMap<String, BranchAnswer> {
         let branch_answers =
             self.stored_records.values().filter_map(|record| record.decision.clone());
@@ -32,11 +32,12 @@ impl Answers {
         !self.stored_records.is_empty() || !self.typed_choices.is_empty()
     }
 
-    /// Returns the instructor's answer to `doubt`. A question may have been shown under several
-    /// IDs, and the answer may use any of these IDs.
+    /// Returns the instructor's answer to the question that `doubt` describes. The question may
+    /// have been shown under several IDs, and the answer may use any of these IDs.
     ///
-    /// `shown_as` is the ID of the unanswered question that currently covers `doubt`. If `shown_as`
-    /// is `None`, `all=accept` does not apply.
+    /// `shown_as` is the ID under which the question is currently shown as unanswered. This may be
+    /// the ID of a question that combines several similar ones. If `shown_as` is `None`,
+    /// `--answer all=accept` does not apply.
     pub fn answer_to(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
         let question = doubt.question();
         let answered_ids =
@@ -62,14 +63,14 @@ impl Answers {
         choice
     }
 
-    /// Records the unanswered questions that combine several `Doubt`s. `shared` maps the ID of each
-    /// such question to the IDs of its `Doubt`s.
+    /// Records the unanswered questions that combine similar questions about several students.
+    /// `shared` maps the ID of each combined question to the IDs of the individual questions.
     pub fn note_shared(&self, shared: BTreeMap<String, BTreeSet<String>>) {
         self.lock_log().open_parts.extend(shared);
     }
 
-    /// Returns the stored branch choice for `repository`, as the question ID, the answer and the
-    /// `BranchAnswer`.
+    /// Returns the instructor's stored answer about which branch of `repository` to grade. The
+    /// result contains the ID of the question, the text of the answer, and the chosen branch.
     pub fn decision(&self, repository: &str) -> Option<(&str, &str, &BranchAnswer)> {
         self.stored_records.iter().find_map(|(id, record)| {
             let branch_answer = record
@@ -80,8 +81,9 @@ impl Answers {
         })
     }
 
-    /// Records that `question` was answered with `choice`, which resulted in `branch_answer`.
-    /// Replaces any earlier branch choice for the same repository.
+    /// Records the instructor's answer to a `question` about which Git branch to grade. `choice` is
+    /// the text of the answer, and `branch_answer` describes the chosen branch. Replaces any
+    /// earlier answer for the same repository.
     pub fn decide(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
         if let Some((earlier_id, ..)) = self.decision(&branch_answer.repository) {
             self.add_former_id(question, earlier_id);
@@ -100,8 +102,8 @@ impl Answers {
         log.records.insert(question.id.clone(), record);
     }
 
-    /// Returns `true` if the command line answers at least one question by ID. `all=accept` is not
-    /// such an answer.
+    /// Returns `true` if an `--answer` argument names a specific question by its ID.
+    /// `--answer all=accept` does not count.
     pub fn has_typed(&self) -> bool {
         self.typed_choices.keys().any(|id| id != ALL)
     }
@@ -114,8 +116,8 @@ impl Answers {
         Some(choice)
     }
 
-    /// Returns the choice for the question `id` from the command line or from the stored answers.
-    /// Use this method for questions that only an earlier version asked.
+    /// Returns the answer to the question `id`, from the command line or from the stored answers.
+    /// Use this method for questions that only an earlier version of the grader asked.
     pub fn former(&self, id: &str) -> Option<&str> {
         self.typed(id).or_else(|| Some(&self.stored_records.get(id)?.choice))
     }

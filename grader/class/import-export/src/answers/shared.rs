@@ -10,22 +10,27 @@ use reports::class::Question;
 use super::{Answers, Shared, id_of};
 
 impl Answers {
-    /// Looks up the answers to the per-student questions in `parts`. Earlier versions stored one
-    /// answer for all parts, under an ID that is computed from `former_facts`.
+    /// Looks up the answers to `parts`, which are similar questions about one student each. The
+    /// unanswered ones are combined into a single question for the instructor.
+    ///
+    /// Earlier versions of the grader stored one answer for all of these questions. The ID of that
+    /// answer is the hash of `former_facts`.
     pub fn share(&self, parts: &[Question], former_facts: &[&str]) -> Shared {
         let former_id = id_of(former_facts);
         let is_new = |part: &&Question| !self.stored_records.contains_key(&part.id);
         let shown_id = combined_id(parts.iter().filter(is_new));
         let choose = |part: &Question| {
-            // Prefer the combined ID that the previous invocation showed. Another answer in this
-            // invocation may have changed one of the parts, and therefore the combined ID.
+            // The ID of a combined question is a hash of the IDs of its parts, so another answer in
+            // this invocation may have changed it. Prefer the ID that the previous invocation
+            // showed, because the instructor's `--answer` argument uses that ID.
             let mut answered =
                 self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
             let shown_id = answered
                 .find(|(_, part_ids)| part_ids.contains(&part.id))
                 .map_or(&shown_id, |entry| entry.0);
-            // Also accept the ID under which the part was answered before, so that the instructor
-            // can repeat the `--answer` argument, possibly with a different choice.
+            // If this student's question was already answered, also accept the ID that was used
+            // then. The instructor can then repeat the `--answer` argument, possibly with a
+            // different choice.
             let asked_as = match self.stored_records.get(&part.id) {
                 Some(record) => record.asked_as.clone(),
                 None => Some(shown_id.clone()).filter(|shown_id| *shown_id != part.id),

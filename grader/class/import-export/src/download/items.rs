@@ -21,10 +21,11 @@ use handin::clutter::is_metadata;
 
 /// Maximum number of top-level files and folders in one download.
 const MAX_ITEMS: usize = 100_000;
-/// Maximum number of nested wrapper folders around the top-level items of a download.
+/// An archive may wrap all uploads in one folder, such as `assignment_1_export`. This is the
+/// maximum number of such nested folders that are skipped.
 const MAX_WRAPPER_DEPTH: usize = 3;
-/// Maximum number of files that are examined to decide whether a folder or archive is a platform's
-/// download.
+/// Maximum number of files that are examined to decide whether a folder or archive is a download
+/// from a course platform, rather than one student's upload.
 const MAX_SAMPLED_FILES: usize = 500;
 
 /// A file or folder at the top level of a download.
@@ -43,8 +44,11 @@ impl DownloadItem {
     }
 }
 
-/// Returns the top-level items of `download`, sorted by name. If the download is an archive, it is
-/// unpacked into `workspace`. Skipped entries that belong to no item are reported in `warnings`.
+/// Returns the files and folders at the top level of `download`, sorted by name. If the download is
+/// an archive, it is unpacked into `workspace`.
+///
+/// If an archive entry is skipped and is not inside any of the returned items, a message about it
+/// is added to `warnings`.
 pub(crate) fn list(
     download: &Path,
     workspace: &Workspace,
@@ -102,11 +106,12 @@ pub(crate) fn list(
     Ok(items)
 }
 
-/// Unpacks the download `file` into the folder `to`. The size limits apply to each item separately,
-/// so that one student's oversized upload does not affect other students.
+/// Unpacks the archive `file`, which contains the uploads of a class, into the folder `to`. The
+/// size limits apply separately to each top-level file or folder, so that one student's oversized
+/// upload does not affect other students.
 ///
-/// Returns the result for each item, keyed by item name, or the reason why the whole archive is
-/// rejected.
+/// Returns the result for each top-level file or folder, keyed by its name. If the whole archive is
+/// rejected, returns the reason.
 fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extraction>, String>> {
     let mut extractions = BTreeMap::<String, Extraction>::new();
     let unpacked = wrapper_folders(file).and_then(|wrapper| {
@@ -148,8 +153,9 @@ fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extracti
     }
 }
 
-/// [Slims](slim) the students' archives in the unpacked download `folder`. Records the original
-/// hash of each changed item in `extractions`.
+/// Saves disk space by removing unneeded files, such as build output, from the students' archives
+/// in `folder` (see [`slim`]). If this changes an upload, its original hash is recorded in
+/// `extractions`.
 fn slim_uploads(
     folder: &Path,
     extractions: &mut BTreeMap<String, Extraction>,
@@ -159,7 +165,8 @@ fn slim_uploads(
     unpacked.retain(|(name, extraction)| !name.is_empty() && extraction.refusal.is_none());
     let items: Vec<PathBuf> = unpacked.iter().map(|(name, _)| folder.join(name)).collect();
     let original_hashes = runner::parallel::map(&items, |item| {
-        // The items of an inner download keep their Git history.
+        // The item may itself be a download with the uploads of many students. Leave such an item
+        // unchanged, so that these uploads keep their Git history.
         if is_download(item, true) { None } else { slim::slim_item(item, store) }
     });
     for ((_, extraction), hash) in unpacked.into_iter().zip(original_hashes) {
@@ -209,8 +216,8 @@ fn wrapper_folders(file: &Path) -> Result<PathBuf, UnpackError> {
     Ok(names.windows(2).take_while(is_wrapper).filter_map(|pair| pair[0].first()).collect())
 }
 
-/// Returns the platform's ID of the student or group that owns an item called `name`. Returns
-/// `None` if no platform generates such a name.
+/// Returns the ID of the student or group that owns the file or folder called `name`. The ID is the
+/// one that the course platform uses. Returns `None` if no platform generates such a name.
 pub(crate) fn owner_id(name: &str) -> Option<String> {
     let number = indexed_folder_number(name);
     let read =
@@ -221,8 +228,9 @@ pub(crate) fn owner_id(name: &str) -> Option<String> {
         .or_else(|| Some(platforms::parse_name(name).or_else(by_preset)?.user_id))
 }
 
-/// Returns the submission number in the folder name `name`. Only platforms whose downloads have an
-/// index file are considered. Returns `None` if none of them uses such a folder name.
+/// Extracts the submission number from a folder name. Some course platforms, such as Gradescope,
+/// name each folder after this number, and list the owners in a separate index file. Returns `None`
+/// if `name` does not have the format of such a platform.
 pub(crate) fn indexed_folder_number(name: &str) -> Option<&str> {
     let mut indexes = platforms::ALL.iter().filter_map(|platform| platform.index_file.as_ref());
     indexes.find_map(|index| (index.folder_number)(name))
@@ -232,11 +240,12 @@ fn is_named_by_a_platform(name: &str) -> bool {
     platforms::is_index_file(name) || owner_id(name).is_some()
 }
 
-/// Returns `true` if the folder or zip file at `path` is a platform's download and not one
-/// student's work.
+/// Returns `true` if the folder or zip file at `path` is a download from a course platform, rather
+/// than one student's upload. The decision is based on the names of the files inside.
 ///
-/// `is_alone` means that there is no other folder or archive next to `path`. In that case, a zip
-/// file with the files of a single student is also a download.
+/// Normally, the names must belong to several students, or must include the platform's index file.
+/// For a zip file, one student is enough if `is_alone` is true, which means that there is no other
+/// folder or archive next to `path`.
 pub(crate) fn is_download(path: &Path, is_alone: bool) -> bool {
     let mut paths: Vec<PathBuf> = Vec::new();
     if path.is_dir() {
@@ -261,8 +270,8 @@ pub(crate) fn is_download(path: &Path, is_alone: bool) -> bool {
     is_only_archive || owners.len() > 1 || names.iter().any(|name| platforms::is_index_file(name))
 }
 
-/// Returns the first component of `path` whose name a platform has generated. Only the first two
-/// components are checked.
+/// Returns the first component of `path` that looks like a name generated by a course platform.
+/// Only the first two components are checked.
 fn platform_component(path: &Path) -> Option<String> {
     let names = path.iter().take(2).map(|name| name.to_string_lossy().into_owned());
     names.into_iter().find(|name| is_named_by_a_platform(name))

@@ -35,8 +35,9 @@ pub struct Download {
     pub unused: Vec<String>,
     /// Warnings for the instructor about problems with the download.
     pub warnings: Vec<String>,
-    /// The name of the platform whose file name pattern matched, such as Blackboard. Empty for
-    /// platforms that have a dedicated module, and if no pattern matched.
+    /// The name of the course platform, such as Blackboard, if the platform was recognized by a
+    /// file name pattern. Empty if no pattern matched. Also empty for platforms that have their own
+    /// module in this crate, such as Canvas.
     pub other_platform: String,
     /// The names of skipped files that are neither source files nor archives. Such a file may still
     /// belong to a student.
@@ -89,9 +90,10 @@ impl Download {
         Ok(download)
     }
 
-    /// Returns advice to configure `file-names`, if most uploads seem to be named by an unknown
-    /// platform. A name looks generated if it contains at least three numbers (such as a time), or
-    /// an email address followed by more text.
+    /// Returns a message that advises the instructor to configure the setting `file-names`. The
+    /// message is returned only if most uploads have names that an unknown course platform seems to
+    /// have generated. Such a name contains at least three numbers (for example a time), or an
+    /// email address followed by more text.
     pub fn advice_on_names(&self) -> Option<String> {
         let is_generated = |upload: &&Upload| {
             let name = upload.name.to_string_lossy();
@@ -108,11 +110,12 @@ impl Download {
         ))
     }
 
-    /// Replaces each item that is itself a platform's download with the items inside it.
+    /// Expands nested downloads. If one of the `top_items` is itself a download from a course
+    /// platform, it is replaced with the files and folders inside it.
     ///
-    /// Other items may already have platform-generated names. They are then assumed to have been
-    /// unpacked from the inner download. In that case, the inner download adds only the items of
-    /// students who have no item yet.
+    /// If other top-level items already have names that a platform generated, the nested download
+    /// has probably been unpacked there already. In that case, its files are added only for
+    /// students who have no top-level item.
     fn expand_inner_downloads(
         &mut self,
         top_items: Vec<DownloadItem>,
@@ -221,8 +224,8 @@ impl Download {
                 Some(name) => upload_from_platform_name(&item, name, hints.calendar)?,
                 None => upload_from_plain_name(&item),
             };
-            // Merge the uploads of all members of a listed group, so that each member's upload
-            // becomes an attempt of the same group upload.
+            // If the student's group is on the student list, merge the uploads of all its members.
+            // Each member's upload then counts as one attempt by the group.
             if let Some(group) = group_key(&upload).filter(|group| groups.contains_key(group)) {
                 let name = group_uploads.entry(group).or_insert_with(|| upload.name.clone());
                 upload.name.clone_from(name);
@@ -252,8 +255,9 @@ impl Download {
     }
 }
 
-/// Returns the normalized group name of `upload`, if the owner's name has Brightspace's form "Group
-/// - Member".
+/// Returns the normalized name of the group that made `upload`. The platform Brightspace gives the
+/// owner of a group's upload as `Group - Member`. Returns `None` if the owner's name has another
+/// form.
 fn group_key(upload: &Upload) -> Option<String> {
     let (group, _) = upload.people.first()?.name.as_ref()?.split_once(" - ")?;
     (platforms::for_upload(&upload.handed_in)?.identity == Identity::FileName)
@@ -312,8 +316,8 @@ fn unused_reason(item: &DownloadItem, finder: &impl Finder) -> Option<&'static s
     }
 }
 
-/// Creates an `Upload` and its `Part` for `item`. `name` is the item's parsed name, which a
-/// platform generated.
+/// Creates an `Upload` for `item`, and the `Part` that represents `item` within the upload. `name`
+/// contains the information that the course platform encoded in the item's file name.
 fn upload_from_platform_name(
     item: &DownloadItem,
     name: ParsedName,
@@ -343,19 +347,21 @@ fn upload_from_platform_name(
     let person = Person { id: user_id.clone(), name, email, school_id };
     let handed_in = HandedIn { platform: Some(platform), ..HandedIn::default() };
     let upload = Upload { people: vec![person], handed_in, ..Upload::new(user_id.into()) };
-    // A platform that assigns file IDs also adds a dash and a number to repeated names, as in
-    // `raft-1.py`.
+    // A platform that assigns file IDs, such as Canvas, also renames a file if the student uploads
+    // the same name again: `raft.py` becomes `raft-1.py`. Remove that suffix.
     let (name, copy_number) = without_copy_number(&original, file_id.is_some());
     let attempt = Attempt { number: attempt, time: time.map(|time| time.timestamp()), is_late };
     let rank = file_id.unwrap_or(copy_number);
-    // Blackboard's receipt is a text file whose name has no student-chosen part after the time.
+    // The platform Blackboard adds a receipt to each upload. The receipt is a text file. Unlike the
+    // names of uploaded files, its name does not end with a name that the student chose.
     let is_text = item.path.extension().is_some_and(|ending| ending == "txt");
     let is_receipt = is_text && original == item.name();
     Ok((upload, Part { name, attempt, rank, is_receipt, ..Part::new(item.path.clone()) }))
 }
 
-/// Creates an `Upload` and its `Part` for an `item` whose name no platform generated. The upload is
-/// named after the folder, or after the file without its extension.
+/// Creates an `Upload` for `item`, and the `Part` that represents `item` within the upload. This
+/// function is for names that no course platform generated. The upload is named after the folder,
+/// or after the file without its extension.
 fn upload_from_plain_name(item: &DownloadItem) -> (Upload, Part) {
     let part = Part::new(item.path.clone());
     if !item.path.is_file() {

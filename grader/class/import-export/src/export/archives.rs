@@ -17,11 +17,12 @@ pub(crate) struct NamedFile {
 /// A function that packs files into an archive of one format.
 type Packer = fn(&[NamedFile]) -> Vec<u8>;
 
-/// Returns a feedback file that a student can open even if it is renamed to `name`. Canvas shows
-/// feedback under the name of the uploaded file.
+/// Returns the feedback in a file format that fits the file name `name`. The course platform Canvas
+/// renames a feedback file to the name of the student's uploaded file, such as `raft.zip`. The
+/// student must still be able to open the file.
 ///
-/// If `name` is an archive name, the result is an archive of that format with the `text` and the
-/// HTML `page`. Otherwise the result is just the `text`.
+/// If `name` has the extension of an archive, the result is an archive of that format. It contains
+/// the text report `text` and the HTML report `page`. Otherwise the result is just `text`.
 pub(crate) fn pack_to_match_name(
     name: &str,
     text: NamedFile,

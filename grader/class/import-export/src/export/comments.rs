@@ -36,8 +36,9 @@ pub(crate) struct Comments {
     pub(crate) unchanged_students: Vec<String>,
 }
 
-/// Generates the comments for the `recipients` of `export`. Returns `None` if the assignment has no
-/// comment column.
+/// Generates a feedback comment for each of the `recipients`, with the grade and a short excerpt
+/// from the student's report. Returns `None` if the platform's student list has no column for
+/// comments.
 pub(crate) fn generate(
     export: &ExportedLines<'_>,
     class: &Class,
@@ -69,8 +70,8 @@ pub(crate) fn generate(
     Some(Comments { worksheet: to_csv(&headings, &lines), unchanged_students })
 }
 
-/// Returns the first paragraph of the student's text report. The report is used instead of `row`,
-/// because the report does not mention hidden tests.
+/// Returns the first paragraph of the student's text report. The explanation in `row` is not used,
+/// because it may mention hidden tests. The student's report never mentions them.
 fn report_summary(row: &Row, out: &Path) -> Option<String> {
     let page = String::from_utf8(read_page(out, row, &format!("{OWN_PAGE}.txt"))?).ok()?;
     let page = page.strip_prefix(&report_prefix(&row.id, row.name.as_deref())).unwrap_or(&page);

@@ -27,11 +27,11 @@ use crate::{names, platforms};
 /// File name, without extension, of the report for one student. The file is in the report folder of
 /// the student's submission.
 pub const OWN_PAGE: &str = "student";
-/// File name, without extension, of the report for a whole group. This report shows no penalties
-/// and no exceptions.
+/// File name, without extension, of the report for a whole group. This report omits everything that
+/// applies to only one member, such as late penalties and deadline extensions.
 pub const GROUP_PAGE: &str = "group";
 
-/// Maximum size in bytes of a report file, including all its timelines.
+/// Maximum size in bytes of a report file, including the timeline diagrams of test runs in it.
 const MAX_PAGE_BYTES: u64 = 256 << 20;
 
 /// The feedback files that accompany an export of grades.
@@ -44,11 +44,13 @@ pub struct Feedback {
     pub readers: u64,
     /// The students who have an exported grade but receive no report, grouped by reason.
     pub left_out: BTreeMap<&'static str, Vec<String>>,
-    /// A second worksheet, with the grades and comments of the students who get a generated
-    /// comment. It is created only if other students are in `kept_comments`. If `kept_comments` is
-    /// empty, the main grade file contains the generated comments.
+    /// A second CSV file to import, with the grades and the generated comments. It omits the
+    /// students in `kept_comments`, so that importing it does not overwrite their comments. `None`
+    /// if `kept_comments` is empty, because the main grade file then contains the generated
+    /// comments.
     pub worksheet: Option<String>,
-    /// The students whose comment on the platform was written by someone else and is not replaced.
+    /// The students who already have a comment on the platform that a person wrote or edited. The
+    /// export does not replace these comments.
     pub kept_comments: Vec<String>,
 }
 
@@ -82,8 +84,8 @@ fn group_ids(row: &Row) -> GroupIds {
     platforms::for_upload(&row.handed_in).map_or(GroupIds::None, |platform| platform.group_ids)
 }
 
-/// The students' lines of an exported grade file, together with the file's layout and the importer
-/// for its platform.
+/// The data of an exported grade file: the line for each student, the layout of the table, and the
+/// description of the course platform that will import the file.
 pub(crate) struct ExportedLines<'a> {
     pub(crate) importer: &'a Importer,
     pub(crate) sheet: &'a Sheet,
@@ -155,7 +157,8 @@ enum Audience {
     Student(u64),
 }
 
-/// Works out which platform IDs deliver a feedback file to the right students.
+/// Decides how to name each feedback file. The course platform uses the IDs in the file name to
+/// deliver the file, so these IDs must reach exactly the right students.
 struct FeedbackRouter<'a> {
     importer: &'a Importer,
     /// Whether the assignment may be a group assignment.
@@ -193,7 +196,7 @@ impl<'a> FeedbackRouter<'a> {
         let has_other_upload_id = |recipient: &Recipient<'_>| {
             router.upload_id(recipient.row).is_some_and(|upload| upload != recipient.platform_id)
         };
-        // A worksheet has the column `Group` only if the assignment is a group assignment.
+        // The platform's student list has the column `Group` only in a group assignment.
         router.has_groups =
             column_index(list, "Group").is_some() || recipients.iter().any(has_other_upload_id);
         for row in &class.submissions {
@@ -204,8 +207,8 @@ impl<'a> FeedbackRouter<'a> {
         router
     }
 
-    /// Returns the origin of the upload in `row`, if the upload came from the platform that
-    /// receives the feedback.
+    /// Returns the IDs and names that the course platform gave to the upload in `row`. Returns
+    /// `None` unless the upload came from the same platform that will receive the feedback.
     fn origin<'r>(&self, row: &'r Row) -> Option<&'r Origin> {
         row.handed_in
             .origin

@@ -24,8 +24,8 @@ use crate::{Error, Result, names};
 use feedback::{ExportedLines, Feedback};
 use record::{CheckedChanges, GradeChange};
 
-/// The highest score that is exported, as a fraction of the maximum. A higher score is assumed to
-/// be points on a different scale, not a bonus.
+/// The highest score that is exported, relative to the maximum points: 1.5 means 150 %. A higher
+/// score is probably not a bonus but a mistake, such as points entered on a different scale.
 const MAX_SCORE_FRACTION: f64 = 1.5;
 
 /// The grade file for a platform, together with the warnings and questions about the export.
@@ -54,14 +54,16 @@ pub struct Export {
 }
 
 impl Export {
-    /// Records in `facts` that this grade file was written.
+    /// Adds this export to the history of exports in `facts`, so that later exports know which
+    /// grades the grader wrote.
     pub fn note(&self, facts: &mut Facts) {
         let columns = facts.contents.exports.entry(self.importer.file()).or_default();
         columns.insert(self.column.clone(), self.history.clone());
     }
 
     /// Builds the feedback files for `class` from the reports in the folder `out`. If the platform
-    /// imports comments, this also adds the comments to the grade file or to a second worksheet.
+    /// can import comments, also generates a comment for each student. The comments are added to
+    /// the grade file, or to a second CSV file in the result.
     pub fn add_feedback(&mut self, class: &Class, out: &Path) -> Feedback {
         let lines =
             ExportedLines { importer: self.importer, sheet: &self.sheet, cells: &self.lines };
@@ -86,8 +88,9 @@ impl Importer {
         format!("{}.csv", self.name)
     }
 
-    /// Builds the table to import. Fails if the assignment, its maximum points or a student's ID on
-    /// the platform is uncertain.
+    /// Builds the table that the course platform will import, without the grades. Fails if the
+    /// grader cannot determine the assignment, its maximum points, or a student's ID on the
+    /// platform.
     fn checked_sheet(&self, class: &Class) -> Result<Sheet> {
         let sheet = (self.build_sheet)(class)?;
         let Self { name: flag, platform, .. } = *self;
@@ -233,7 +236,8 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
     // `N/A` means that the assignment is not assigned to the student.
     let is_excused =
         ["EX", "excused", "N/A"].iter().any(|mark| platform_grade.eq_ignore_ascii_case(mark));
-    // Ignore the gradebook questions from an earlier export, because this export asks them again.
+    // Ignore questions that an earlier export asked about the platform's gradebook, because this
+    // export asks them again. Any other unanswered question means that the grade may still change.
     let is_under_review =
         |row: &&Row| row.questions.iter().any(|question| question.topic != Topic::Gradebook);
     let score = first.unrounded.unwrap_or(first.score);

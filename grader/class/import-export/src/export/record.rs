@@ -31,7 +31,8 @@ pub(crate) struct GradeChange<'a> {
     pub(crate) is_absent: bool,
 }
 
-/// The grade changes that are allowed, and the lists of students to warn or ask about.
+/// The result of checking new grades against the grades on the course platform. Contains the lines
+/// that may be exported, and the warnings and questions for the instructor.
 pub(crate) struct CheckedChanges {
     /// The cells of each exported line, including the new grade.
     pub(crate) lines: Vec<Vec<String>>,
@@ -162,8 +163,8 @@ impl ExportHistory {
         history
     }
 
-    /// Returns the exported grades that the platform may currently have for the student `id`,
-    /// oldest first.
+    /// Returns the grades that were exported for the student `id`, oldest first. The platform may
+    /// currently have any of them, because the instructor may not have imported every export.
     fn exported_grades(&self, id: &str) -> impl Iterator<Item = &String> {
         self.earlier.get(id).into_iter().flatten().chain(self.last.get(id))
     }
@@ -177,7 +178,8 @@ impl ExportHistory {
         Some(last)
     }
 
-    /// Returns `true` if `change` would overwrite a different grade that the grader did not export.
+    /// Returns `true` if `change` would overwrite a grade that did not come from the grader, such
+    /// as a grade that was entered by hand. Returns `false` if the old and new grades are equal.
     fn replaces_foreign_grade(&self, sheet: &Sheet, change: &GradeChange<'_>) -> bool {
         let (id, existing) =
             (&change.line.cells[sheet.id_column], &change.line.cells[sheet.grade_column]);
@@ -185,9 +187,9 @@ impl ExportHistory {
         !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
     }
 
-    /// Returns a question for the instructor if most uploads have changed since the last export,
-    /// and the instructor has not accepted those changes yet. Such a change suggests that the
-    /// uploads belong to the next assignment.
+    /// Returns a question that asks the instructor whether the uploads belong to a different
+    /// assignment. The question is asked if most uploads have changed since the last export, unless
+    /// the instructor has already confirmed these changes.
     fn ask_about_assignment(
         &self,
         sheet: &Sheet,
@@ -219,8 +221,9 @@ impl ExportHistory {
         };
         let contents = current.iter().flat_map(|(id, content)| [id.as_str(), content]);
         let all_facts: Vec<&str> = [column].into_iter().chain(contents).collect();
-        // If a row has disappeared, any current upload may have replaced it. The question for that
-        // row therefore depends on a hash of all uploads.
+        // There is one question for each changed row, and its ID includes the digest of the row's
+        // new upload. If the row no longer exists, any of the current uploads may have replaced it.
+        // In that case, use a hash of all uploads instead.
         let all_uploads_hash = id_of(&all_facts);
         let part = |(id, old): &&(&String, &String)| {
             ask(&[column, id, old, current.get(*id).unwrap_or(&all_uploads_hash)])
@@ -229,11 +232,12 @@ impl ExportHistory {
         is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
     }
 
-    /// Returns the instructor's choice for each of the `foreign` changes, or a question if the
-    /// instructor has not chosen yet. The result is keyed by student ID.
+    /// Asks whether to overwrite grades that did not come from the grader. `wanted` contains all
+    /// grade changes of the export, and `foreign` contains those that would overwrite such a grade.
     ///
-    /// A foreign change would overwrite a grade that the grader did not export. If most of the
-    /// `wanted` changes need an answer, they all get the same combined question.
+    /// Returns the instructor's answer for each change in `foreign`, keyed by student ID. If there
+    /// is no answer yet, the value is the question. If most changes in `wanted` need an answer, a
+    /// single question is asked for all of them.
     fn resolve_conflicts<'a>(
         &self,
         sheet: &Sheet,
@@ -291,8 +295,9 @@ fn is_same_grade(first: &str, second: &str) -> bool {
         .is_some_and(|(first, second)| (first - second).abs() < 0.006)
 }
 
-/// Reads the grades for the column of `sheet` from the previously exported file. For an export by
-/// version 1.0 of the grader, that file is the only record.
+/// Reads the grades from the CSV file that the previous export wrote. Returns no grades if that
+/// file is for a different grade column than `sheet`. This is needed because version 1.0 of the
+/// grader stored no other record of its exports.
 fn grades_in_exported_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> GradesById {
     let file = Some(facts.out_folder.join(importer.file())).filter(|_| facts.out_folder.is_dir());
     let bytes = file.and_then(|file| files::bytes(&file, MAX_LIST_BYTES, Links::Followed).ok());

@@ -28,20 +28,22 @@ use class_ledger::doubt::{ACCEPT, Doubt, Role, id_of};
 use class_ledger::hand_in::Assumptions;
 use handin::folders::is_source;
 
-/// The description of the answer `accept` in a question that offers several candidates.
+/// The help text for the answer `accept`, in a question about which of several files or packages to
+/// grade.
 const KEEP_FIRST_TEXT: &str = "grade the first choice in this list, which is the default";
 
-/// Words that mark a folder name as a backup. These words only affect which package is chosen
-/// provisionally.
+/// A folder whose name contains one of these words is probably a backup. This affects only which
+/// package is graded until the instructor chooses one.
 const BACKUP_WORDS: [&str; 6] = ["old", "backup", "bak", "copy", "orig", "original"];
 
-/// Collects the uncertain facts (`Doubt`) that are found while one upload is read.
+/// Collects questions for the instructor while one upload is read, for example about which of two
+/// packages to grade. Each question is a `Doubt`.
 pub(crate) struct DoubtCollector<'a, F> {
     finder: &'a F,
     assumptions: &'a Assumptions,
     /// The name of the upload that is being read.
     upload_name: String,
-    /// The uncertain facts for which `assumptions` contains no answer.
+    /// The collected questions for which `assumptions` contains no answer.
     pub(crate) unresolved: Vec<Doubt>,
 }
 
@@ -61,8 +63,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         Self { finder, assumptions, upload_name, unresolved: Vec::new() }
     }
 
-    /// Builds the `Doubt` that asks which of the `options` should be graded. The result does not
-    /// include the choice [`ACCEPT`].
+    /// Builds a question that asks the instructor which of the `options` should be graded. The
+    /// question offers one answer for each option. The caller must add the answer [`ACCEPT`].
     fn choice_doubt(&self, reason: &str, options: &[GradingOption]) -> Doubt {
         let hashes = options.iter().flat_map(|option| [&*option.name, &option.hash]);
         let facts: Vec<&str> = [&*self.upload_name].into_iter().chain(hashes).collect();
@@ -85,8 +87,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         doubt
     }
 
-    /// Reports that it is uncertain which of the `options` should be graded. Returns the index of
-    /// the assumed answer, or 0 if there is none.
+    /// Asks which of the `options` should be graded, and returns the index of the chosen option.
+    /// The answer comes from `self.assumptions`. If there is no answer, records the question for
+    /// the instructor and returns 0.
     fn pick(&mut self, problem_key: &str, reason: &str, options: &[GradingOption]) -> usize {
         let mut doubt = self
             .choice_doubt(reason, options)
@@ -96,8 +99,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
 
-    /// Returns the index of the choice that `assumptions` selects for `doubt`. If there is no
-    /// assumed answer, records `doubt` as unresolved and returns `None`.
+    /// Looks up the answer to the question `doubt` in `self.assumptions`, and returns its index
+    /// among the possible answers. If there is no answer, records the question for the instructor
+    /// and returns `None`.
     fn raise(&mut self, doubt: Doubt) -> Option<usize> {
         let assumed = self.assumptions.get(&doubt.id).and_then(|answer| doubt.position(answer));
         if assumed.is_none() {
@@ -106,16 +110,18 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         assumed
     }
 
-    /// Returns `true` if the instructor has already answered the question that version 1.1 of the
-    /// toolkit asked about `options`. The current version does not show that question.
+    /// Version 1.1 of the grader asked the instructor to choose among `options`, but the current
+    /// version does not show that question. Returns `true` if the instructor answered the old
+    /// question.
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
         let mut doubt = self.choice_doubt("", options).with_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
         self.raise(Doubt { is_silent: true, ..doubt }).is_some()
     }
 
-    /// Returns `parts` with only one file from each set of single files that have the same name.
-    /// Reports a `Doubt` if such files are source files with different content.
+    /// Removes duplicates from `parts`. If several uploaded files have the same name, only one is
+    /// retained. Archives and folders are never removed. If the duplicates are source files with
+    /// different content, asks the instructor which one to grade.
     pub(crate) fn without_duplicates(&mut self, parts: &[&Part]) -> Vec<Part> {
         let is_single = |part: &&Part| part.path.is_file() && !archive::is_archive(&part.path);
         let (files, others): (Vec<&Part>, Vec<&Part>) = parts.iter().copied().partition(is_single);
@@ -169,14 +175,16 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         candidates.iter().map(to_option).collect()
     }
 
-    /// Returns `true` if the instructor already chose among `candidates` with version 1.1 of the
-    /// toolkit. That version also asked about single files that were uploaded next to a package.
+    /// Returns `true` if the instructor already chose among `candidates` in version 1.1 of the
+    /// grader. Unlike the current version, version 1.1 always treated source files that were
+    /// uploaded next to a package as a separate solution.
     pub(crate) fn was_chosen_before(&mut self, candidates: &[Candidate<F::Package>]) -> bool {
         self.has_former_answer(&self.grading_options(candidates))
     }
 
-    /// Chooses the candidate to grade, and reports a `Doubt` if the choice is uncertain. `latest`
-    /// is the last attempt of the upload. Returns `None` if there are no candidates.
+    /// Chooses which of the `candidates` to grade, and records a question for the instructor if the
+    /// choice is uncertain. `latest` is the student's most recent upload attempt. Returns `None` if
+    /// there are no candidates.
     pub(crate) fn choose_candidate(
         &mut self,
         candidates: &[Candidate<F::Package>],
@@ -213,13 +221,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         Some(best.clone())
     }
 
-    /// Reports a `Doubt` about `all_files`, which were uploaded next to the graded candidate `best`
-    /// but are not tested. The answer in `assumptions` may select some of these files to replace
-    /// tested files. In that case, returns the selection.
+    /// Asks the instructor about `all_files`, which the student uploaded but which are not tested.
+    /// `best` is the part of the upload that is graded. If the answer in `self.assumptions` is to
+    /// test some of these files instead, returns those files.
     ///
-    /// If there are no untested files and `best` contains no student work, the question has a
-    /// different subject. It asks about archive entries that were not unpacked (`has_left_out`), or
-    /// about earlier attempts that the platform's download omits.
+    /// If there are no untested files and `best` contains no student work, asks whether the
+    /// solution may be somewhere else. It may be in archive entries that were not unpacked
+    /// (`has_left_out`), or in an earlier upload that the course platform's download omits.
     pub(crate) fn report_untested<'b>(
         &mut self,
         all_files: &'b [Untested],
@@ -229,8 +237,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     ) -> Option<AlternativeVersion<'b>> {
         let untested: Vec<&Untested> = all_files.iter().filter(|file| !file.is_unrelated).collect();
         let file_names: Vec<&str> = untested.iter().map(|file| file.name.as_str()).collect();
-        // Do not ask about earlier attempts if the upload contains the starter. A student who
-        // uploads the starter has not replaced a solution by accident.
+        // Some platforms provide only the last upload, so an accidental upload can hide an earlier
+        // solution. Do not ask about this if the upload contains the unchanged starter code,
+        // because such an upload is not an accident.
         let hides_attempts = platforms::for_upload(&upload.handed_in)
             .filter(|platform| platform.hides_attempts && !best.finds.has_any());
         let problem = match (!untested.is_empty(), best.finds.is_work) {
@@ -257,8 +266,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let mut doubt = Doubt::new(Topic::Untested, &[&self.upload_name, &facts(&untested)], &text)
             .with_problem_key(&stored_keys::untested(problem, &file_names));
         if untested.len() < all_files.len() {
-            // Versions up to 1.1 also asked about unrelated files, so accept answers to that older
-            // question ID.
+            // Versions up to 1.1 of the grader also included irrelevant files in this question,
+            // which gave it a different ID. Accept answers to the old ID too.
             doubt = doubt.with_former_id(&[
                 &self.upload_name,
                 &facts(&all_files.iter().collect::<Vec<_>>()),
@@ -284,7 +293,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         versions.into_iter().nth(chosen)
     }
 
-    /// Reports a `Doubt` for each archive that could not be unpacked.
+    /// Records a question for the instructor about each archive that could not be unpacked.
     pub(crate) fn report_failures(&mut self, failures: &[Refusal], upload: &Upload) {
         for (index, Refusal { key, problem, .. }) in failures.iter().enumerate() {
             let text = format!(
@@ -310,12 +319,12 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         }
     }
 
-    /// Returns a `Doubt` that asks which of the packages `found` in `folder` should be graded.
-    /// Returns `None` unless at least two of the packages differ.
+    /// Returns a question that asks the instructor which package to grade. `found` contains the
+    /// packages in `folder`. Returns `None` unless at least two of the packages differ.
     ///
-    /// If all packages except one look like backups, moves the remaining package to the front and
-    /// sets `have_row_each` to false. This step is skipped if the instructor has already answered
-    /// the question that version 1.1 asked about these packages.
+    /// If all packages except one look like backups, that one becomes the default: it is moved to
+    /// the front of `found`, and `have_row_each` is set to false. This is not done if the
+    /// instructor has already chosen among these packages in version 1.1 of the grader.
     pub(crate) fn ask_which_package(
         &mut self,
         folder: &Path,
@@ -348,9 +357,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             for option in &mut options {
                 option.role = Role::IfBetter;
             }
-            // Change the question ID, because the answer `accept` now means "grade the first
-            // package". In the other form of the question, `accept` gives each package its own
-            // summary row.
+            // Change the hash, so that the question gets a different ID. Here, the answer `accept`
+            // means "grade the first package". Otherwise it means "grade each package separately",
+            // and a stored answer must not switch between these meanings.
             options[0].hash.push_str(" first");
             *have_row_each = false;
         }

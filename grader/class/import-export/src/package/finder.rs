@@ -16,7 +16,8 @@ pub trait Finder: Sync {
     /// Returns `true` if `folder` itself is a submission.
     fn is_submission(&self, folder: &Path) -> bool;
 
-    /// Returns `true` if `folder` is a copy of the toolkit, and therefore not a student's work.
+    /// Returns `true` if `folder` is a copy of the grader's own source code, and therefore not a
+    /// student's work.
     fn is_toolkit(&self, folder: &Path) -> bool;
 
     /// Returns the submissions in `folder` and in its subfolders, at most `depth` levels down.
@@ -33,9 +34,9 @@ pub trait Finder: Sync {
         files_below(package.path())
     }
 
-    /// Returns the files of `package` that contain student code but are replaced by a file from the
-    /// course. These files are not tested, and are not treated as alternative versions of a tested
-    /// file.
+    /// Returns the files of `package` in which the student wrote code, but which the course
+    /// overwrites with its own files before testing. These files are not tested. The instructor
+    /// also cannot choose to test them in place of another file.
     #[doc(hidden)]
     fn overwritten(&self, _package: &Self::Package) -> Vec<PathBuf> {
         Vec::new()
@@ -47,7 +48,8 @@ pub trait Finder: Sync {
         false
     }
 
-    /// Returns `true` if `file` in the folder `top` is an unchanged file from a starter.
+    /// Returns `true` if `file` in the folder `top` is an unchanged file from the starter code that
+    /// the course gave to the students.
     fn is_given(&self, _file: &Path, _top: &Path) -> bool {
         false
     }
@@ -59,11 +61,12 @@ pub trait Finder: Sync {
         false
     }
 
-    /// Builds a package in `workspace` from the starter and the loose files in `folder`, which a
-    /// student uploaded without a package around them. The loose files replace the starter's files.
+    /// Builds a complete package for a student who uploaded only individual source files. The
+    /// package is a copy of the course's starter code in `workspace`. The student's files from
+    /// `folder` replace the corresponding files in the copy.
     ///
     /// `finds` is the result of searching `folder`. Returns `None` if no package is built, for
-    /// example because none of the files belongs in the starter.
+    /// example because none of the files belongs in the starter code.
     fn laid_over_starter(
         &self,
         folder: &Path,
@@ -77,13 +80,14 @@ pub trait Finder: Sync {
 pub struct Finds<S> {
     /// The submissions that were found. If there are none, contains one entry with the reason.
     pub found: Vec<Found<S>>,
-    /// Whether the submissions are the student's work. False for an unchanged starter or for an
-    /// incomplete package.
+    /// Whether the submissions are the student's work. False for the course's unchanged starter
+    /// code, and for an incomplete package.
     pub is_work: bool,
     /// Notes that tell the user which files were chosen and which were skipped.
     pub notes: Vec<String>,
-    /// A short description of each choice that the finder had to guess. The ID of the question
-    /// about a guess hashes the description, so saved answers stop applying if it changes.
+    /// A short description of each guess that the finder made. The instructor is asked to confirm
+    /// each guess, and the ID of that question includes a hash of the description. Rewording a
+    /// description therefore invalidates the stored answers.
     pub guesses: Vec<String>,
 }
 
@@ -94,8 +98,9 @@ impl<S> Finds<S> {
     }
 }
 
-/// Returns the digest that identifies `found` in the ID of a question. If there is no valid
-/// package, hashes the files, so that the ID does not depend on the wording of the error.
+/// Returns a digest of `found`, for use in the ID of a question for the instructor. If `found` is
+/// not a valid package, the digest is a hash of its files. The ID then does not depend on the
+/// wording of the error message.
 pub(crate) fn question_digest<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {
     match &found.package {
         Ok(package) => finder.digest(package),

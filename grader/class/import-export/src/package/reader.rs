@@ -38,7 +38,8 @@ pub struct UploadContents<S> {
     /// The packages in the upload, starting with the most likely package. If there are none,
     /// contains one entry with the reason.
     pub found: Vec<Found<S>>,
-    /// Whether the packages are the student's work, as opposed to an unchanged starter.
+    /// Whether the packages are the student's work, as opposed to the course's unchanged starter
+    /// code.
     pub is_work: bool,
     /// The upload attempt that contained the packages.
     pub attempt: Attempt,
@@ -75,8 +76,9 @@ impl<F: Finder> Reader<'_, F> {
             }
         }
         let mut notes = std::mem::take(&mut search.notes);
-        // If single files were uploaded next to a package and match its files, treat them as part
-        // of that package. Do not grade them as a separate solution on top of the starter.
+        // A student may upload a package and, next to it, individual source files that are named
+        // after files in the package. Treat these files as alternative versions of the package's
+        // files. Do not combine them with the starter code into a separate solution.
         if search.with_work.first().is_some_and(|first| !first.location.has_single_files)
             && search.with_work.iter().any(|candidate| candidate.location.has_single_files)
             && !doubts.was_chosen_before(&search.with_work)
@@ -87,8 +89,9 @@ impl<F: Finder> Reader<'_, F> {
                     || !versions::matches_tested_file(candidate, &first, self.finder)
             });
         }
-        // If no student work was found, use an unchanged starter. If there is no starter either,
-        // use the innermost folder. That folder's error message explains why no package was found.
+        // If no student work was found, use a package with the unchanged starter code. If there is
+        // no package at all, use the most deeply nested folder that was searched. The error message
+        // for that folder explains why no package was found.
         let mut best =
             doubts.choose_candidate(&search.with_work, latest, &mut notes).or_else(|| {
                 search
@@ -156,13 +159,15 @@ impl<S> UploadContents<S> {
     }
 }
 
-/// Returns the files and folders of an upload that may contain untested work. `best` is the
-/// candidate that is graded.
+/// Returns the files and folders of an upload that must be searched for untested student work.
+/// `best` is the part of the upload that is graded.
 ///
-/// The result omits the other candidates with student work, because a separate question asks the
-/// instructor about them. If `best` contains student work, the result also omits earlier
-/// `attempts`. However, if `best` consists of single files, the result may include earlier files
-/// whose names no later file has.
+/// Other solutions in the upload are omitted, because the instructor gets a separate question about
+/// them. If `best` contains student work, the student's earlier `attempts` are omitted too.
+///
+/// There is one exception. If `best` consists of individual source files, the student may have
+/// uploaded the files one at a time. The result may then include earlier files, unless a later file
+/// has the same name.
 fn remaining_roots<F: Finder>(
     best: &Candidate<F::Package>,
     search: &Search<'_, F>,
@@ -182,8 +187,9 @@ fn remaining_roots<F: Finder>(
         replaced_names: BTreeSet::new(),
     };
     let mut roots: Vec<SearchRoot> = locations.map(root).collect();
-    // Include files from earlier attempts, unless the platform marks each attempt as late or on
-    // time, as Canvas does. On such a platform, each attempt is a complete upload.
+    // The student may have uploaded the files one at a time, so include files from earlier
+    // attempts. This is unnecessary if the platform's file names say whether an upload was late, as
+    // on Canvas. On such a platform, each attempt contains all of the student's files.
     if *has_single_files && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
         let mut names = BTreeSet::new();
         for (other, parts) in attempts.range(..=attempt).rev() {

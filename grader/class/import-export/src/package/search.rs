@@ -30,9 +30,8 @@ use handin::folders::{below, files_below, is_source};
 const MAX_NESTING: usize = 4;
 /// Maximum number of archives that are unpacked for one upload.
 const MAX_ARCHIVES: usize = 50;
-/// The folder depth of the first search for submissions. Deeper folders are searched only if the
-/// first search finds no student work, because the subfolders of a package may contain examples and
-/// copies.
+/// How many folder levels are searched for submissions at first. Deeper levels are searched only if
+/// this finds no student work, because the subfolders of a package may contain examples and copies.
 const INITIAL_SEARCH_DEPTH: usize = 5;
 /// Maximum number of bytes of a file that are hashed. This equals the limit on the unpacked size of
 /// an upload.
@@ -77,7 +76,8 @@ pub(crate) struct Search<'a, F: Finder> {
     workspace: &'a Workspace,
     usage: Usage,
     archive_count: usize,
-    /// How many folders of each kind have been requested in the workspace.
+    /// How many working folders have been requested so far, keyed by their purpose, such as
+    /// `files`. The count gives each new folder a unique path.
     folder_counts: BTreeMap<&'static str, usize>,
     /// The canonical paths of the archives that were already unpacked or rejected.
     opened_archives: BTreeSet<PathBuf>,
@@ -86,10 +86,11 @@ pub(crate) struct Search<'a, F: Finder> {
     pub(crate) notes: Vec<String>,
     /// The reasons why parts of the upload could not be read, such as a damaged archive.
     pub(crate) failures: Vec<Refusal>,
-    /// The distinct candidates that contain student work, starting with the most likely candidate.
+    /// The searched folders that contain student work, without duplicates. The folder that most
+    /// likely contains the latest solution comes first.
     pub(crate) with_work: Vec<Candidate<F::Package>>,
-    /// The candidates that contain no student work. Within one attempt, the most deeply nested
-    /// candidate is last.
+    /// The searched folders that contain no student work. Among the folders from one upload
+    /// attempt, the most deeply nested one is last.
     pub(crate) without_work: Vec<Candidate<F::Package>>,
 }
 
@@ -174,9 +175,10 @@ impl<'a, F: Finder> Search<'a, F> {
         Ok(extraction.refusal.is_none().then_some(folder))
     }
 
-    /// Returns the workspace in which to create the next folder of the given `kind`, such as
-    /// `files`. The first folder of each kind uses the upload's workspace directly, so that paths
-    /// in messages are easier to read.
+    /// Returns the parent directory for a new working folder. `kind` names the purpose of the
+    /// folder, such as `files`. The first folder for each purpose is created directly in the
+    /// upload's workspace, so that paths in messages are shorter. Later ones get a numbered
+    /// subdirectory.
     fn next_workspace(&mut self, kind: &'static str) -> Workspace {
         let count = self.folder_counts.entry(kind).or_default();
         *count += 1;
@@ -228,9 +230,10 @@ impl<'a, F: Finder> Search<'a, F> {
             1 => part.name.clone(),
             number => format!("{number} {}", part.name),
         };
-        // Unpack on a separate thread. The decompressor's aligned buffers leave small free blocks
-        // in the allocator's cache until their thread exits. If the same thread later stored the
-        // class's results in those blocks, the heap would become fragmented.
+        // Unpack on a separate thread to avoid heap fragmentation. The decompressor allocates
+        // aligned buffers, which leaves small free blocks in the allocator's per-thread cache until
+        // the thread exits. A long-lived thread would reuse these scattered blocks for the class's
+        // results, which stay in memory.
         let usage = self.usage;
         let unpack = |to: &Path| {
             let result = thread::scope(|scope| {
@@ -268,8 +271,8 @@ impl<'a, F: Finder> Search<'a, F> {
         for nesting in 1.. {
             for location in locations {
                 let (finds, depth) = self.find_submissions(&location);
-                // Skip the course's autograder, which may be shipped with a starter and is not
-                // student work.
+                // Skip the folder with the course's automatic grading script. The starter code may
+                // include this folder, but it is not student work.
                 let is_autograder = location.folder.join("run_autograder").is_file();
                 if is_autograder && !candidates.is_empty() && !finds.has_any() {
                     continue;

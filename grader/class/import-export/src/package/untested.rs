@@ -36,7 +36,7 @@ pub(crate) struct Untested {
     /// Whether the file is irrelevant for grading. Either a later attempt replaced the file, or the
     /// file has nothing in common with a solution, like a script that plots a log.
     pub(crate) is_unrelated: bool,
-    /// Whether a file from the course is tested instead of this file.
+    /// Whether the course overwrites this file with its own version before the tests run.
     pub(crate) is_overwritten: bool,
 }
 
@@ -52,7 +52,8 @@ pub(crate) struct SearchRoot {
 /// The source files of a submission that are tested.
 struct TestedFiles {
     files: BTreeSet<PathBuf>,
-    /// Whether the tested files are the student's work, as opposed to an unchanged starter.
+    /// Whether the tested files are the student's work, as opposed to the course's unchanged
+    /// starter code.
     is_work: bool,
 }
 
@@ -63,12 +64,12 @@ impl TestedFiles {
         sources.filter_map(|file| SourceText::read(file)).collect()
     }
 
-    /// Returns `true` if a file in `language` could replace one of the tested files. For example,
-    /// this is false for a Python script next to a Rust solution, and for the other Go packages
-    /// that come with a Go lab.
+    /// Returns `true` if a file in `language` could replace one of the tested files. For example, a
+    /// Python script cannot replace a file of a Rust solution. Each Go package counts as a separate
+    /// `Language`, so files from a lab's other Go packages are excluded too.
     fn accepts_language(&self, language: &Language) -> bool {
-        // If no file is tested, the configured command did not find the student's source files, so
-        // a file in any language is relevant.
+        // If the list of tested files is empty, the student's source files could not be determined
+        // from the configured command. A file in any language may then be the solution.
         *language == Language::Changes
             || self.files.is_empty()
             || self.files.iter().any(|file| match FileKind::detect(file) {
@@ -79,8 +80,8 @@ impl TestedFiles {
     }
 }
 
-/// Returns the files below `roots` that could be student work but are not part of `best`, the
-/// graded candidate. Source files come first.
+/// Returns the files below `roots` that could be student work but are not tested. `best` is the
+/// part of the upload that is graded. Source files come first in the result.
 pub(crate) fn find_files<F: Finder>(
     mut roots: Vec<SearchRoot>,
     best: &Candidate<F::Package>,

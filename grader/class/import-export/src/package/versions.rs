@@ -26,7 +26,9 @@ use crate::unpack::workspace::Workspace;
 use crate::{Result, stored_keys};
 use handin::folders::{files_below, is_source};
 
-/// Returns `true` if one of the files in `single_files` is named after a tested file of `package`.
+/// Returns `true` if an individually uploaded source file looks like a version of a tested file in
+/// `package`. Only the names are compared: `raft_final.py` matches `raft.py`. `single_files`
+/// contains the individually uploaded files.
 pub(crate) fn matches_tested_file<F: Finder>(
     single_files: &Candidate<F::Package>,
     package: &Candidate<F::Package>,
@@ -65,9 +67,9 @@ pub(crate) fn group_files<'a>(untested: &[&'a Untested]) -> Vec<AlternativeVersi
     versions
 }
 
-/// Returns `true` if a package with `version` may be incomplete. The files of `version` may depend
-/// on other `untested` files that are not copied with them. A Java class may also depend on its
-/// original file name.
+/// Returns `true` if the package may not work after the files of `version` are copied into it.
+/// These files may depend on other files in `untested`, which are not copied. A Java file may also
+/// stop compiling when it is renamed, because its name must match the name of its class.
 pub(crate) fn may_be_incomplete(version: &AlternativeVersion<'_>, untested: &[Untested]) -> bool {
     let others =
         untested.iter().filter(|other| version.iter().all(|(file, _)| file.path != other.path));
@@ -84,7 +86,8 @@ pub(crate) fn may_be_incomplete(version: &AlternativeVersion<'_>, untested: &[Un
     })
 }
 
-/// Returns the [stored key](stored_keys) that identifies `version` by its file names.
+/// Returns an identifier for `version` that is built from its file names. The identifier is stored
+/// with the grades, so its format must never change (see [`stored_keys`]).
 pub(crate) fn key(version: &AlternativeVersion<'_>) -> String {
     let replacements: Vec<&str> = version.iter().map(|(file, _)| file.name.as_str()).collect();
     let tested: Vec<String> = version.iter().map(|(_, path)| file_name(path)).collect();
@@ -115,8 +118,9 @@ pub(crate) fn copy_with_version<F: Finder>(
     let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let (package, upload_folder) =
         (canonical(&best.finds.found[0].path), canonical(&best.location.folder));
-    // If the upload consists of single files that were copied over the starter, the package is
-    // outside the upload's folder. In that case, copy the package instead of the upload's folder.
+    // If the student uploaded only individual files, the package was built from these files and the
+    // starter code, and is outside the upload's folder. In that case, copy the package instead of
+    // the upload's folder.
     let root = if package.starts_with(&upload_folder) { &upload_folder } else { &package };
     let hashes = version.iter().map(|(file, _)| file.hash.to_string());
     let stamp: String = hashes.chain([best.digest(search.finder), key(version)]).collect();
