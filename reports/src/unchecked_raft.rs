@@ -14,12 +14,14 @@ const ESSENTIAL_PROPERTIES: [Property; 3] =
 
 impl Report {
     /// Sets [`TestReport::has_unchecked_raft`] if the checkers could not interpret the behaviour of
-    /// the submission's Raft. `grades_raft` takes a test ID, and returns whether Raft's safety
-    /// affects that test's result. Only such tests are marked, and only if they have a passed run.
+    /// the submission's Raft. `enforces_raft_safety` takes a test ID, and returns whether Raft's
+    /// safety affects that test's result. Only such tests are marked, and only if they have a
+    /// passed run.
     #[doc(hidden)]
-    pub fn mark_unchecked_raft(&mut self, grades_raft: impl Fn(&str) -> bool) {
-        let is_relevant = |test: &TestReport| grades_raft(&test.id) && test.passed() > 0;
-        let tests: Vec<&TestReport> = self.tests().filter(|test| grades_raft(&test.id)).collect();
+    pub fn mark_unchecked_raft(&mut self, enforces_raft_safety: impl Fn(&str) -> bool) {
+        let is_relevant = |test: &TestReport| enforces_raft_safety(&test.id) && test.passed() > 0;
+        let tests: Vec<&TestReport> =
+            self.tests().filter(|test| enforces_raft_safety(&test.id)).collect();
         if is_raft_missing(&tests)
             || ESSENTIAL_PROPERTIES.into_iter().any(|property| is_hidden(property, &tests))
         {

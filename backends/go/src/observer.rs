@@ -155,7 +155,7 @@ impl Observer for RecordingObserver {
         self.violations == Violations::Fail
     }
 
-    fn grades_raft(&self, request: &Request) -> bool {
+    fn enforces_raft_safety(&self, request: &Request) -> bool {
         self.is_strict() && self.wants(request) && self.raft_detection != RaftDetection::Absent
     }
 }

@@ -47,7 +47,7 @@ pub(crate) struct Explanation {
     /// The next lines list the operations that prove it. The last lines say what the servers did.
     pub(crate) lines: Vec<String>,
     /// The start event of each operation that `lines` lists, as an index into the `EventLog`.
-    pub(crate) blamed_events: Vec<usize>,
+    pub(crate) listed_start_events: Vec<usize>,
     pub(crate) log_focus: LogFocus,
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn explain(
     lines.extend(cause.facts);
     Some(Explanation {
         lines,
-        blamed_events: listed.iter().map(|operation| operation.start_event).collect(),
+        listed_start_events: listed.iter().map(|operation| operation.start_event).collect(),
         log_focus: LogFocus::new(key, event_log.events[from_event].ns, to_ns),
     })
 }

@@ -22,12 +22,12 @@ use crate::values::format_value;
 const SAME_CHANGE_WINDOW_NS: u64 = 1_000_000;
 
 /// Writes the trace of `event_log` to `output`. Client operations that start at one of the
-/// `blamed_events` are marked as part of a linearizability violation.
+/// `listed_start_events` are marked as part of a linearizability violation.
 pub(crate) fn write(
     event_log: &EventLog,
     participants: &Participants,
     groups: &Groups,
-    blamed_events: &[usize],
+    listed_start_events: &[usize],
     output: &mut dyn Write,
 ) -> io::Result<()> {
     let lanes = Lanes::new(event_log, participants, groups);
@@ -64,7 +64,7 @@ pub(crate) fn write(
         Line { ns: *at_ns, thread: 0, label: &*label, code, kind, object: 0, data: 0, text: place }
             .write(&mut writer.buffer);
     }
-    for start_event in blamed_events {
+    for start_event in listed_start_events {
         if let Some(&number) = writer.operation_numbers.get(start_event) {
             writer.write_line(TraceEvent::Blame, 0, number, "");
         }

@@ -66,7 +66,7 @@ pub trait Observer: Debug + Send + Sync {
     /// Returns whether this observer expects to find a Raft in the run for `request`, and fails the
     /// run if that Raft violates a property.
     #[doc(hidden)]
-    fn grades_raft(&self, _request: &Request) -> bool {
+    fn enforces_raft_safety(&self, _request: &Request) -> bool {
         false
     }
 }

@@ -326,7 +326,7 @@ impl<'a> Grading<'a> {
         let unfinished = MissingRuns { session, collector: &collector, deadline: self.deadline };
         let mut report = report(&session_info, &collector.aggregate, ended_early);
         collector.logs.evidence.add_paths(&mut report);
-        report.mark_unchecked_raft(|id| grades_raft(session, self.harness, id));
+        report.mark_unchecked_raft(|id| enforces_raft_safety(session, self.harness, id));
         let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
         for note in log_error_note.into_iter().chain(early_end_notes) {
             report.add_note(&note.text, note.subject);
@@ -354,9 +354,9 @@ impl<'a> Grading<'a> {
 
 /// Returns whether the test `id` is a test of a Go lab in which a violation of Raft's safety
 /// properties makes the run fail.
-fn grades_raft(session: &Session, harness: &Harness, id: &str) -> bool {
+fn enforces_raft_safety(session: &Session, harness: &Harness, id: &str) -> bool {
     match session.tests.iter().position(|planned| planned.id == id) {
-        Some(test) => session.grades_raft(test),
+        Some(test) => session.enforces_raft_safety(test),
         None => id == exploration::TEST_ID && go::explorer(harness).is_some(),
     }
 }

@@ -15,16 +15,16 @@ const MAX_SHARED_LANES: usize = 24;
 
 /// In a run that is shorter than this number of nanoseconds, all calls count as instantaneous.
 const MAX_INSTANT_RUN_NS: u64 = 100_000_000;
-/// A call is too short to be seen on a time axis if it takes less than `1 / VISIBLE_FRACTION` of
-/// the run's duration.
-const VISIBLE_FRACTION: u64 = 1000;
+/// A call is too short to be seen on a time axis if it takes less than `1 /
+/// MIN_VISIBLE_DURATION_DIVISOR` of the run's duration.
+const MIN_VISIBLE_DURATION_DIVISOR: u64 = 1000;
 
 /// Returns `true` if the run, or most of its calls, are too short to be drawn on a time axis. The
 /// timeline then spaces the events evenly, and shows only their order. The run ends at `end_ns`.
 pub(super) fn has_instant_calls(trace: &Trace, end_ns: u64) -> bool {
     let is_visible = |operation: &&Operation| {
         let took_ns = operation.to_ns.unwrap_or(end_ns).saturating_sub(operation.from_ns);
-        took_ns >= end_ns / VISIBLE_FRACTION
+        took_ns >= end_ns / MIN_VISIBLE_DURATION_DIVISOR
     };
     let visible_count = trace.operations.iter().filter(is_visible).count();
     end_ns < MAX_INSTANT_RUN_NS || 2 * visible_count < trace.operations.len()

@@ -43,7 +43,7 @@ fn matching_events(trace: &Trace, selection: &Selection) -> Option<Vec<bool>> {
     filters
         .into_iter()
         .flatten()
-        .map(|matches| complete_calls(trace, matches))
+        .map(|matches| mark_related_events(trace, matches))
         .reduce(|first, second| first.into_iter().zip(second).map(|(a, b)| a && b).collect())
 }
 
@@ -105,7 +105,7 @@ fn events_of_group(trace: &Trace, servers: &BTreeSet<Server>) -> Vec<bool> {
 /// Marks related events in `matches`, which has one flag per event. If one event of an RPC matches,
 /// the RPC's other events match too. So do the commands that the RPC caused, and the client
 /// operation that sent the RPC.
-fn complete_calls(trace: &Trace, mut matches: Vec<bool>) -> Vec<bool> {
+fn mark_related_events(trace: &Trace, mut matches: Vec<bool>) -> Vec<bool> {
     let matching = trace.events.iter().zip(&matches).filter(|(_, is_match)| **is_match);
     let rpcs: BTreeSet<u32> = matching.filter_map(|(event, _)| rpc_id(event)).collect();
     for (index, rpc) in rpcs_by_event(trace) {

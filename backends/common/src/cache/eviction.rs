@@ -19,7 +19,7 @@ const UNLOCKED_GRACE_PERIOD: Duration = Duration::from_hours(1);
 /// Time that is added to the last use of an entry that may contain Go's compiled standard library,
 /// so that the entry is removed later. The library takes minutes to compile again, while a
 /// submission takes only seconds.
-const GO_LIBRARY_BONUS: Duration = Duration::from_hours(1);
+const GO_LIBRARY_EXTRA_RETENTION: Duration = Duration::from_hours(1);
 
 /// When Go uses a file of its build cache, it updates the file's modification time only if that
 /// time is at least this old.
@@ -58,7 +58,7 @@ impl Candidate {
         let is_go_toolkit = self.path.with_file_name("").ends_with("programs")
             && ["judge-", "library-"].iter().any(|prefix| name.starts_with(prefix));
         let has_bonus = is_go_toolkit || self.kind == Kind::GoFile;
-        self.last_used + if has_bonus { GO_LIBRARY_BONUS } else { Duration::ZERO }
+        self.last_used + if has_bonus { GO_LIBRARY_EXTRA_RETENTION } else { Duration::ZERO }
     }
 
     fn is_in_grace_period(&self) -> bool {

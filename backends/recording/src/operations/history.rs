@@ -93,7 +93,7 @@ pub(super) fn collect<'a>(
     groups: &Groups,
     lanes: &Lanes,
 ) -> Vec<Operation<'a>> {
-    let mut ends = KeyEnds::default();
+    let mut ends = CheckCutoffs::default();
     // The test may send its own requests, without a client. Such a request may change a key, so
     // treat each string in the request as a key, and stop checking that key from then on.
     for &(event, call) in requests.sent_by(None, 0..usize::MAX) {
@@ -127,9 +127,9 @@ pub(super) fn collect<'a>(
 /// Maps a key to the index of the event after which its operations can no longer be checked. Keys
 /// that can be checked until the end of the run have no entry.
 #[derive(Default)]
-struct KeyEnds<'a>(HashMap<&'a str, usize>);
+struct CheckCutoffs<'a>(HashMap<&'a str, usize>);
 
-impl<'a> KeyEnds<'a> {
+impl<'a> CheckCutoffs<'a> {
     fn end_at(&mut self, key: &'a str, event: usize) {
         self.0.entry(key).and_modify(|end| *end = event.min(*end)).or_insert(event);
     }
@@ -247,7 +247,7 @@ enum Store {
 fn end_keys_at_second_store<'a>(
     operations: &[Operation<'a>],
     groups: &Groups,
-    ends: &mut KeyEnds<'a>,
+    ends: &mut CheckCutoffs<'a>,
 ) {
     // Several clusters form one store only if the same client gets answers from several of them.
     let mut first_clusters = HashMap::new();

@@ -100,7 +100,7 @@ impl<'a> Logs<'a> {
         write: &Operation<'_>,
         operations: &[Operation<'_>],
     ) -> Option<Vec<Entry<'a>>> {
-        let entries = matching(&self.first_applied, write, own_events(write, operations)?);
+        let entries = matching(&self.first_applied, write, entry_search_range(write, operations)?);
         let other_writes = operations.iter().filter(|other| !other.written.is_empty());
         let are_commands_readable = || {
             let mut probed = other_writes.take(MAX_PROBED_WRITES);
@@ -174,7 +174,7 @@ fn matching<'a>(
 /// Returns the range of events in which to search for the log entries of `write`. The range ends
 /// when another write with the same key and value starts. Returns `None` if the entries cannot be
 /// recognized, because such a write overlaps `write`, or because the key or the value is empty.
-fn own_events(write: &Operation<'_>, operations: &[Operation<'_>]) -> Option<Range<usize>> {
+fn entry_search_range(write: &Operation<'_>, operations: &[Operation<'_>]) -> Option<Range<usize>> {
     let mut end = usize::MAX;
     for twin in operations {
         let is_twin = twin.method != Method::Get

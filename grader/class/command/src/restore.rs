@@ -53,7 +53,7 @@ fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) ->
         Some(origin) => {
             origin.digest == digest
                 && package.path() == folder.join(&origin.package)
-                && (is_like_origin(package, origin) || has_digest(finder, package, digest))
+                && (may_have_other_digest(package, origin) || has_digest(finder, package, digest))
         }
         // Grader version 1.3 stored this copy. After a hash collision, the copy may contain another
         // student's file, so the digest of the restored package must be checked.
@@ -101,7 +101,7 @@ fn has_digest(finder: &Finder, package: &Package, digest: &str) -> bool {
 ///
 /// None of this applies to a valid Rust package. A copy must also be rejected if and only if the
 /// original was.
-fn is_like_origin(package: &Package, origin: &Origin) -> bool {
+fn may_have_other_digest(package: &Package, origin: &Origin) -> bool {
     let must_have_same_digest = package.package().is_some() && !origin.is_rejected;
     !must_have_same_digest && package.is_rejected() == origin.is_rejected
 }

@@ -105,7 +105,7 @@ pub struct Answers {
     stored_records: BTreeMap<String, AnswerRecord>,
     /// The questions about several students at once that were still unanswered after the previous
     /// invocation. Maps the ID of each to the IDs of the per-student questions that it combines.
-    open_parts: PartIdsByQuestion,
+    open_combined_questions: PartIdsByQuestion,
     /// Whether `stored_records` includes answers from shards, which are parts of the class that
     /// were graded separately. If so, the answers file of the whole class must be rewritten.
     is_merged: bool,
@@ -127,7 +127,7 @@ struct QuestionLog {
     used_ids: BTreeMap<String, Option<Question>>,
     /// The answers that will be stored, keyed by the current question ID.
     records: BTreeMap<String, AnswerRecord>,
-    open_parts: PartIdsByQuestion,
+    open_combined_questions: PartIdsByQuestion,
     /// Restricts `--answer all=accept` to the questions with these IDs. If `None`, that argument
     /// applies to all unanswered questions.
     shown_ids: Option<BTreeSet<String>>,
@@ -147,7 +147,7 @@ impl Answers {
         answers.is_merged = !answers.stored_records.is_empty();
         let class_file = read_answers_file(out)?;
         answers.stored_records.extend(class_file.answers);
-        answers.open_parts = class_file.open;
+        answers.open_combined_questions = class_file.open;
         for arg in typed {
             let pair = arg.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
             let (id, choice) = pair.ok_or_else(|| {
@@ -362,16 +362,19 @@ impl Answers {
         }
         self.stored_records.extend(log.records);
         if self.stored_records == old_records
-            && self.open_parts == log.open_parts
+            && self.open_combined_questions == log.open_combined_questions
             && !self.is_merged
         {
             return Ok(());
         }
-        self.open_parts = log.open_parts;
+        self.open_combined_questions = log.open_combined_questions;
         stored::write(
             &out.join(FILE),
             SCHEMA,
-            &AnswersFile { answers: self.stored_records.clone(), open: self.open_parts.clone() },
+            &AnswersFile {
+                answers: self.stored_records.clone(),
+                open: self.open_combined_questions.clone(),
+            },
         )
     }
 }

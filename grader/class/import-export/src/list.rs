@@ -176,9 +176,11 @@ impl List {
     /// column is preferred, so that all students have the same type of ID, such as a login.
     pub(crate) fn student_id(&self, row: &Row, matched_by: Option<&MatchedBy>) -> String {
         let table = &self.table;
-        let matched_columns = table.identifying().filter(|index| {
-matches!(matched_by, Some(MatchedBy::Column(heading)) if *heading == table.headings[*index])
-});
+        let is_matched_column = |index: &usize| match matched_by {
+            Some(MatchedBy::Column(heading)) => *heading == table.headings[*index],
+            _ => false,
+        };
+        let matched_columns = table.identifying().filter(is_matched_column);
         let id_columns =
             [Column::Id, Column::Login, Column::Email, Column::Identifier, Column::Number];
         let indices =

@@ -78,7 +78,7 @@ impl Account {
     /// Finds an upload that was recorded twice with different digests. The record from the current
     /// download must be untested, and the earlier record must be tested. Returns the keys of the
     /// two records, in that order.
-    fn find_retested_upload(&self) -> Option<(String, String)> {
+    fn find_upload_with_changed_digest(&self) -> Option<(String, String)> {
         let is_tested =
             |hand_in: &HandIn| hand_in.works().any(|work| self.results.contains_key(&work.digest));
         for (current_key, current) in &self.hand_ins {
@@ -207,7 +207,7 @@ impl Ledger {
     /// run for the class, its grades would be lost.
     pub fn keep_tested_uploads(&mut self) {
         for account in self.accounts.values_mut() {
-            while let Some((current_key, tested_key)) = account.find_retested_upload() {
+            while let Some((current_key, tested_key)) = account.find_upload_with_changed_digest() {
                 let current = account.hand_ins.remove(&current_key).expect("it was just found");
                 let tested = account.hand_ins.get_mut(&tested_key).expect("it was just found");
                 tested.is_present = true;

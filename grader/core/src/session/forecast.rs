@@ -89,7 +89,7 @@ pub(crate) struct Forecast<'a> {
     /// The exploration that follows the tests, if there is one.
     exploration: Option<Exploration>,
     /// Whether the tests were stopped before the deadline, to leave time for the exploration.
-    has_yielded: bool,
+    has_stopped_for_exploration: bool,
 }
 
 /// The progress of the search for bugs with random faults, which follows the tests. The search is
@@ -124,8 +124,17 @@ impl<'a> Forecast<'a> {
         let start = meter.read();
         let tests = tests.collect();
         let finished_time = Duration::ZERO;
-        let has_yielded = false;
-        Self { session, deadline, meter, start, finished_time, tests, exploration, has_yielded }
+        let has_stopped_for_exploration = false;
+        Self {
+            session,
+            deadline,
+            meter,
+            start,
+            finished_time,
+            tests,
+            exploration,
+            has_stopped_for_exploration,
+        }
     }
 
     /// Records a finished run of the test with index `test`.
@@ -189,7 +198,7 @@ impl<'a> Forecast<'a> {
     /// Returns whether the deadline has passed, or the tests were stopped before the deadline to
     /// leave time for the exploration.
     pub(crate) fn is_out_of_time(&self) -> bool {
-        self.has_yielded || self.deadline.is_expired()
+        self.has_stopped_for_exploration || self.deadline.is_expired()
     }
 
     /// Returns the best order for the remaining runs, or `None` if no further run of a test should
@@ -200,7 +209,7 @@ impl<'a> Forecast<'a> {
     /// deadline, the remaining runs are then spread evenly over the tests, and some time is
     /// reserved for the exploration.
     pub(crate) fn choose_order(&mut self) -> Option<RunOrder> {
-        if self.has_yielded {
+        if self.has_stopped_for_exploration {
             return None;
         }
         let delay = self.meter.read().delay();
@@ -218,9 +227,9 @@ impl<'a> Forecast<'a> {
         let reserve = self.exploration.as_ref().map(|exploration| {
             exploration.max_time.map_or(max_reserve, |time| time.min(max_reserve))
         });
-        self.has_yielded = reserve.is_some_and(|reserve| remaining <= reserve)
+        self.has_stopped_for_exploration = reserve.is_some_and(|reserve| remaining <= reserve)
             && self.tests.iter().all(|cost| cost.finished_runs > 0);
-        (!self.has_yielded).then_some(RunOrder::RoundRobin)
+        (!self.has_stopped_for_exploration).then_some(RunOrder::RoundRobin)
     }
 
     /// Returns the estimated time and the progress of each test, in the order in which an idle
@@ -316,7 +325,11 @@ impl<'a> Forecast<'a> {
         if delay.is_zero() || count(Progress::Finished) == work.len() {
             return;
         }
-        let unused_time = if self.has_yielded { self.deadline.remaining() } else { Duration::ZERO };
+        let unused_time = if self.has_stopped_for_exploration {
+            self.deadline.remaining()
+        } else {
+            Duration::ZERO
+        };
         let available = self.used_time() + delay + unused_time;
         let tolerance = delay.mul_f64(DELAY_TOLERANCE - 1.0);
         let excused = excused_tests(&work, available.as_secs_f64(), tolerance.as_secs_f64());

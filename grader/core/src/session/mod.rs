@@ -208,10 +208,10 @@ impl Session {
 
     /// Returns whether a violation of Raft's safety properties makes a run fail in the test with
     /// index `test`. Always returns `false` unless the test belongs to a lab in Go.
-    pub(crate) fn grades_raft(&self, test: usize) -> bool {
+    pub(crate) fn enforces_raft_safety(&self, test: usize) -> bool {
         let request = || self.request(Job { test, iteration: 0 }, String::new());
         let observer = self.program_for_test(test).observer.as_ref();
-        observer.is_some_and(|observer| observer.grades_raft(&request()))
+        observer.is_some_and(|observer| observer.enforces_raft_safety(&request()))
     }
 
     /// Returns the program that executes the runs of the test with index `test`.

@@ -22,13 +22,13 @@ pub(super) struct SoloRuns {
     repeated_tests: Mutex<BTreeSet<String>>,
     /// Whether repeating a run alone is useless, because the machine is busy with programs outside
     /// this worker pool.
-    is_useless: AtomicBool,
+    is_load_external: AtomicBool,
 }
 
 impl SoloRuns {
     /// Creates the state for a pool with the given number of `workers`.
     pub(super) fn new(workers: u64) -> Self {
-        Self { is_useless: AtomicBool::new(workers == 1), ..Self::default() }
+        Self { is_load_external: AtomicBool::new(workers == 1), ..Self::default() }
     }
 
     /// Returns whether the run with this `result` must be repeated while no other run executes. If
@@ -36,7 +36,7 @@ impl SoloRuns {
     /// test's ID.
     pub(super) fn claim(&self, result: &RunResult, test: impl FnOnce() -> String) -> bool {
         is_disturbed(result)
-            && !self.is_useless.load(Relaxed)
+            && !self.is_load_external.load(Relaxed)
             && self.repeated_tests.lock().unwrap_or_else(PoisonError::into_inner).insert(test())
     }
 
@@ -48,11 +48,11 @@ impl SoloRuns {
         first: RunResult,
         repeat: impl FnOnce() -> RunResult,
     ) -> RunResult {
-        if self.is_useless.load(Relaxed) {
+        if self.is_load_external.load(Relaxed) {
             return first;
         }
         let second = repeat();
-        self.is_useless.fetch_or(is_disturbed(&second), Relaxed);
+        self.is_load_external.fetch_or(is_disturbed(&second), Relaxed);
         let has_failed = second.failure().is_some_and(|failure| !failure.kind.says_nothing());
         if has_failed { second } else { first }
     }

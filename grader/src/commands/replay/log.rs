@@ -4,7 +4,7 @@ use reports::trace::{Selection, Trace, columns};
 use reports::units::count;
 use reports::{Writer, terminal::Options};
 
-use super::log_filter::select_events;
+use super::log_filter::build_log_selection;
 use super::window::{ExcerptCandidates, TimeWindow};
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
@@ -59,7 +59,7 @@ impl<'a> LogView<'a> {
     /// Writes the events of `trace` to the log's destination. On standard output, a long log is by
     /// default reduced to the part around the failure.
     pub(super) fn show(self, trace: &Trace) -> Result<()> {
-        let selection = select_events(self.args, trace)?;
+        let selection = build_log_selection(self.args, trace)?;
         let to_screen = self.writer.is_stdout();
         let width = match self.args.width {
             Some(width) => width,

@@ -14,7 +14,7 @@ const ROUNDING_NS: u64 = 500;
 
 /// Converts the log options in `args` to a filter for the events of `trace`. Fails if an option
 /// names a server, client or group that the run does not have.
-pub(super) fn select_events(args: &LogArgs, trace: &Trace) -> Result<Selection> {
+pub(super) fn build_log_selection(args: &LogArgs, trace: &Trace) -> Result<Selection> {
     let LogArgs { servers, key, client, group, level, targets, from, to, only, all, .. } = args;
     servers.iter().try_for_each(|server| check_server(*server, trace))?;
     client.iter().try_for_each(|client| check_client(*client, trace))?;

@@ -66,7 +66,7 @@ fn run_with_two_workers(ctx: &Context, phase: Phase) -> Result<Vec<JournalEntry>
 /// Declares that a busy machine may be the cause of a failure, if the test has run for at least
 /// `reissue_after`. After that time, a correct coordinator may reassign a delayed task, so a map or
 /// reduce call may occur twice.
-fn allow_for_reissue(ctx: &Context, reissue_after: Duration) {
+fn excuse_delay_after_reissue_time(ctx: &Context, reissue_after: Duration) {
     ctx.set_depends_on_timing(labrt::world::elapsed() >= reissue_after);
 }
 
@@ -79,7 +79,7 @@ fn expect_parallel_calls(
     // Reject repeated calls. Otherwise one worker could do the whole job while the other worker
     // repeats calls only to appear busy.
     if let Some(name) = first_repeated_call(entries, phase) {
-        allow_for_reissue(ctx, LONG_REISSUE_AFTER);
+        excuse_delay_after_reissue_time(ctx, LONG_REISSUE_AFTER);
         let message = format!(
             "`{calls_label}` was called twice for `{name}`. No worker fails in this test, so each \
              task must run exactly once"
@@ -127,7 +127,7 @@ pub(super) const JOB_COUNT: Test = test(
         job.wait_for("expected the job to finish", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
             if let Some(name) = first_repeated_call(&entries, Phase::Map) {
-                allow_for_reissue(ctx, job.reissue_after);
+                excuse_delay_after_reissue_time(ctx, job.reissue_after);
                 let message = format!(
                     "the map task for `{name}` ran twice. The coordinator may reassign an \
                      unfinished task only after `job.reissue_after` (10 s in this test)"

@@ -13,7 +13,7 @@ impl Checkers {
     /// server had as leader, and says nothing about its next incarnation.
     pub fn sent_after_crash(&mut self, server: ServerId, request: &Request<'_>) -> SafetyResult {
         if let Request::Append(append) = request {
-            self.check_reading(server, append);
+            self.check_inferred_indices(server, append);
         }
         match request {
             Request::Append(append) if self.sees_entries() => {

@@ -157,7 +157,7 @@ impl Checkers {
             None => violation,
         })?;
         self.has_seen_appends = true;
-        self.check_reading(server, append);
+        self.check_inferred_indices(server, append);
         // Skip the log checks if some entries cannot be observed. The indices in the messages may
         // then differ from the log indices that the lab's API defines.
         if !self.coverage.sees_entries() {

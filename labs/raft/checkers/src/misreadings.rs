@@ -45,7 +45,7 @@ impl Checkers {
     /// Checks the indices that the checkers have assumed for the entries in `append`, a request
     /// from `server`. If these indices contradict those that leaders have returned for the
     /// commands, disables the safety checks that depend on log entries.
-    pub(crate) fn check_reading(&mut self, server: ServerId, append: &Append) {
+    pub(crate) fn check_inferred_indices(&mut self, server: ServerId, append: &Append) {
         if append.placement == Placement::Defined || !self.coverage.sees_entries() {
             return;
         }

@@ -278,7 +278,7 @@ impl<'a> Aggregation<'a> {
             let may_be_delay = world::clock() == labrt::Clock::Real
                 && self.stations.possible_averages(batch).accepts(value);
             self.ctx.set_depends_on_timing(may_be_delay);
-            let mut answers = self.stations.sort_answers(batch, end, self.period, slack);
+            let mut answers = self.stations.classify_answers(batch, end, self.period, slack);
             if may_be_shorter {
                 answers.optional.append(&mut answers.in_time);
             }

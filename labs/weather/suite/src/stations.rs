@@ -145,7 +145,7 @@ impl Stations {
     /// Classifies the stations' answers into the lists of `BatchAnswers`, such as in time or late
     /// for `batch`. That batch ended at `end`. Each batch starts with its first call to a station,
     /// and lasts at most `period`. Answers that arrived more than `slack` after `end` are ignored.
-    pub(super) fn sort_answers(
+    pub(super) fn classify_answers(
         &self,
         batch: usize,
         end: Moment,

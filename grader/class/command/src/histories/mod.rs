@@ -248,7 +248,7 @@ impl History {
                 }
                 self.download_list();
             }
-            Step::ImportLate => self.import_late(),
+            Step::ImportLate => self.import_oldest_export(),
             Step::Leave => self.leave(index, number),
             Step::EditGradebook => {
                 student.grades.insert(lab, 0.5 + self.draw_count as f64);

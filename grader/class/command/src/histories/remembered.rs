@@ -60,7 +60,7 @@ impl History {
     }
 
     /// Imports the oldest pending export into the simulated platform's gradebook.
-    pub(super) fn import_late(&mut self) {
+    pub(super) fn import_oldest_export(&mut self) {
         let export = self.memory.exports.first().cloned().unwrap_or_default();
         for index in 0..NAMES.len() {
             if let Some(grade) = export.get(&self.course.platform_id(index)) {

@@ -40,8 +40,10 @@ impl Answers {
     /// `--answer all=accept` does not apply.
     pub fn answer_to(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
         let question = doubt.question();
-        let answered_ids =
-            self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
+        let answered_ids = self
+            .open_combined_questions
+            .iter()
+            .filter(|(id, _)| self.typed_choices.contains_key(*id));
         let mut answered_ids =
             answered_ids.filter(|(_, parts)| parts.contains(&doubt.id)).map(|(id, _)| &**id);
         // Also accept the ID under which the question was answered before, so that the instructor
@@ -66,7 +68,7 @@ impl Answers {
     /// Records the unanswered questions that combine similar questions about several students.
     /// `shared` maps the ID of each combined question to the IDs of the individual questions.
     pub fn note_shared(&self, shared: BTreeMap<String, BTreeSet<String>>) {
-        self.lock_log().open_parts.extend(shared);
+        self.lock_log().open_combined_questions.extend(shared);
     }
 
     /// Returns the instructor's stored answer about which branch of `repository` to grade. The

@@ -23,8 +23,10 @@ impl Answers {
             // The ID of a combined question is a hash of the IDs of its parts, so another answer in
             // this invocation may have changed it. Prefer the ID that the previous invocation
             // showed, because the instructor's `--answer` argument uses that ID.
-            let mut answered =
-                self.open_parts.iter().filter(|(id, _)| self.typed_choices.contains_key(*id));
+            let mut answered = self
+                .open_combined_questions
+                .iter()
+                .filter(|(id, _)| self.typed_choices.contains_key(*id));
             let shown_id = answered
                 .find(|(_, part_ids)| part_ids.contains(&part.id))
                 .map_or(&shown_id, |entry| entry.0);
@@ -43,12 +45,13 @@ impl Answers {
             Some(choice)
         };
         let shared = Shared { choices: parts.iter().map(choose).collect(), id: String::new() };
-        let open_parts = shared.open(parts);
-        let id = combined_id(open_parts.iter().copied());
-        if open_parts.len() > 1 {
-            self.lock_log()
-                .open_parts
-                .insert(id.clone(), open_parts.iter().map(|part| part.id.clone()).collect());
+        let open_combined_questions = shared.open(parts);
+        let id = combined_id(open_combined_questions.iter().copied());
+        if open_combined_questions.len() > 1 {
+            self.lock_log().open_combined_questions.insert(
+                id.clone(),
+                open_combined_questions.iter().map(|part| part.id.clone()).collect(),
+            );
         }
         Shared { id, ..shared }
     }

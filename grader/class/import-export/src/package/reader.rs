@@ -103,7 +103,7 @@ impl<F: Finder> Reader<'_, F> {
             });
         let original = best.as_ref().map(|best| best.location.folder.clone());
         if let Some(best) = &mut best {
-            let roots = remaining_roots(best, &search, &attempts);
+            let roots = roots_to_search_for_untested(best, &search, &attempts);
             let untested = untested::find_files(roots, best, &mut search)?;
             if (!untested.is_empty() || search.failures.is_empty())
                 && let Some(version) =
@@ -168,7 +168,7 @@ impl<S> UploadContents<S> {
 /// There is one exception. If `best` consists of individual source files, the student may have
 /// uploaded the files one at a time. The result may then include earlier files, unless a later file
 /// has the same name.
-fn remaining_roots<F: Finder>(
+fn roots_to_search_for_untested<F: Finder>(
     best: &Candidate<F::Package>,
     search: &Search<'_, F>,
     attempts: &BTreeMap<Attempt, Vec<&Part>>,

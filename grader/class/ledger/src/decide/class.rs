@@ -15,7 +15,7 @@ use crate::policy::Policy;
 use crate::questions::class::{CommonLoss, Loss};
 
 /// The students who get 0 points for the same reason, for example because their work is too late.
-struct Zeros {
+struct ZeroScoreGroup {
     loss: Loss,
     /// The affected students, as indices into the list of the class's grades.
     rows: Vec<usize>,
@@ -28,7 +28,7 @@ struct Zeros {
 /// possible mistake to the affected `grades` as a [`Doubt`], which the instructor may be asked
 /// about.
 pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
-    for Zeros { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
+    for ZeroScoreGroup { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
         rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
         if rows.len() < 2 || rows.len() * 2 <= total {
             continue;
@@ -59,16 +59,16 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
     }
 }
 
-fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<Zeros> {
+fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<ZeroScoreGroup> {
     let (with_package, absent): (Vec<usize>, Vec<usize>) =
         (0..grades.len()).partition(|index| grades[*index].has_package());
     let mut zeros = Vec::new();
-    if can_count_absences(policy, grades) {
-        zeros.push(Zeros { loss: Loss::Absent, rows: absent, total: grades.len() });
+    if should_check_missing_submissions(policy, grades) {
+        zeros.push(ZeroScoreGroup { loss: Loss::Absent, rows: absent, total: grades.len() });
     }
     let mut too_late = with_package.clone();
     too_late.retain(|index| !grades[*index].adjustment.cost.is_accepted());
-    zeros.push(Zeros { loss: Loss::Late, rows: too_late, total: with_package.len() });
+    zeros.push(ZeroScoreGroup { loss: Loss::Late, rows: too_late, total: with_package.len() });
 
     let mut tested = Vec::new();
     for index in with_package {
@@ -81,7 +81,7 @@ fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<Zeros> 
     for loss in [Loss::OutOfTime, Loss::Unbuilt, Loss::Untested] {
         let affected = tested.iter().filter(|(_, row_loss)| *row_loss == Some(loss));
         let rows = affected.map(|(index, _)| *index).collect();
-        zeros.push(Zeros { loss, rows, total: tested.len() });
+        zeros.push(ZeroScoreGroup { loss, rows, total: tested.len() });
     }
     zeros
 }
@@ -92,7 +92,7 @@ fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<Zeros> 
 /// is also skipped while an upload is unread or has no known owner, because the number of these
 /// students is then unknown. Skipping is safe in that case, because exported grades then contain no
 /// 0 for a missing submission.
-fn can_count_absences(policy: &Policy, grades: &[Grade]) -> bool {
+fn should_check_missing_submissions(policy: &Policy, grades: &[Grade]) -> bool {
     let is_all_read = grades.iter().all(|grade| grade.counted.is_some() || grade.needs.is_empty());
     let mut questions = grades.iter().flat_map(|grade| &grade.questions);
     let has_unowned_upload = questions.any(|question| question.topic == Topic::Student);

@@ -29,7 +29,7 @@ impl<'a> Scenario<'_, 'a> {
     /// `versions` contains the team's uploads or its Git working trees. Depending on the answer,
     /// removes either the newer versions or the versions in the current download. Returns `true` if
     /// the newer versions were removed.
-    pub(super) fn settle_going_back(&mut self, versions: &mut Vec<Candidate<'a>>) -> bool {
+    pub(super) fn resolve_reverted_download(&mut self, versions: &mut Vec<Candidate<'a>>) -> bool {
         let present = versions.iter().filter(|version| version.hand_in.is_present);
         let Some(current) = present.max_by_key(|version| version.recency()).copied() else {
             return false;

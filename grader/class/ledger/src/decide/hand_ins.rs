@@ -44,7 +44,7 @@ impl<'a> Scenario<'_, 'a> {
         };
         let current = self.current_uploads(&accounts);
         if let Some(latest) = current.0.last() {
-            self.settle_deadline(latest, self.stated_for(latest, &current));
+            self.settle_deadline(latest, self.listed_times_for(latest, &current));
         }
         if let Some(mut pinned) = pinned {
             pinned.candidate = self.with_time(pinned.candidate, &current);
@@ -95,20 +95,20 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns the submission times that the student list and the table of exceptions specify for
     /// `upload`. The upload must be one of the `current` uploads.
-    fn stated_for(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
+    fn listed_times_for(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
         let is_latest_of_team = current.0.last().is_some_and(|latest| latest.is(upload));
         Stated::for_upload(self.row, upload, is_latest_of_team)
     }
 
-    /// Like `stated_for`, but `upload` may also be an older upload. The result is then usually
-    /// empty, because the student list and the table of exceptions normally refer to the current
-    /// upload of each account.
+    /// Like `listed_times_for`, but `upload` may also be an older upload. The result is then
+    /// usually empty, because the student list and the table of exceptions normally refer to the
+    /// current upload of each account.
     fn stated_for_any(&self, upload: &Candidate<'a>, current: &CurrentUploads<'a>) -> Stated<'a> {
         let Some(of_account) = current.0.iter().find(|other| other.account == upload.account)
         else {
             return Stated::default();
         };
-        let stated = self.stated_for(of_account, current);
+        let stated = self.listed_times_for(of_account, current);
         let ruled = stated.excepted.and_then(|time| self.ruled_upload_for_time(of_account, time));
         match ruled {
             Some(ruled) if ruled.is(upload) => stated.only_exception(),
@@ -145,7 +145,7 @@ impl<'a> Scenario<'_, 'a> {
             commits.append(self.timed_commits(account, current)?);
         }
         let sightings = [&candidates[..], &commits.candidates, &commits.sightings].concat();
-        let went_back = self.settle_going_back(&mut candidates);
+        let went_back = self.resolve_reverted_download(&mut candidates);
         let has_commits = !commits.candidates.is_empty();
         let default_rule = if has_commits { Counts::Best } else { Counts::Latest };
         let counts = self.row.policy.counts.unwrap_or(default_rule);
@@ -223,7 +223,7 @@ impl<'a> Scenario<'_, 'a> {
         if self.uses_commit_dates(&files, current) {
             return self.eligible_commits(files, true);
         }
-        self.settle_going_back(&mut trees);
+        self.resolve_reverted_download(&mut trees);
         let Some(graded) = latest(&trees) else { return Ok(Commits::default()) };
         files = graded;
         let mut commits = self.eligible_commits(files, false)?;

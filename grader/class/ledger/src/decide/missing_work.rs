@@ -15,7 +15,9 @@ impl<'a> Scenario<'_, 'a> {
     pub(super) fn check_missing_work(&mut self, counted: Option<&mut Counted>) {
         let current = self.best_current_upload();
         match counted {
-            Some(counted) if counted.work.is_package() => self.check_remembered(counted, current),
+            Some(counted) if counted.work.is_package() => {
+                self.check_work_from_earlier_download(counted, current)
+            }
             _ => self.check_no_package(current.map_or("", |upload| upload.digest())),
         }
     }
@@ -31,7 +33,11 @@ impl<'a> Scenario<'_, 'a> {
     /// Checks whether the graded work (`counted`) is missing from the current download, and is
     /// known only from an earlier download. If so, the instructor may be asked whether to still
     /// grade it. `current` is the team's upload in the current download.
-    fn check_remembered(&mut self, counted: &mut Counted, current: Option<Candidate<'a>>) {
+    fn check_work_from_earlier_download(
+        &mut self,
+        counted: &mut Counted,
+        current: Option<Candidate<'a>>,
+    ) {
         let row = self.row;
         let student = row.student;
         let is_gap = if let Some(upload) = current {
@@ -85,9 +91,12 @@ impl<'a> Scenario<'_, 'a> {
             let status = listing.status.as_ref();
             let is_submitted = status.is_some_and(|status| status.is_submitted);
             if is_submitted || stated_time.is_some() {
-                self.doubt_completeness(upload.is_missing(is_submitted), When::ON_TIME);
+                self.doubt_completeness(
+                    upload.missing_upload_question(is_submitted),
+                    When::ON_TIME,
+                );
             } else if let Some(status) = status.filter(|status| status.is_reopened) {
-                self.doubt_completeness(upload.was_reopened(status.platform), When::ON_TIME);
+                self.doubt_completeness(upload.reopened_question(status.platform), When::ON_TIME);
             }
         }
         if let Some(late) = &row.policy.late
@@ -95,7 +104,7 @@ impl<'a> Scenario<'_, 'a> {
             && *due > late.due
             && due.timestamp() > row.policy.now
         {
-            self.doubt_completeness(upload.has_running_extension(due), When::ON_TIME);
+            self.doubt_completeness(upload.running_extension_question(due), When::ON_TIME);
         }
         if let Some(score) = row.student.earlier_score.filter(|_| !row.policy.accepts_missing) {
             let doubt = work::graded_before_take_over(&row.id, score, digest);

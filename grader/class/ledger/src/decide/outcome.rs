@@ -10,7 +10,7 @@ use reports::score::Score;
 use super::candidate::Candidate;
 use super::reading::Read;
 use super::row::RowContext;
-use super::scenario::{Raised, Scenario, Supposition};
+use super::scenario::{RaisedDoubt, Scenario, Supposition};
 use super::selection::Selected;
 use crate::grade::{Basis, Counted, Need};
 use crate::hand_in::{Kind, WorkKind};
@@ -35,7 +35,7 @@ pub(super) struct Outcome<'a> {
     /// Whether this outcome assumes that the student has more work, which cannot be tested.
     pub(super) has_untested: bool,
     pub(super) needs: Vec<Need>,
-    pub(super) raised: Vec<Raised>,
+    pub(super) raised: Vec<RaisedDoubt>,
     pub(super) basis: Basis,
 }
 

@@ -44,7 +44,7 @@ impl<'a> Scenario<'_, 'a> {
         let read = self.read(&repair)?;
         if let Some(reason) = read.work.why_missing() {
             facts.folder = &read.work.path;
-            let doubt = facts.is_empty(&self.row.id, &read.work.digest, reason);
+            let doubt = facts.empty_repair_question(&self.row.id, &read.work.digest, reason);
             self.doubt_completeness(doubt, selected.candidate.when);
             return Ok(());
         }
@@ -94,7 +94,7 @@ impl<'a> Scenario<'_, 'a> {
     ) -> RepairOrCurrent {
         let has_run = self.row.result(repair.digest()).is_some_and(|run| !run.counts.is_empty());
         let score = self.row.earned(repair.digest()).filter(|_| has_run);
-        self.choose(facts.is_outdated(score))
+        self.choose(facts.outdated_repair_question(score))
     }
 
     /// Returns the submission time of the work with the digest `original`. If the ledger does not

@@ -27,7 +27,7 @@ pub(super) struct Supposition {
 
 /// An uncertain fact that came up during grading, and the value that the scenario assumed for it.
 #[derive(Clone, Debug)]
-pub(super) struct Raised {
+pub(super) struct RaisedDoubt {
     pub(super) doubt: Doubt,
     /// Whether the instructor may be asked about `doubt`. False if the instructor has already
     /// answered, if this scenario tries out a specific choice, or if `Doubt::is_silent` is set.
@@ -43,7 +43,7 @@ pub(super) struct Scenario<'r, 'a> {
     supposed: &'r [Supposition],
     pub(super) deadline: Deadline<'a>,
     pub(super) membership: Membership,
-    pub(super) raised: Vec<Raised>,
+    pub(super) raised: Vec<RaisedDoubt>,
     /// Set if this scenario assumes that the student has more work, which cannot be tested. The
     /// value is the lowest late penalty of that work.
     pub(super) untested: Option<Cost>,
@@ -82,7 +82,11 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
         let given = self.supposed_choice(&doubt).or_else(|| self.answered_choice(&doubt));
         let choice = given.filter(|index| !is_provisional(&doubt, *index));
-        self.raised.push(Raised { is_open: given.is_none() && !doubt.is_silent, choice, doubt });
+        self.raised.push(RaisedDoubt {
+            is_open: given.is_none() && !doubt.is_silent,
+            choice,
+            doubt,
+        });
         choice
     }
 

@@ -39,7 +39,7 @@ pub(super) enum Membership {
     #[default]
     Unchanged,
     /// The hand-ins that the student made.
-    AsMade,
+    AsRecorded,
     /// The hand-ins that the current list and the current download assign to the student.
     AsListed,
     /// The work that the student was last graded on. Another team made this work, and the
@@ -146,7 +146,7 @@ impl<'a> Scenario<'_, 'a> {
         {
             let current_work = row.ledger.fingerprint(student);
             let doubt = teams::left_confirmed_team(student, &shared.account, &current_work);
-            if self.choose(doubt) == Teams::AsMade {
+            if self.choose(doubt) == Teams::AsRecorded {
                 self.membership = Membership::AsConfirmed;
                 return vec![&shared.account];
             }
@@ -178,7 +178,7 @@ impl<'a> Scenario<'_, 'a> {
             }
             contested.clear();
         }
-        self.membership = Membership::AsMade;
+        self.membership = Membership::AsRecorded;
         if !contested.is_empty()
             && self.choose(teams::changed(student, &contested, has_moved)) == Teams::AsListed
         {
@@ -197,7 +197,7 @@ impl<'a> Scenario<'_, 'a> {
             }
             (Membership::Unchanged, _)
             | (_, Relation::Own)
-            | (Membership::AsMade, Relation::MadeBeforeMove | Relation::TakenByPartner)
+            | (Membership::AsRecorded, Relation::MadeBeforeMove | Relation::TakenByPartner)
             | (Membership::AsListed, Relation::Joined | Relation::BroughtByPartner) => true,
             (Membership::AsListed, Relation::MadeBeforeMove) => row
                 .team_of(candidate)

@@ -13,7 +13,7 @@ use crate::policy::Student;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Teams {
     /// The teams that were recorded earlier, usually when the work was first graded.
-    AsMade,
+    AsRecorded,
     /// The teams in the current student list.
     AsListed,
 }
@@ -45,7 +45,7 @@ pub(crate) fn changed(
         // Ask about each student separately, because each student may need a different answer.
         TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
             .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
-            .with_accept(Teams::AsMade, "grade the earlier team's work, if there is any")
+            .with_accept(Teams::AsRecorded, "grade the earlier team's work, if there is any")
     } else {
         const QUESTION: &str = "An upload normally stays with the team that made it. Was the \
                                 earlier student list wrong about who made the upload?";
@@ -64,7 +64,7 @@ pub(crate) fn changed(
                 "yes, assign the uploads according to the current list",
                 Role::IfDifferent,
             )
-            .with_accept(Teams::AsMade, "no, each upload stays with the earlier team")
+            .with_accept(Teams::AsRecorded, "no, each upload stays with the earlier team")
             .shared_as(&["partner-moved"], &for_many)
     }
 }
@@ -79,7 +79,7 @@ pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
     let text = format!("{CHANGE} That changes the grade of this student. {QUESTION}");
     let for_many = format!("{CHANGE} That changes the grades of {{}} students. {QUESTION}");
     TypedDoubt::new(Doubt::new(Topic::Class, &facts, &text))
-        .with_possibility(Teams::AsMade, Role::IfDifferent)
+        .with_possibility(Teams::AsRecorded, Role::IfDifferent)
         .with_accept(Teams::AsListed, "yes, grade each group as one team")
         .shared_as(&["groups-added"], &for_many)
 }
@@ -109,6 +109,6 @@ pub(crate) fn left_confirmed_team(
     let facts = ["left team", &student.id, group, account, current_work];
     TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
         .with_answer(Teams::AsListed, "list", "follow the current list", Role::IfDifferent)
-        .with_accept(Teams::AsMade, "keep grading the work of the team that you confirmed")
+        .with_accept(Teams::AsRecorded, "keep grading the work of the team that you confirmed")
         .shared_as(&["left-team"], &for_many)
 }

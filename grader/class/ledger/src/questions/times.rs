@@ -115,7 +115,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for a student whose files have changed, although the student list or
     /// the `--exceptions` file still shows the `time` of the previous upload.
-    pub(crate) fn has_time_of_other_files(self, time: &Zoned) -> TypedDoubt<Arrival> {
+    pub(crate) fn time_of_other_files_question(self, time: &Zoned) -> TypedDoubt<Arrival> {
         let text = format!(
             "The uploaded files have changed, but the submission time is still {}. Does this time \
              also apply to the new files? If not, download the student list again, or correct the \
@@ -220,7 +220,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for an upload without a submission time, in a class whose uploads
     /// normally have a time.
-    pub(crate) fn has_no_time(self) -> TypedDoubt<Arrival> {
+    pub(crate) fn missing_time_question(self) -> TypedDoubt<Arrival> {
         let text = "The submission time of this upload is unknown, although other uploads have a \
                     time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
                     file.";
@@ -229,7 +229,7 @@ impl TimedUpload<'_> {
     }
 
     /// Creates the question for an upload that the course platform lists as a draft.
-    pub(crate) fn is_draft(self, platform: &str) -> TypedDoubt<Draft> {
+    pub(crate) fn draft_question(self, platform: &str) -> TypedDoubt<Draft> {
         let text = format!(
             "{platform} lists the upload as a draft that the student did not submit. Should the \
              draft be graded? If not, set `points` in the `--exceptions` file."
@@ -259,7 +259,10 @@ impl TimedUpload<'_> {
 
     /// Creates the question for an upload that arrived after the deadline, although the course
     /// platform does not mark it as late.
-    pub(crate) fn is_late_but_not_marked(self, timing: Timing<'_>) -> TypedDoubt<LatenessSource> {
+    pub(crate) fn late_but_unmarked_question(
+        self,
+        timing: Timing<'_>,
+    ) -> TypedDoubt<LatenessSource> {
         let platform = timing.platform;
         let text = format!(
             "{platform} does not mark the upload as late, but `grader` treats the upload as late: \
@@ -277,7 +280,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for an upload that arrived before the deadline, although the course
     /// platform marks it as late.
-    pub(crate) fn is_marked_but_on_time(self, platform: &str) -> TypedDoubt<LatenessSource> {
+    pub(crate) fn marked_but_on_time_question(self, platform: &str) -> TypedDoubt<LatenessSource> {
         let text = format!(
             "{platform} marks the upload as late, but `grader` treats the upload as on time. Was \
              the upload on time? {CORRECT_THE_DEADLINE}"
@@ -294,7 +297,7 @@ impl TimedUpload<'_> {
     /// Creates the question for a student who seems to have submitted work, but has no upload in
     /// the download. `is_submitted` is true if the course platform's status says that work was
     /// submitted. It is false if only a submission time in a table suggests that.
-    pub(crate) fn is_missing(self, is_submitted: bool) -> TypedDoubt<Completeness> {
+    pub(crate) fn missing_upload_question(self, is_submitted: bool) -> TypedDoubt<Completeness> {
         let evidence = if is_submitted {
             "The grading worksheet shows that the student submitted work"
         } else {
@@ -312,7 +315,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for a submission that was reopened on the course platform. The download
     /// then lacks the student's earlier attempt.
-    pub(crate) fn was_reopened(self, platform: &str) -> TypedDoubt<Completeness> {
+    pub(crate) fn reopened_question(self, platform: &str) -> TypedDoubt<Completeness> {
         let text = format!(
             "The student's submission was reopened on {platform}, and the download does not \
              contain the earlier attempt. Should the student get 0 points? If not, add the files \
@@ -324,7 +327,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for a student who has no work to grade yet, but has an extension until
     /// `due`.
-    pub(crate) fn has_running_extension(self, due: &Zoned) -> TypedDoubt<Completeness> {
+    pub(crate) fn running_extension_question(self, due: &Zoned) -> TypedDoubt<Completeness> {
         let text = format!(
             "The student has no work to grade yet, but has an extension until {}. Should the \
              student get 0 points now? If not, download and grade the uploads again after the \

@@ -111,7 +111,10 @@ pub(crate) enum RepairOrCurrent {
 impl RepairFacts<'_> {
     /// Creates the question for a repaired copy that is not based on the student's current work.
     /// `score` is the test score of the repaired copy, if the copy has been tested.
-    pub(crate) fn is_outdated(&self, score: Option<Score>) -> TypedDoubt<RepairOrCurrent> {
+    pub(crate) fn outdated_repair_question(
+        &self,
+        score: Option<Score>,
+    ) -> TypedDoubt<RepairOrCurrent> {
         let text = if self.original.is_empty() {
             "The unpacked copy of the submission was edited, which counts as a repair. The student \
              may have submitted new work since that edit. Which version should be graded?"
@@ -141,7 +144,7 @@ impl RepairFacts<'_> {
 
     /// Creates the question for a repaired copy that contains nothing to grade. `reason` explains
     /// why, and `digest` is the hash of the copy's files.
-    pub(crate) fn is_empty(
+    pub(crate) fn empty_repair_question(
         &self,
         row: &str,
         digest: &str,

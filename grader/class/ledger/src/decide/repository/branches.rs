@@ -100,7 +100,7 @@ impl<'a> Scenario<'_, 'a> {
         let Line::Branch { commit, .. } = &line.line else { return Ok(true) };
         let fork = find_fork(repository.history, commit, is_merged);
         let mut known = head.candidates.clone();
-        known.extend(self.open_commits(repository, fork.as_slice(), None)?);
+        known.extend(self.commits_as_candidates(repository, fork.as_slice(), None)?);
         for candidate in &line.candidates {
             if !line.digests.iter().any(|digest| digest == candidate.digest()) {
                 continue;

@@ -49,7 +49,7 @@ impl<'a> Scenario<'_, 'a> {
         // No commit that can get points contains a solution. Add the last commit, although it is
         // too late, so that the student's report is not about the starter code.
         if let Some(tip) = line.late_tip.filter(|_| !line.has_solution()) {
-            line.candidates.extend(self.open_commits(repository, &[tip], None)?);
+            line.candidates.extend(self.commits_as_candidates(repository, &[tip], None)?);
         }
         line.candidates.retain(|candidate| {
             self.row.ledger.ignore_order(candidate.account, candidate.hand_in).is_none()
@@ -219,7 +219,7 @@ impl<'l, 'a> Standing<'l, 'a> {
             && let Some(chosen) = lines.iter().position(|line| is_chosen(line, answer))
         {
             let line = &lines[chosen];
-            if line.is_gone && !answer.offered.contains(&absence_key(line)) {
+            if line.is_gone && !answer.offered.contains(&deleted_branch_key(line)) {
                 lost_choice = Some(chosen);
             } else {
                 provisional = chosen;
@@ -265,7 +265,7 @@ impl<'l, 'a> Standing<'l, 'a> {
         for line in self.lines {
             offered.extend(line.digests.iter().cloned());
             if line.is_gone {
-                offered.insert(absence_key(line));
+                offered.insert(deleted_branch_key(line));
             }
             if let Line::Branch { commit, .. } = &line.line {
                 offered.insert(commit.clone());
@@ -295,7 +295,7 @@ fn is_chosen(line: &LineOfWork<'_>, answer: &BranchAnswer) -> bool {
 
 /// Returns a marker for the deleted branch `line`. If `BranchAnswer::offered` contains this marker,
 /// the branch had already been deleted when the instructor answered.
-fn absence_key(line: &LineOfWork<'_>) -> String {
+fn deleted_branch_key(line: &LineOfWork<'_>) -> String {
     stored_keys::deleted_branch(&line.answer)
 }
 

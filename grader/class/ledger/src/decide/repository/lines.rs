@@ -77,7 +77,7 @@ impl<'a> Scenario<'_, 'a> {
     /// Returns the commits at `indices` as candidates for grading. If the files of some commits
     /// have not been read yet, returns a request to read them instead. Those commits will be
     /// recorded as commits of `branch`.
-    pub(super) fn open_commits(
+    pub(super) fn commits_as_candidates(
         &self,
         repository: &Repository<'a>,
         indices: &[usize],
@@ -162,8 +162,8 @@ impl<'a> Scenario<'_, 'a> {
         branch: Option<&str>,
     ) -> OrNeeds<LineOfWork<'a>> {
         let last = own[own.len() - 1];
-        let own = self.open_commits(repository, own, branch)?;
-        let mut candidates = self.open_commits(repository, frontier, None)?;
+        let own = self.commits_as_candidates(repository, own, branch)?;
+        let mut candidates = self.commits_as_candidates(repository, frontier, None)?;
         if repository.uses_commit_dates {
             let mut gone = repository.gone_from(branch);
             gone.retain(|commit| {

@@ -98,7 +98,9 @@ impl<'r, 'a> Scenario<'r, 'a> {
                 timed.is_marked_late(&row.student.id, &platform, is_late)
             }
             // A platform's list has a time for every upload, unless the list is outdated.
-            When::Unknown if row.facts.has_times || stated.status.is_some() => timed.has_no_time(),
+            When::Unknown if row.facts.has_times || stated.status.is_some() => {
+                timed.missing_time_question()
+            }
             _ => return,
         };
         let arrival = self.choose(doubt);

@@ -116,7 +116,7 @@ impl<'a> Scenario<'_, 'a> {
             upload.is_excepted = false;
             return;
         }
-        let typed = self.timed_upload(upload, stated).has_time_of_other_files(time);
+        let typed = self.timed_upload(upload, stated).time_of_other_files_question(time);
         if is_for_these_files || self.row.ledger.answers.contains_key(&typed.doubt.id) {
             self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
         }
@@ -193,7 +193,7 @@ impl<'a> Scenario<'_, 'a> {
         stated: Stated<'_>,
     ) -> Timestamp {
         let is_platform_list = stated.status.is_some();
-        if is_platform_list && self.other_files_explain(upload, later) {
+        if is_platform_list && self.untested_changes_explain_new_time(upload, later) {
             return first;
         }
         let doubt = self.timed_upload(upload, stated).has_later_time(later, is_platform_list);
@@ -210,7 +210,7 @@ impl<'a> Scenario<'_, 'a> {
     /// Returns whether the new times in the student list are explained by changes to files that are
     /// not tested, such as a written report. This requires one change of `upload` for each new
     /// time, which proves that the download is as recent as the list. `later` is the newest time.
-    fn other_files_explain(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
+    fn untested_changes_explain_new_time(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
         let ledger = self.row.ledger;
         let digest = upload.digest();
         let prefix = stored_keys::relisted_prefix(digest);

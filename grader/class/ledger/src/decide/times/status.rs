@@ -33,7 +33,7 @@ impl<'a> Scenario<'_, 'a> {
         status: &SubmissionStatus,
         stated: Stated<'_>,
     ) {
-        let doubt = self.timed_upload(upload, stated).is_draft(status.platform);
+        let doubt = self.timed_upload(upload, stated).draft_question(status.platform);
         if self.choose(doubt) == Draft::NotGraded {
             upload.when = When::Never;
             // The student submitted an earlier attempt, but the download contains only the draft of
@@ -65,14 +65,14 @@ impl<'a> Scenario<'_, 'a> {
             }
             timed.has_unknown_remarks(platform, &status.unknown)
         } else if days_late > Some(0) && status.is_submitted && !status.is_late {
-            timed.is_late_but_not_marked(Timing {
+            timed.late_but_unmarked_question(Timing {
                 deadline: self.deadline,
                 when: upload.when,
                 platform,
                 saves_grace_days: false,
             })
         } else if is_marked_but_on_time {
-            timed.is_marked_but_on_time(platform)
+            timed.marked_but_on_time_question(platform)
         } else {
             return;
         };
