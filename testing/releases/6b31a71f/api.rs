@@ -1,0 +1,13 @@
+const _: () = { fn f() -> bool { labrpc::describe::is_logged() } };
+const _: () = { fn f() -> bool { labrt::diagnosis::has_branched() } };
+const _: () = { fn f() where labrt::diagnosis::Clue: serde::de::DeserializeOwned + serde::ser::Serialize + Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + Send + Sync {} };
+const _: () = { fn f(a0: &contracts::raft::Persister) -> bool { <contracts::raft::Persister>::began_with_state(a0) } };
+const _: () = { fn f(a0: &labrpc::RpcError) -> bool { <labrpc::RpcError>::is_mistake(a0) } };
+const _: () = { fn f(a0: &labrpc::RpcError, a1: Option<&std::panic::Location<'_>>) { <labrpc::RpcError>::keep_as_clue(a0, a1) } };
+const _: () = { fn f(a0: &std::panic::Location<'_>) -> bool { labrt::diagnosis::is_submissions(a0) } };
+const _: () = { fn f(a0: (impl std::convert::Into<String>), a1: (impl std::convert::Into<String>)) -> labrt::diagnosis::Clue { <labrt::diagnosis::Clue>::new(a0, a1) } };
+const _: () = { fn f(a0: bool) { labrpc::describe::set_logged(a0) } };
+const _: () = { fn f(a0: labrt::diagnosis::Clue) { labrt::diagnosis::add_clue(a0) } };
+const _: () = { fn f(a: labrt::world::Stats) -> *const Option<labrt::diagnosis::Clue> { &raw const a.clue } };
+const _: () = { use labrt::diagnosis::Clue; };
+const _: () = { use labrt::diagnosis; };
