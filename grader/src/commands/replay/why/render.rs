@@ -251,10 +251,12 @@ impl SearchFindings<'_> {
             let lines = &self.log[self.line_index_at(jump.from_ns)..];
             let mut inside = lines.iter().take_while(|item| item.at_ns < jump.to_ns);
             let first = inside.position(|item| item.is_fault).unwrap_or(0);
-            let [before, after] = [jump.before, jump.after].map(format_percent);
+            let earlier = others.iter().chain([main]).filter(|other| other.from_ns < jump.from_ns);
+            let earlier_peak = earlier.map(|other| other.after.failure_rate()).fold(0.0, f64::max);
             let mut text = format!(
-                "The failure rate of the reruns also rose at {} s, from {before} to {after}:\n",
-                format_bounds(jump)[0]
+                "The failure rate of the reruns also rose at {} s{}:\n",
+                format_bounds(jump)[0],
+                format_rates_above(jump, earlier_peak)
             );
             text.extend(lines[first..].iter().take(2).map(|item| self.format_log_line(' ', item)));
             text
@@ -336,10 +338,38 @@ fn format_bounds(jump: &RateJump) -> [String; 2] {
     [jump.from_ns, jump.to_ns].map(|ns| format!("{:.digits$}", seconds(ns)))
 }
 
+/// Formats the failure rates before and after `jump`, such as `, from 10 % to 90 %`.
+///
+/// `earlier_peak` is the highest rate that the screen shows for an earlier time. A lower rate comes
+/// from sampling noise and would look like a contradiction, so it is omitted.
+fn format_rates_above(jump: &RateJump, earlier_peak: f64) -> String {
+    let [before, after] = [jump.before, jump.after].map(format_percent);
+    if jump.before.failure_rate() >= earlier_peak {
+        format!(", from {before} to {after}")
+    } else if jump.after.failure_rate() > earlier_peak {
+        format!(", to {after}")
+    } else {
+        String::new()
+    }
+}
+
 fn format_percent(tally: FailureTally) -> String {
     format!("{:.0} %", 100.0 * tally.failure_rate())
 }
 
 fn seconds(ns: u64) -> f64 {
     ns as f64 / 1e9
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_later_jump_shows_no_rate_below_an_earlier_rate() {
+        let [before, after] = [40, 90].map(|failed| FailureTally { failed, runs: 100 });
+        let jump = RateJump { from_ns: 0, to_ns: 1, before, after };
+        let texts = [0.4, 0.7, 1.0].map(|earlier_peak| format_rates_above(&jump, earlier_peak));
+        assert_eq!(texts, [", from 40 % to 90 %", ", to 90 %", ""]);
+    }
 }
