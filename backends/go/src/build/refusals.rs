@@ -157,8 +157,8 @@ fn check_files<'a>(
 /// Checks a `lab` that is run with the tests in its own folder. Returns a warning if the lab
 /// contains code that would be forbidden when a course's tests grade it.
 ///
-/// Go files outside the graded package and test code are not checked, because they may come from
-/// the course.
+/// Only the graded package's files are checked, except for its test code. All other files may come
+/// from the course.
 pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
     let is_student_file = |(path, file): &(&PathBuf, &SourceFile)| {
         path.parent() == Some(Path::new(&lab.graded_package))

@@ -53,7 +53,8 @@ struct Choice {
     line: String,
     /// The `--answer` arguments that select this answer, quoted for a shell.
     flag: String,
-    /// Links to the report and the files of the work that is graded if this answer is chosen.
+    /// The links that are shown beside this answer. They lead to the report and the files of the
+    /// submission that this answer selects.
     links: Vec<Link>,
 }
 

@@ -96,13 +96,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             .with_problem_key(problem_key)
             .with_accept(KEEP_FIRST_TEXT);
         doubt.choices[0].role = Role::Provisional;
-        self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
+        self.answer_or_record(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
 
     /// Looks up the answer to the question `doubt` in `self.assumptions`, and returns its index
     /// among the possible answers. If there is no answer, records the question for the instructor
     /// and returns `None`.
-    fn raise(&mut self, doubt: Doubt) -> Option<usize> {
+    fn answer_or_record(&mut self, doubt: Doubt) -> Option<usize> {
         let assumed = self.assumptions.get(&doubt.id).and_then(|answer| doubt.position(answer));
         if assumed.is_none() {
             self.unresolved.push(doubt);
@@ -116,7 +116,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
         let mut doubt = self.choice_doubt("", options).with_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
-        self.raise(Doubt { is_silent: true, ..doubt }).is_some()
+        self.answer_or_record(Doubt { is_silent: true, ..doubt }).is_some()
     }
 
     /// Removes duplicates from `parts`. If several uploaded files have the same name, only one is
@@ -214,7 +214,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 ),
             )
             .with_problem_key(&stored_keys::guess(guess));
-            self.raise(
+            self.answer_or_record(
                 doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
             );
         }
@@ -289,7 +289,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
             doubt = doubt.with_possibility(Role::IfBetter);
         }
-        let chosen = self.raise(doubt.with_accept("keep the current score"))?;
+        let chosen = self.answer_or_record(doubt.with_accept("keep the current score"))?;
         versions.into_iter().nth(chosen)
     }
 
@@ -313,7 +313,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 .with_former_id(&oldest_facts);
             doubt.files =
                 upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
-            self.raise(
+            self.answer_or_record(
                 doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
             );
         }
