@@ -16,7 +16,7 @@ impl<'a> Scenario<'_, 'a> {
         let current = self.best_current_upload();
         match counted {
             Some(counted) if counted.work.is_package() => {
-                self.check_work_from_earlier_download(counted, current)
+                self.check_work_from_earlier_download(counted, current);
             }
             _ => self.check_no_package(current.map_or("", |upload| upload.digest())),
         }
