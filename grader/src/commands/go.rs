@@ -88,6 +88,9 @@ pub(super) fn validate_go_course(
             )));
         }
     }
+    if let Some(reference) = &settings.proof.reference {
+        reject_reference_inside(tests, reference)?;
+    }
     let course = Course::read(tests, &settings.go, None)?;
     let interrupt = Interrupt::listen()?;
     let mut activity = Activity::new("checking the course's tests".into());
@@ -110,4 +113,20 @@ pub(super) fn validate_go_course(
     let files = scaffold::course::go_autograder_files(&course, bundled_files, settings)
         .map_err(|error| Stop::usage(format!("cannot read the course's files: {error}")))?;
     Ok((files, format!("`{}` with {}", labs.join("`, `"), units::plural(tests as u64, "test"))))
+}
+
+/// Returns an error if the course's solution `reference` is inside the folder `tests`. An
+/// autograder contains a copy of that folder, and some platforms let students read the autograder.
+fn reject_reference_inside(tests: &Path, reference: &Path) -> Result<()> {
+    match (tests.canonicalize(), reference.canonicalize()) {
+        (Ok(tests), Ok(reference)) if reference.starts_with(&tests) => Err(Stop::usage(format!(
+            "your reference solution `{}` is inside `{}`, the folder with the course's tests. The \
+             autograder would contain a copy of the solution. Move the solution out of that \
+             folder, and update `reference` in the `[proof]` table",
+            reference.display(),
+            tests.display()
+        ))),
+        // The later steps report a folder that does not exist.
+        _ => Ok(()),
+    }
 }

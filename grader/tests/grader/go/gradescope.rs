@@ -113,6 +113,11 @@ fn what_cannot_work_there_is_refused_here() {
         "[go]\ntests = 'whole'\npackage = 'raft'\n",
         "also contains the code that students must write",
     );
+    copy_folder(&fixture_path("go"), &dir.path("course/solution"));
+    refused(
+        "[go]\ntests = 'course'\n[proof]\nreference = 'course/solution/raft'\n",
+        "The autograder would contain a copy of the solution",
+    );
 }
 
 #[needs(go)]
