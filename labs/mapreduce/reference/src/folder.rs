@@ -60,11 +60,11 @@ impl JobFolder {
             )));
         };
         let old_paths = find_leftovers(folder)?;
-        if let Some(input) = inputs.iter().find(|input| is_one_of(input, &old_paths)) {
+        if let Some(input) = inputs.iter().find(|input| is_within_any(input, &old_paths)) {
             let input = input.display();
             return Err(Error::Other(format!(
                 "the input file `{input}` would be deleted, because it is in the output folder and \
-                 is named like an output file. Choose a different output folder"
+                 its path looks like a file of an earlier job. Choose a different output folder"
             )));
         }
         for path in old_paths {
@@ -158,10 +158,11 @@ fn is_task_file_name(name: &OsStr) -> bool {
     numbers.is_some_and(|(x, y)| (x == "out" || is_number(x)) && is_number(y))
 }
 
-/// Returns whether `file` is one of `paths`, after all paths are canonicalized.
-fn is_one_of(file: &Path, paths: &[PathBuf]) -> bool {
+/// Returns whether `file` is one of `paths` or is inside one of them, after all paths are
+/// canonicalized.
+fn is_within_any(file: &Path, paths: &[PathBuf]) -> bool {
     let Ok(file) = file.canonicalize() else { return false };
-    paths.iter().any(|other| other.canonicalize().is_ok_and(|other| other == file))
+    paths.iter().any(|other| other.canonicalize().is_ok_and(|other| file.starts_with(other)))
 }
 
 /// The folders that one attempt at a task uses. Dropping this value removes the attempt's scratch
@@ -255,13 +256,16 @@ mod tests {
 
     #[test]
     fn an_input_is_never_taken_away() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let input = folder.path().join("mr-out-0");
-        fs::write(&input, "x").expect("written");
-        let other_name = folder.path().join(".").join("mr-out-0");
-        let error = JobFolder::open(folder.path(), &[other_name]).expect_err("refused");
-        assert!(error.to_string().contains("mr-out-0"), "{error}");
-        assert!(input.exists());
+        for name in ["mr-out-0", "mr-job-texts/book.txt"] {
+            let folder = tempfile::tempdir().expect("a folder");
+            fs::create_dir(folder.path().join("mr-job-texts")).expect("created");
+            let input = folder.path().join(name);
+            fs::write(&input, "x").expect("written");
+            let other_name = folder.path().join(".").join(name);
+            let error = JobFolder::open(folder.path(), &[other_name]).expect_err("refused");
+            assert!(error.to_string().contains(name), "{error}");
+            assert!(input.exists());
+        }
     }
 
     #[test]
