@@ -9,6 +9,7 @@ use std::process::Command;
 
 use needs::needs;
 use snapbox::str;
+use testkit::exit::{CLASS_UNFINISHED, MACHINE};
 
 use crate::{TestDir, read};
 
@@ -31,6 +32,22 @@ fn what_people_type_stays_what_it_is() {
     make("github");
     let workflow = read(&dir.path(".github/workflows/shards.yml"));
     assert!(workflow.contains("'a ${{ '${{' }} github.token }}'"), "{workflow}");
+}
+
+#[test]
+fn open_questions_of_a_class_do_not_fail_the_build_job() {
+    for engine in ["kubernetes", "slurm"] {
+        let dir = TestDir::new();
+        dir.plain_grader(&format!("cluster {engine} --out jobs run part2")).assert().success();
+        let settings = read(&dir.path("jobs/settings.sh"));
+        for (code, should_succeed) in [(CLASS_UNFINISHED, true), (MACHINE, false)] {
+            dir.write("jobs/settings.sh", &format!("{settings}grader=(sh -c 'exit {code}')\n"));
+            let mut build = Command::new("bash");
+            let output = build.arg("./build.sh").current_dir(dir.path("jobs")).output();
+            let output = output.expect("a shell");
+            assert_eq!(output.status.success(), should_succeed, "{engine}: {output:?}");
+        }
+    }
 }
 
 #[test]

@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# Builds what all shards need. A class builds with --no-run only as a shard, and any shard will do.
+# Builds the code that all shards need. `grader class --no-run` builds only if it also gets --shard.
+# The number of the shard does not matter.
 source "${0%/*}/settings.sh"
 
-exec "${grader[@]}" "${command[@]}" --no-run --shard 1/2
+# Code 124 means that a class has open questions. The shards can still run.
+"${grader[@]}" "${command[@]}" --no-run --shard 1/2 || (($? == 124))
