@@ -82,9 +82,17 @@ impl Checkers {
                 name_servers(voters)
             ),
         };
+        let own_vote = self.servers[server].votes.get(&term).map(|vote| vote.candidate);
+        let own_vote_note = match own_vote {
+            Some(other) if other != server => format!(
+                ". The leader's vote for itself does not count, because server {server} voted for \
+                 server {other} in this term"
+            ),
+            _ => String::new(),
+        };
         let message = format!(
             "server {server} became the leader of term {term} without a majority of the votes: \
-             {detail}"
+             {detail}{own_vote_note}"
         );
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }

@@ -35,6 +35,20 @@ fn a_leader_without_a_majority() {
 }
 
 #[test]
+fn the_message_explains_why_the_leaders_own_vote_does_not_count() {
+    let mut cluster = Cluster::new();
+    cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
+    cluster.grant_vote(0, 2, 1, EMPTY_LOG).unwrap();
+    cluster.grant_vote(2, 1, 1, EMPTY_LOG).unwrap();
+    assert_violation(
+        cluster.0.record_leader(2, 1),
+        ElectionSafety,
+        "only server 0 voted for this leader. The leader's vote for itself does not count, because \
+         server 2 voted for server 1 in this term",
+    );
+}
+
+#[test]
 fn a_role_and_a_term_of_two_moments() {
     let mut cluster = replicated_cluster();
     cluster.elect(2, 1, 2, position(2, 1)).unwrap();
