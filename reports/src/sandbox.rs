@@ -71,7 +71,7 @@ impl Sandbox {
     pub fn shared_process(&self) -> Option<String> {
         let isolation = self.isolation.filter(|mode| *mode != Isolation::Full)?;
         Some(format!(
-            "the tests ran {}. For grading, add `--isolation full` (one process per server)",
+            "the tests ran {}. Graded runs give each server its own process (`--isolation full`)",
             isolation.words()
         ))
     }

@@ -23,11 +23,13 @@ impl Server {
 }
 
 impl Object<Broadcast> for Server {
+    /// Broadcasts a message that a client has posted at this server.
     fn call(&self, Post(message): Post) {
         todo!("send the message to each peer until it answers")
     }
 
+    /// Returns the RPC handlers that the other servers can call.
     fn services(self: Arc<Self>) -> Vec<Service> {
-        todo!("a method that delivers a message, unless it was delivered before")
+        todo!("add a handler that delivers a message, unless it was delivered before")
     }
 }
