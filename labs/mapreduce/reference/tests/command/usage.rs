@@ -188,7 +188,7 @@ fn an_input_is_not_overwritten() {
             dir.mapreduce(&words),
             1,
             str![[r#"
-error: the input file `out/mr-out-0` would be deleted, because it is in the output folder and is named like an output file. Choose a different output folder
+error: the input file `out/mr-out-0` would be deleted, because it is in the output folder and its path looks like a file of an earlier job. Choose a different output folder
 
 "#]],
         );
