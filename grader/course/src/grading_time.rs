@@ -33,7 +33,7 @@ const SLOW_PROCESSOR_FACTOR: f64 = 1.7;
 const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 
 /// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for
-/// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md describes the measurement.
+/// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md shows how to measure them.
 /// Zero means that the toolkit has no solution in that language.
 const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
     ("part1", 2, [0.07, 0.11, 0.32, 1.1]),

@@ -168,8 +168,8 @@ pub fn go_autograder_files(
     carried: Carried,
     settings: &Settings,
 ) -> io::Result<Vec<File>> {
-    // The default is four runs of each test. Even the slowest lab in docs/figures.md then finishes
-    // within Gradescope's default time limit.
+    // The default is four runs of each test. Even a slow lab, such as MIT's Raft with one process
+    // for each server, then finishes within Gradescope's default time limit.
     let text = settings.file.as_ref().map_or("count = 4", |file| &file.text);
     let mut course_table: Table = text.parse().map_err(io::Error::other)?;
     let is_report = |key: &str| reports::format::ALL.iter().any(|format| format.name == key);
