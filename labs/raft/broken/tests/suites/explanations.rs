@@ -35,13 +35,11 @@ fn failure_with_trace(
 fn every_cited_event_is_in_the_trace() {
     let mut verification = Verification::default();
     let drawn = find_test("raft-plus/drawn-scenarios");
-    for (index, bug) in (0..).zip(bugs()) {
+    for bug in bugs() {
         let tests = BugInfo::load(bug).tests.into_iter().chain([drawn]);
         // The unit tests of `p2unit` call a single server directly, so their traces have no RPCs.
         for test in tests.filter(|(suite, _)| suite.needs == Some("raft")) {
-            // The sample has one seed for each bug, and alternates between an even and an odd seed.
-            let seeds = if campaign::is_full() { 0..12 } else { index % 2..index % 2 + 1 };
-            for seed in seeds {
+            for seed in 0..campaign::sample_or_full(2, 12) {
                 // The checkers see the internal state of the servers only for even seeds.
                 let make = if seed % 2 == 0 { submission } else { closed };
                 if let Some((failure, trace)) = failure_with_trace(|| make(bug), test, seed) {
@@ -52,7 +50,7 @@ fn every_cited_event_is_in_the_trace() {
         }
     }
 
-    verification.assert_true(campaign::sample_or_full(500, 1000));
+    verification.assert_true(1000);
 }
 
 #[test]
