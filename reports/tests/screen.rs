@@ -82,7 +82,6 @@ fn arbitrary_failure() -> impl Strategy<Value = Failure> {
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 64,
-        rng_seed: prop::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]

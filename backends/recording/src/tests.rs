@@ -223,11 +223,6 @@ fn a_term_below_zero_is_a_violation() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
-        ..ProptestConfig::default()
-    })]
-
     #[test]
     fn a_damaged_recording_is_read_without_a_panic(position: prop::sample::Index, byte: u8) {
         let mut tape = RecordingBuilder::default();

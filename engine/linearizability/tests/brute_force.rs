@@ -5,7 +5,6 @@ use linearizability::kv::{self, Kv};
 use linearizability::register::{self, Action, Answer, Register, Value};
 use linearizability::{CheckResult, History, Limit, Model, Unit};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 const MAX_CHECK_STEPS: u64 = 1_000_000;
 
@@ -185,7 +184,6 @@ fn register_value(text: &str) -> Value {
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 3000,
-        rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]

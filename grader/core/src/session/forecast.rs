@@ -424,11 +424,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig {
-            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
-            ..ProptestConfig::default()
-        })]
-
         #[test]
         fn a_busy_machine_credits_the_same_tests_as_an_idle_machine(
             costs in proptest::collection::vec(0.1..2.0, 8),

@@ -79,7 +79,6 @@ fn report_event(
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 3000,
-        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]

@@ -2,7 +2,6 @@
 
 use proptest::prelude::*;
 use proptest::sample::subsequence;
-use proptest::test_runner::RngSeed;
 
 use super::*;
 
@@ -40,7 +39,6 @@ fn classes() -> impl Strategy<Value = (usize, Vec<&'static str>, Vec<&'static st
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 2000,
-        rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]
