@@ -61,7 +61,7 @@ fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
 /// Students must be able to look up each style rule and its points in `docs/suites.md`.
 #[test]
 fn the_documentation_names_each_rule_with_its_points() {
-    let book = include_str!("../../../docs/suites.md");
+    let book = testkit::manual_page("suites.md");
     for rule in Rule::ALL {
         let row = format!("| `{rule}` | {} | ", rule.default_points());
         assert!(book.contains(&row), "docs/suites.md lacks the row\n{row}");

@@ -15,3 +15,10 @@ pub fn commands(page: &str) -> Vec<(&str, Vec<&str>)> {
     assert!(commands.len() > 2, "{commands:?}");
     commands
 }
+
+/// Returns the text of the manual's page `name`, such as `student.md`. Use this function instead of
+/// `include_str!`, so that a change to the page does not recompile the test.
+pub fn manual_page(name: &str) -> &'static str {
+    let docs = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+    crate::read(&docs.join(name)).leak()
+}

@@ -484,7 +484,7 @@ mod tests {
 
     #[test]
     fn the_manual_has_every_key() {
-        let page = include_str!("../../../../docs/settings.md");
+        let page = testkit::manual_page("settings.md");
         let (_, page) = page.split_once("## `lab.toml`").expect("a section");
         for table in ["", "starter."] {
             let error = toml::from_str::<Lab>(&format!("{table}unknown = 1")).expect_err("no key");

@@ -68,8 +68,6 @@ fn rejection_reason(name: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use proptest::prelude::*;
 
     use super::*;
@@ -105,28 +103,6 @@ mod tests {
                 prop_assert_eq!(rejection_reason(&name), None);
                 prop_assert!(!name.is_empty() && name.is_ascii());
             }
-        }
-    }
-
-    #[test]
-    fn no_package_can_be_called_like_a_crate_of_it() {
-        let crates: BTreeSet<String> = crate::plan::embedded::files()
-            .expect("an archive")
-            .into_iter()
-            .filter(|(path, _)| path.ends_with("Cargo.toml"))
-            .filter_map(|(_, text)| {
-                let manifest: toml::Table = str::from_utf8(&text).ok()?.parse().ok()?;
-                Some(manifest.get("package")?.get("name")?.as_str()?.to_owned())
-            })
-            .collect();
-        assert!(crates.contains("harness"), "{crates:?}");
-        // Packages may use these names, because only the `grader` command links these crates.
-        let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
-        let is_free = |name: &str| {
-            free.contains(&name) || name.starts_with("grader-") || name.starts_with("class-")
-        };
-        for name in crates.iter().filter(|name| !is_free(name)) {
-            assert!(package_name(Some(name), Path::new("")).is_err(), "{name}");
         }
     }
 }

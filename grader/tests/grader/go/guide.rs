@@ -6,7 +6,7 @@ use testkit::commands;
 
 use super::{TESTS_FAILED, dir_with_go_course, edit_raft_file, grader};
 
-const GUIDE_TEXT: &str = include_str!("../../../../docs/student-go.md");
+const GUIDE_PAGE: &str = "student-go.md";
 
 /// The exit code of `grader replay` if the run does not reproduce the failure in the report.
 const NOT_REPRODUCED: i32 = 121;
@@ -35,12 +35,12 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
     assert!(
         [BUGGY_CONDITION, FIXED_CONDITION, DEBUG_PRINT]
             .iter()
-            .all(|code| GUIDE_TEXT.contains(code))
+            .all(|code| testkit::manual_page(GUIDE_PAGE).contains(code))
     );
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "election.go", &[[FIXED_CONDITION, BUGGY_CONDITION]]);
     let (mut folder, mut has_seen_log) = (dir.path(""), false);
-    for (command, shown) in commands(GUIDE_TEXT) {
+    for (command, shown) in commands(testkit::manual_page(GUIDE_PAGE)) {
         let words: Vec<&str> = command.split_whitespace().collect();
         let (codes, stable): (&[i32], &[&str]) = match words[..] {
             // Skip the commands that download or compile for a long time. Other tests cover them.
@@ -82,7 +82,7 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
         let stdout = String::from_utf8_lossy(&ended.stdout);
         for line in shown.iter().chain(stable) {
             assert!(
-                GUIDE_TEXT.contains(line) && stdout.contains(line),
+                testkit::manual_page(GUIDE_PAGE).contains(line) && stdout.contains(line),
                 "{command}: no {line:?} in\n{stdout}"
             );
         }

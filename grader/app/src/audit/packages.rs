@@ -410,7 +410,7 @@ mod tests {
     fn the_whole_corpus_fits_the_references_and_agrees_on_libraries() {
         let Command::Audit(args) = Cli::parse_from(["grader", "audit"]).command else { panic!() };
         let plan = AuditPlan::new(args, &Settings::default()).expect("a plan");
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let toolkit = Toolkit::new(root.clone(), root.join("target"));
         let packages = Packages::generate(&plan, &toolkit).expect("entries that fit");
         let settings =

@@ -248,7 +248,7 @@ mod tests {
 
     fn toolkit() -> Toolkit {
         let root =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().expect("a folder");
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().expect("a folder");
         let target = root.join("target");
         Toolkit::new(root, target)
     }

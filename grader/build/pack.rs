@@ -57,8 +57,6 @@ const TEST_ONLY_SECTIONS: [&str; 4] = ["dev-dependencies", "test", "bench", "exa
 pub(crate) struct Pack {
     /// The content of each packed file, keyed by its path in the workspace.
     pub(crate) files: BTreeMap<String, Vec<u8>>,
-    /// The folder of each lab, in the order of the workspace's members.
-    pub(crate) labs: Vec<String>,
     /// The files and folders that were read to create the pack. A folder stands for all files in
     /// it.
     pub(crate) sources: Vec<PathBuf>,
@@ -91,7 +89,6 @@ impl Pack {
         for lab in members.filter_map(|member| member.as_str()?.strip_suffix("/api")) {
             pack.add_if_exists(root, &format!("{lab}/lab.toml"))?;
             pack.add_if_exists(root, &format!("{lab}/starter"))?;
-            pack.labs.push(lab.to_owned());
         }
         pack.insert_file("Cargo.toml".to_owned(), workspace.to_string().into_bytes());
         for part in WORKSPACE_PATHS {

@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn every_change_still_applies() {
-        let raft = Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft");
+        let raft = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../raft");
         for (file, from, _) in CLASS_SUBMISSIONS.iter().filter_map(|(_, change)| *change) {
             let text = fs::read_to_string(raft.join(file)).expect("a file");
             assert!(text.contains(from), "{file} has no {from:?}");

@@ -1,0 +1,60 @@
+//! The subcommands of `grader`. This crate is an internal part of the command and has no stable
+//! API.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `commands` | implements the subcommands, one in each file |
+//! | `audit` | tests the suites against known faulty and known correct solutions |
+//!
+//! The subcommands use three crates. [`grader_core`] grades one submission, [`grader_course`]
+//! generates starters and opens uploads, and [`class_command`] grades a class.
+
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "the grader lives outside every world"
+)]
+
+mod audit;
+mod commands;
+
+use std::panic;
+use std::process::ExitCode;
+
+use backend::{exit, files, machine, process, signals, terminal};
+use class_command as class;
+use grader_core::{
+    build, cli, explore, grading, history, lab, language, outputs, package, plan, session,
+    settings, trace,
+};
+use grader_course::{intake, proof, scaffold, workers};
+use reports::suggest;
+
+/// Parses the command line, runs the subcommand and returns the exit code.
+pub fn main() -> ExitCode {
+    confine::launch_if_asked();
+    let cli = match cli::parse(std::env::args_os()) {
+        Ok(cli) => cli,
+        Err(error) => return cli::report_parse_error(&error).into(),
+    };
+    // Catch panics. Otherwise a bug in the grader would produce the exit code that means "the
+    // submission does not build".
+    let outcome = panic::catch_unwind(|| commands::run_command(cli));
+    terminal::keys::give_back();
+    let code = match outcome {
+        Ok(Ok(code)) => code,
+        Ok(Err(stop)) => {
+            terminal::complain_of(&stop);
+            stop.code
+        }
+        Err(_) => {
+            terminal::complain(
+                "`grader` crashed because of an internal bug. The crash does not mean that a \
+                 submission is wrong. Please report this bug to the maintainers of `grader`",
+            );
+            exit::SETUP
+        }
+    };
+    backend::cache::close();
+    code.into()
+}

@@ -1,0 +1,143 @@
+//! Tests of the toolkit's archive, which `build.rs` creates.
+
+#[path = "../build/commit.rs"]
+mod commit;
+#[path = "../build/pack.rs"]
+mod pack;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use grader_course::scaffold::package_name;
+
+use super::{EMBEDDED, embedded};
+
+fn embedded_files() -> Vec<(PathBuf, Vec<u8>)> {
+    embedded::register(EMBEDDED);
+    embedded::files().expect("an archive")
+}
+
+fn unpack_to_temp_dir() -> tempfile::TempDir {
+    embedded::register(EMBEDDED);
+    let folder = tempfile::tempdir().expect("a folder");
+    embedded::unpack(folder.path()).expect("unpacked");
+    folder
+}
+
+/// The paths that the embedded archive may contain. A new part of the workspace must be added
+/// to this list before it can be embedded.
+const ALLOWED_PATHS: [&str; 24] = [
+    "backends",
+    "classroom",
+    "docs",
+    "engine",
+    "grader",
+    "labrpc",
+    "labs/bank/api",
+    "labs/bank/suite",
+    "labs/kv/api",
+    "labs/kv/suite",
+    "labs/mapreduce/api",
+    "labs/mapreduce/inputs",
+    "labs/mapreduce/suite",
+    "labs/raft/api",
+    "labs/raft/checkers",
+    "labs/raft/suite",
+    "labs/raft/trace",
+    "labs/weather/api",
+    "labs/weather/suite",
+    "reports",
+    "sdk/go/go.mod",
+    "sdk/go/lab",
+    "sdk/java/lab",
+    "sdk/python/lab_server.py",
+];
+
+#[test]
+fn holds_no_solution_and_no_test() {
+    let entries = embedded_files();
+    let crates = entries.iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
+    let tests: Vec<PathBuf> = crates.map(|(path, _)| path.with_file_name("tests")).collect();
+    for (path, _) in &entries {
+        let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| path.starts_with(folder));
+        let is_starter =
+            path.iter().nth(2).is_some_and(|part| part == "starter" || part == "lab.toml");
+        let is_common = path.components().count() == 1;
+        assert!(
+            is_common || is_starter || is_in(&ALLOWED_PATHS.map(PathBuf::from)),
+            "{}",
+            path.display()
+        );
+        assert!(!is_in(&tests), "{}", path.display());
+    }
+}
+
+#[test]
+fn links_of_its_pages_lead_somewhere() {
+    let folder = unpack_to_temp_dir();
+    let link = regex_lite::Regex::new(r"\]\(([^)#:]+)[)#]").expect("an expression");
+    let mut links = 0;
+    for (page, text) in embedded_files() {
+        if !page.starts_with("docs") || page.extension() != Some("md".as_ref()) {
+            continue;
+        }
+        let text = String::from_utf8(text).expect("a text");
+        for (_, [target]) in link.captures_iter(&text).map(|link| link.extract()) {
+            let path = folder.path().join(&page).with_file_name("").join(target);
+            assert!(path.exists(), "{} links to {target}", page.display());
+            links += 1;
+        }
+    }
+    assert!(links > 100, "{links}");
+}
+
+#[test]
+fn what_was_unpacked_packs_into_the_same() {
+    let folder = unpack_to_temp_dir();
+    let repacked = pack::Pack::from_workspace(folder.path()).expect("packed");
+    assert!(repacked.sources.len() > 10, "{:?}", repacked.sources);
+    let paths: Vec<_> = repacked.files.keys().collect();
+    let files: Vec<_> = embedded_files().into_iter().collect();
+    assert_eq!(paths.len(), files.len(), "{paths:?}");
+    for (path, contents) in files {
+        let path = path.to_string_lossy();
+        assert!(repacked.files[&*path] == contents, "{path} differs");
+    }
+}
+
+#[test]
+fn what_is_damaged_is_made_whole_and_nothing_else_is_touched() {
+    let folder = unpack_to_temp_dir();
+    let damaged = folder.path().join("engine/harness/Cargo.toml");
+    let untouched = folder.path().join("engine/harness/src/lib.rs");
+    let (original, time) = (std::fs::read(&damaged).expect("a file"), modified(&untouched));
+    std::fs::write(&damaged, "[package]").expect("written");
+    embedded::unpack(folder.path()).expect("unpacked");
+    assert_eq!(std::fs::read(&damaged).expect("a file"), original);
+    assert_eq!(modified(&untouched), time);
+}
+
+#[test]
+fn no_package_can_be_called_like_a_crate_of_it() {
+    let crates: BTreeSet<String> = embedded_files()
+        .into_iter()
+        .filter(|(path, _)| path.ends_with("Cargo.toml"))
+        .filter_map(|(_, text)| {
+            let manifest: toml::Table = str::from_utf8(&text).ok()?.parse().ok()?;
+            Some(manifest.get("package")?.get("name")?.as_str()?.to_owned())
+        })
+        .collect();
+    assert!(crates.contains("harness"), "{crates:?}");
+    // Packages may use these names, because only the `grader` command links these crates.
+    let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
+    let is_free = |name: &str| {
+        free.contains(&name) || name.starts_with("grader-") || name.starts_with("class-")
+    };
+    for name in crates.iter().filter(|name| !is_free(name)) {
+        assert!(package_name(Some(name), Path::new("")).is_err(), "{name}");
+    }
+}
+
+fn modified(file: &Path) -> std::time::SystemTime {
+    file.metadata().and_then(|meta| meta.modified()).expect("a file")
+}
