@@ -8,7 +8,7 @@ mod pack;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use grader_course::scaffold::package_name;
+use grader_course::scaffold::name::package_name;
 
 use super::{EMBEDDED, embedded};
 

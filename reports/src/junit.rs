@@ -8,13 +8,13 @@
 //! timing. Users who prefer to track flaky tests can have them reported as passed, with the same
 //! elements.
 
+mod xml;
+
 use std::time::Duration;
 
 use protocol::FailureKind;
-use quick_junit::{
-    FlakyOrRerun, NonSuccessKind, Report as Junit, TestCase, TestCaseStatus, TestRerun, TestSuite,
-};
 
+use self::xml::Element;
 use crate::format::Format;
 use crate::model::{FailureGroup, Report, SuiteReport, TestReport};
 use crate::plain_text::{self, sanitize_line};
@@ -50,117 +50,128 @@ pub enum Flaky {
 
 /// Renders the report as `JUnit` XML.
 pub fn render(report: &Report, flaky: Flaky) -> String {
-    let mut junit = Junit::new(sanitize_line(&report.submission.name));
-    junit.set_time(to_duration(report.totals.wall_s));
-    junit.timestamp = start_time(report);
-    for suite in &report.suites {
-        junit.add_test_suite(test_suite(report, suite, flaky));
-    }
+    let mut suites: Vec<Element> =
+        report.suites.iter().map(|suite| test_suite(report, suite, flaky)).collect();
     let overruns = plain_text::describe_overruns(report);
     if !overruns.is_empty() {
-        let mut suite = TestSuite::new("time limits");
-        for (name, message) in overruns {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_message(message);
-            suite.add_test_case(TestCase::new(name, status));
-        }
-        junit.add_test_suite(suite);
+        let cases = overruns.into_iter().map(|(name, message)| {
+            let failure = Element::new("failure").attribute("message", message);
+            Element::new("testcase").attribute("name", name).children([failure])
+        });
+        suites.push(group("testsuite", "time limits", cases));
     }
-    junit.to_string().expect("a string takes all")
+    group("testsuites", &report.submission.name, suites)
+        .attribute("timestamp", start_time(report))
+        .attribute("time", format_seconds(report.totals.wall_s))
+        .to_document()
 }
 
-/// Returns the start time of the session.
-fn start_time(report: &Report) -> Option<chrono::DateTime<chrono::FixedOffset>> {
-    chrono::DateTime::from_timestamp(report.started.as_second(), 0).map(Into::into)
-}
-
-fn test_suite(report: &Report, suite_report: &SuiteReport, flaky: Flaky) -> TestSuite {
-    let mut suite = TestSuite::new(sanitize_line(&suite_report.id));
-    suite.timestamp = start_time(report);
-    suite.add_property(("seed", report.seed.to_string().as_str()));
-    suite.add_property(("clock", suite_report.clock.unwrap_or(report.clock).to_string().as_str()));
-    suite.add_property(("tool", sanitize_line(&report.tool.to_string()).as_str()));
-    let mut total_s = 0.0;
-    for test in &suite_report.tests {
-        // Estimate the total wall-clock time of the test's runs from the median time of one run.
-        let wall_s = test.wall_s.map_or(0.0, |spread| spread.median) * test.runs as f64;
-        total_s += wall_s;
-        let mut case =
-            TestCase::new(sanitize_line(test.short_id()), status(suite_report, test, flaky));
-        case.set_classname(sanitize_line(&suite_report.id));
-        case.set_time(to_duration(wall_s));
-        case.add_property(("verdict", test.words()));
-        case.add_property(("runs", test.runs.to_string().as_str()));
-        case.add_property(("failed", test.failed.to_string().as_str()));
-        if let Some(rate) = test.failure_rate {
-            case.add_property(("failure-rate", rate.words().as_str()));
-        }
-        if let Some(line) = plain_text::unobserved_line(test) {
-            case.set_system_out(sanitize_line(&line));
-        }
-        suite.add_test_case(case);
+/// Returns a `testsuite` or `testsuites` element, with the totals of the test cases in `children`.
+fn group(tag: &'static str, name: &str, children: impl IntoIterator<Item = Element>) -> Element {
+    let mut group = Element::new(tag).attribute("name", sanitize_line(name)).children(children);
+    for (attribute, counted_tag) in [
+        ("tests", "testcase"),
+        ("skipped", "skipped"),
+        ("failures", "failure"),
+        ("errors", "error"),
+    ] {
+        let count = group.count(counted_tag);
+        group = group.attribute(attribute, count);
     }
-    suite.set_time(to_duration(total_s));
-    suite
+    group
 }
 
-fn to_duration(seconds: f64) -> Duration {
-    Duration::try_from_secs_f64(seconds).unwrap_or_default()
+/// Returns the start time of the session, in whole seconds.
+fn start_time(report: &Report) -> String {
+    report.started.strftime("%Y-%m-%dT%H:%M:%S.000+00:00").to_string()
 }
 
-fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> TestCaseStatus {
-    let text = || plain_text::describe_test(suite, test, MAX_TEXT_CHARS);
+/// Formats a duration. A negative or invalid duration from a stored report becomes 0.
+fn format_seconds(seconds: f64) -> String {
+    format!("{:.3}", Duration::try_from_secs_f64(seconds).unwrap_or_default().as_secs_f64())
+}
+
+fn properties(entries: Vec<(&str, String)>) -> Element {
+    Element::new("properties").children(entries.into_iter().map(|(name, value)| {
+        Element::new("property").attribute("name", name).attribute("value", value)
+    }))
+}
+
+fn test_suite(report: &Report, suite: &SuiteReport, flaky: Flaky) -> Element {
+    let mut children = vec![properties(vec![
+        ("seed", report.seed.to_string()),
+        ("clock", suite.clock.unwrap_or(report.clock).to_string()),
+        ("tool", sanitize_line(&report.tool.to_string())),
+    ])];
+    children.extend(suite.tests.iter().map(|test| test_case(suite, test, flaky)));
+    group("testsuite", &suite.id, children)
+        .attribute("timestamp", start_time(report))
+        .attribute("time", format_seconds(suite.tests.iter().map(total_wall_s).sum()))
+}
+
+/// Estimates the total wall-clock time of a test's runs from the median time of one run.
+fn total_wall_s(test: &TestReport) -> f64 {
+    test.wall_s.map_or(0.0, |spread| spread.median) * test.runs as f64
+}
+
+fn test_case(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Element {
+    let mut entries = vec![
+        ("verdict", test.words().to_owned()),
+        ("runs", test.runs.to_string()),
+        ("failed", test.failed.to_string()),
+    ];
+    entries.extend(test.failure_rate.map(|rate| ("failure-rate", rate.words())));
+    let output = plain_text::unobserved_line(test)
+        .map(|line| Element::new("system-out").text(sanitize_line(&line)));
+    Element::new("testcase")
+        .attribute("name", sanitize_line(test.short_id()))
+        .attribute("classname", sanitize_line(&suite.id))
+        .attribute("time", format_seconds(total_wall_s(test)))
+        .children([properties(entries)])
+        .children(status(suite, test, flaky))
+        .children(output)
+}
+
+/// Returns the elements that describe the result of `test`. A test that passed has no such element.
+fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Vec<Element> {
+    let message = plain_text::describe_outcome(suite, test);
+    let message = plain_text::sanitize_and_truncate(&message, MAX_TEXT_CHARS);
+    let outcome = |tag| Element::new(tag).attribute("message", &message);
+    let reruns = test.failures.iter().map(|failure| rerun(suite, test, failure));
     match test.verdict {
-        TestVerdict::Pass if test.is_passed() => TestCaseStatus::success(),
+        TestVerdict::Pass if test.is_passed() => Vec::new(),
         _ if test.verdict == TestVerdict::NotImplemented || test.is_not_run() => {
-            let mut status = TestCaseStatus::skipped();
-            status.set_message(plain_text::describe_outcome(suite, test));
-            status
+            vec![outcome("skipped")]
         }
-        TestVerdict::Flaky if flaky == Flaky::Passes => {
-            let mut status = TestCaseStatus::success();
-            status.add_reruns(
-                test.failures.iter().take(MAX_RERUNS).map(|failure| rerun(suite, failure)),
-            );
-            status
-        }
+        TestVerdict::Flaky if flaky == Flaky::Passes => reruns.take(MAX_RERUNS).collect(),
         _ => {
-            let first = test.failures.first();
-            let mut status =
-                TestCaseStatus::non_success(first.map_or(NonSuccessKind::Error, non_success_kind));
-            status.set_message(plain_text::describe_outcome(suite, test));
-            if let Some(first) = first {
-                status.set_type(sanitize_line(&first.title()));
-            }
-            status.set_description(text());
-            status.add_reruns(
-                test.failures.iter().skip(1).take(MAX_RERUNS).map(|failure| rerun(suite, failure)),
-            );
-            if test.verdict == TestVerdict::Flaky {
-                status.set_rerun_kind(FlakyOrRerun::Flaky);
-            }
-            status
+            let status = match test.failures.first() {
+                Some(first) => outcome(if is_error(first) { "error" } else { "failure" })
+                    .attribute("type", sanitize_line(&first.title())),
+                None => outcome("error"),
+            };
+            let status = status.text(plain_text::describe_test(suite, test, MAX_TEXT_CHARS));
+            [status].into_iter().chain(reruns.skip(1).take(MAX_RERUNS)).collect()
         }
     }
 }
 
-/// Classifies a failure for `JUnit`. A `Failure` means that the submission did not meet a
+/// Classifies a failure for `JUnit`. A *failure* means that the submission did not meet a
 /// requirement of the test, such as a check or an RPC limit. Other problems, such as a panic or a
-/// deadlock, are an `Error`.
-fn non_success_kind(failure: &FailureGroup) -> NonSuccessKind {
+/// deadlock, are an *error*.
+fn is_error(failure: &FailureGroup) -> bool {
     use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, Safety, Style, TimeLimit};
-    match failure.kind {
-        Check | Safety | Liveness | TimeLimit | RpcLimit | ByteLimit | Style => {
-            NonSuccessKind::Failure
-        }
-        _ => NonSuccessKind::Error,
-    }
+    !matches!(failure.kind, Check | Safety | Liveness | TimeLimit | RpcLimit | ByteLimit | Style)
 }
 
-fn rerun(suite: &SuiteReport, failure: &FailureGroup) -> TestRerun {
-    let mut rerun = TestRerun::new(non_success_kind(failure));
-    rerun.set_type(sanitize_line(&failure.title()));
-    rerun.set_message(plain_text::sanitize_and_truncate(&failure.message, MAX_MESSAGE_CHARS));
+fn rerun(suite: &SuiteReport, test: &TestReport, failure: &FailureGroup) -> Element {
+    let tag = match test.verdict {
+        TestVerdict::Flaky if is_error(failure) => "flakyError",
+        TestVerdict::Flaky => "flakyFailure",
+        _ if is_error(failure) => "rerunError",
+        _ => "rerunFailure",
+    };
+    let message = plain_text::sanitize_and_truncate(&failure.message, MAX_MESSAGE_CHARS);
     let lines: Vec<String> = failure
         .location
         .iter()
@@ -170,6 +181,9 @@ fn rerun(suite: &SuiteReport, failure: &FailureGroup) -> TestRerun {
         .chain(failure.details.iter().cloned())
         .chain(plain_text::output_lines(failure))
         .collect();
-    rerun.set_stack_trace(plain_text::sanitize_and_truncate(&lines.join("\n"), MAX_TEXT_CHARS));
-    rerun
+    let details = plain_text::sanitize_and_truncate(&lines.join("\n"), MAX_TEXT_CHARS);
+    Element::new(tag)
+        .attribute("message", message)
+        .attribute("type", sanitize_line(&failure.title()))
+        .children([Element::new("stackTrace").text(details)])
 }
