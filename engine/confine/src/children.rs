@@ -6,7 +6,6 @@
 //! started itself are registered in this module, so that they are not killed as orphans.
 
 use std::collections::HashSet;
-use std::fs;
 use std::io::{self, Read};
 use std::ops::{Deref, DerefMut};
 use std::process::{Child, Command, Stdio};
@@ -14,6 +13,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
 use rustix::process::{Pid, Signal, WaitOptions, getpgid, kill_process, waitpid};
+
+use crate::process_tree::own_children;
 
 /// Whether this process is a subreaper, which means that it adopts orphaned descendants.
 static IS_SUBREAPER: AtomicBool = AtomicBool::new(false);
@@ -113,7 +114,7 @@ pub(crate) fn capture_stdout(command: &mut Command) -> io::Result<Vec<u8>> {
 pub fn adopt_orphans() -> io::Result<()> {
     let _spawn_guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
     if !adopts_orphans() {
-        let existing_pids = child_pids();
+        let existing_pids = own_children();
         with_registered_pids(|pids| pids.extend(existing_pids));
         rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
         IS_SUBREAPER.store(true, Ordering::Release);
@@ -143,7 +144,7 @@ pub fn end_orphans() {
     }
     let _spawn_guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
     loop {
-        let orphans: Vec<_> = child_pids().into_iter().filter(|&pid| is_orphan(pid)).collect();
+        let orphans: Vec<_> = own_children().into_iter().filter(|&pid| is_orphan(pid)).collect();
         if orphans.is_empty() {
             return;
         }
@@ -161,58 +162,4 @@ fn is_orphan(pid: Pid) -> bool {
     with_registered_pids(|pids| {
         !pids.contains(&pid) && !group.is_some_and(|group| pids.contains(&group))
     })
-}
-
-/// Returns the IDs of the children of all threads of this process, including zombie processes.
-fn child_pids() -> Vec<Pid> {
-    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
-    let lists: io::Result<Vec<String>> = threads
-        .filter_map(|thread| match fs::read_to_string(thread.path().join("children")) {
-            // Skip a thread that has exited since the listing, because it has no children.
-            Err(_) if !thread.path().exists() => None,
-            result => Some(result),
-        })
-        .collect();
-    match lists {
-        Ok(lists) => {
-            lists.iter().flat_map(|list| list.split_whitespace()).filter_map(parse_pid).collect()
-        }
-        // Some kernels do not provide the `children` files, so scan all processes instead.
-        Err(_) => scan_proc_for_children(),
-    }
-}
-
-/// Returns the IDs of this process's children by reading the parent ID of every process in `/proc`.
-fn scan_proc_for_children() -> Vec<Pid> {
-    let own_pid = std::process::id().to_string();
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let children = entries.filter_map(|entry| {
-        let pid = parse_pid(entry.file_name().to_str()?)?;
-        let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
-        // The format is `PID (NAME) STATE PARENT …`. Split at the last `)`, because the name may
-        // contain any character.
-        let parent = stat.rsplit_once(')')?.1.split_whitespace().nth(1)?;
-        (parent == own_pid).then_some(pid)
-    });
-    children.collect()
-}
-
-fn parse_pid(text: &str) -> Option<Pid> {
-    text.parse().ok().and_then(Pid::from_raw)
-}
-
-#[cfg(all(test, target_os = "linux"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn both_ways_of_finding_children_agree() {
-        let mut child = spawn(Command::new("/bin/sleep").arg("1000")).unwrap();
-        let pid = Pid::from_child(&child);
-        assert!(child_pids().contains(&pid));
-        assert!(scan_proc_for_children().contains(&pid));
-        child.kill().unwrap();
-        child.wait().unwrap();
-        assert!(!child_pids().contains(&pid));
-    }
 }

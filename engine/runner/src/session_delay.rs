@@ -7,12 +7,14 @@
 //! A submission cannot increase the delay. A sleeping thread wants no CPU, and the time that a
 //! spinning thread takes from the other threads is still CPU time of the same processes.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::fs;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use confine::process_tree::own_tree;
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::stall;
@@ -165,7 +167,6 @@ fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Stat {
     id: u32,
-    parent_id: u32,
     is_runnable: bool,
     /// CPU time in ticks, including the exited children that the process has waited for.
     cpu_ticks: u64,
@@ -180,7 +181,6 @@ impl Stat {
         let ticks = fields.get(11..15)?.iter().map(|field| field.parse::<u64>().ok());
         Some(Self {
             id: text.split_once(' ')?.0.parse().ok()?,
-            parent_id: fields[1].parse().ok()?,
             is_runnable: fields[0] == "R",
             cpu_ticks: ticks.sum::<Option<u64>>()?,
             core: fields.get(36)?.parse().ok()?,
@@ -188,33 +188,15 @@ impl Stat {
     }
 }
 
-/// Reads the `stat` file of each process or thread in `folder`.
-fn read_stats(folder: &str) -> impl Iterator<Item = Stat> + use<> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    entries.filter_map(|entry| {
-        entry.file_name().to_str()?.parse::<u32>().ok()?;
-        // A process chooses its own name, which therefore may not be valid UTF-8.
-        Stat::parse(&String::from_utf8_lossy(&fs::read(entry.path().join("stat")).ok()?))
-    })
+/// Reads the `stat` file in `folder`, which is the folder of a process or a thread in `/proc`.
+fn read_stat(folder: PathBuf) -> Option<Stat> {
+    // A process chooses its own name, which therefore may not be valid UTF-8.
+    Stat::parse(&String::from_utf8_lossy(&fs::read(folder.join("stat")).ok()?))
 }
 
 /// Returns this process and all its descendants.
 fn process_tree() -> Vec<Stat> {
-    let mut tree = Vec::new();
-    let mut children = HashMap::<u32, Vec<Stat>>::new();
-    for process in read_stats("/proc") {
-        if process.id == std::process::id() {
-            tree.push(process);
-        } else {
-            children.entry(process.parent_id).or_default().push(process);
-        }
-    }
-    let mut visited = 0;
-    while let Some(process) = tree.get(visited) {
-        tree.extend(children.remove(&process.id).unwrap_or_default());
-        visited += 1;
-    }
-    tree
+    own_tree().iter().filter_map(|pid| read_stat(format!("/proc/{pid}").into())).collect()
 }
 
 fn total_cpu(processes: &[Stat]) -> Duration {
@@ -225,8 +207,9 @@ fn total_cpu(processes: &[Stat]) -> Duration {
 /// Returns the number of cores on which `processes` have a runnable thread, apart from the thread
 /// with the ID `ignored_thread`.
 fn cores_in_demand(processes: &[Stat], ignored_thread: Option<u32>) -> u32 {
-    let threads =
-        processes.iter().flat_map(|process| read_stats(&format!("/proc/{}/task", process.id)));
+    let folders =
+        processes.iter().flat_map(|process| fs::read_dir(format!("/proc/{}/task", process.id)));
+    let threads = folders.flatten().flatten().filter_map(|thread| read_stat(thread.path()));
     let runnable = threads.filter(|thread| thread.is_runnable && Some(thread.id) != ignored_thread);
     runnable.map(|thread| thread.core).collect::<BTreeSet<_>>().len() as u32
 }
@@ -273,7 +256,7 @@ mod tests {
     #[test]
     fn a_process_name_cannot_shift_the_fields() {
         let text = format!("7 (a) R 1 (b) S 5 {}1 2 3 4 {}3 0", "0 ".repeat(9), "0 ".repeat(21));
-        let expected = Stat { id: 7, parent_id: 5, is_runnable: false, cpu_ticks: 10, core: 3 };
+        let expected = Stat { id: 7, is_runnable: false, cpu_ticks: 10, core: 3 };
         assert_eq!(Stat::parse(&text), Some(expected));
     }
 

@@ -11,6 +11,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytesize::ByteSize;
+use confine::children::adopts_orphans;
+use confine::process_tree::{all_processes, own_tree};
 use protocol::Schedule;
 use protocol::lost_time::LostTime;
 use protocol::schedule::Thread;
@@ -164,24 +166,33 @@ impl<'a> UsageMeter<'a> {
     }
 }
 
-/// Maps each process group ID on the machine to the IDs of the processes in that group.
+/// Maps each process group ID to the IDs of the processes in that group.
 type ProcessGroups = HashMap<String, Vec<String>>;
 
-/// The most recent scan of all process groups, and the time of that scan. All runs share this
-/// cache, because a scan reads every process and many real-clock runs need the result at once.
+/// The most recent scan of the process groups, and the time of that scan. All runs share this
+/// cache, because a scan covers all runs, and many real-clock runs need the result at once.
 static GROUP_CACHE: Mutex<Option<(Instant, ProcessGroups)>> = Mutex::new(None);
 
 /// Maximum age of the cached process groups before they are scanned again.
 const MAX_GROUP_CACHE_AGE: Duration = Duration::from_millis(100);
 
 fn scan_process_groups() -> ProcessGroups {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    // `grader` adopts orphans, so no process of a run can leave its tree. In other programs, a
+    // process of a run leaves the tree when the parent of that process exits.
+    let candidates = if adopts_orphans() { own_tree() } else { all_processes() };
     let mut groups = ProcessGroups::new();
-    for (group, name) in names.filter_map(|name| Some((stat_field(&name, 2)?, name))) {
-        groups.entry(group).or_default().push(name);
+    for pid in candidates.iter().map(Pid::to_string) {
+        if let Some(group) = stat_field(&pid, 2) {
+            groups.entry(group).or_default().push(pid);
+        }
     }
     groups
+}
+
+/// Reads the file `/proc/PID/NAME`. A process chooses its own name, so the file may not be valid
+/// UTF-8.
+fn read_process_file(pid: &str, name: &str) -> Option<String> {
+    Some(String::from_utf8_lossy(&fs::read(format!("/proc/{pid}/{name}")).ok()?).into_owned())
 }
 
 /// Returns the CPU time and the CPU waiting time of each thread of the process `pid`. The list is
@@ -206,8 +217,7 @@ fn thread_stats(pid: &str) -> Vec<Thread> {
 /// Returns a field of `/proc/PID/stat`. The index counts from the first field after the process
 /// name, so 0 is the state and 2 is the process group.
 fn stat_field(pid: &str, field: usize) -> Option<String> {
-    pid.parse::<u32>().ok()?;
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    let stat = read_process_file(pid, "stat")?;
     // The format is `PID (NAME) STATE PARENT GROUP …`. Split at the last `)`, because the name may
     // contain any character.
     let fields = stat.rsplit_once(')')?.1;
@@ -217,7 +227,7 @@ fn stat_field(pid: &str, field: usize) -> Option<String> {
 /// Returns the memory usage of the process `pid` in bytes, including swap but excluding mapped
 /// files. Returns 0 if the process has exited or the system does not report its usage.
 fn process_memory_bytes(pid: &str) -> u64 {
-    let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
+    let status = read_process_file(pid, "status").unwrap_or_default();
     let kilobytes = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name))?;
         line.split_whitespace().next()?.parse::<u64>().ok()
@@ -285,6 +295,21 @@ mod tests {
         std::process::Command::new("sh").args(["-c", script]).output().unwrap();
         assert!(meter.cpu_time() >= before + Duration::from_millis(500));
         assert!(!meter.is_asleep());
+    }
+
+    #[test]
+    fn memory_is_counted_for_a_process_whose_name_is_not_utf8() {
+        use std::io::Read;
+        use std::process::{Command, Stdio};
+
+        let mut shell = Command::new("sh");
+        shell.args(["-c", r"printf '\377' >/proc/$$/comm && echo && read line"]);
+        let mut child = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        child.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
+        let pid = child.id().to_string();
+        assert!(process_memory_bytes(&pid) > 0);
+        assert!(scan_process_groups().values().any(|group| group.contains(&pid)));
+        child.wait().unwrap();
     }
 
     #[test]
