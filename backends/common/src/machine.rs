@@ -120,6 +120,23 @@ const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
         &["`rustc -vV`", "E0514", "incompatible version of rustc", "requires rustc"],
         INSTALL_RUST_ADVICE,
     ),
+    (
+        &[
+            "only metadata stub found",
+            "can't find crate for",
+            "extern location for",
+            "found invalid metadata files",
+            "found possibly newer version of crate",
+            "multiple candidates for",
+            "required to be available in rlib format",
+        ],
+        concat!(
+            "The compiler cannot read the libraries that cargo built for `grader`. If your Rust is \
+             newer than `grader`, update `grader` or use Rust ",
+            env!("CARGO_PKG_RUST_VERSION"),
+            ". Otherwise delete the build folder (`~/.cache/grader`, or `target` in a clone)"
+        ),
+    ),
 ];
 
 /// Returns advice for the user if a tool's `output` matches a known problem with the machine.

@@ -504,7 +504,10 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
     let lent = dir.path("target/grader/libraries");
     let folders = crate::files(&lent).into_iter().map(|folder| crate::files(&lent.join(folder)));
     let names = folders.flatten().collect::<Vec<_>>();
-    assert!(names.len() == 1 && names[0].starts_with("libcontracts-"), "{names:?}");
+    assert!(
+        names.len() == 2 && names.iter().all(|name| name.starts_with("libcontracts-")),
+        "{names:?}"
+    );
 
     let includes = |file: &std::path::Path| {
         let text = format!("pub const STOLEN: &[u8] = include_bytes!({file:?});\n{MINIMAL_LIB}");

@@ -180,6 +180,50 @@ fn cargo_may_build_in_any_folder_and_layout() {
     assert!(read_summary(&dir).contains("\nann,,graded,4,4,"), "{}", read_summary(&dir));
 }
 
+/// Returns the files below the test's target folder whose names match the shell pattern `name`.
+fn built_files(dir: &TestDir, name: &str) -> Vec<PathBuf> {
+    let output = Command::new("find").arg(dir.path("target")).args(["-name", name]).output();
+    let files = String::from_utf8(output.expect("find").stdout).expect("a text");
+    assert!(!files.is_empty(), "no file matches {name}");
+    files.lines().map(PathBuf::from).collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_submission_builds_if_cargo_keeps_metadata_out_of_rlib_files() {
+    for new_layout in ["false", "true"] {
+        let dir = dir_with_toolkit();
+        fs::remove_dir_all(dir.path("target")).expect("removed");
+        write_submission(&dir.path("mine"), "mine", &lib_source("good"));
+        grader(&dir, "run -S mine")
+            .env("RUSTC_BOOTSTRAP", "1")
+            .env("CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT", new_layout)
+            // Cargo 1.99 has renamed the first setting to the second.
+            .env("CARGO_UNSTABLE_NO_EMBED_METADATA", "true")
+            .env("CARGO_UNSTABLE_EMBED_METADATA", "false")
+            .assert()
+            .success();
+        let file = &built_files(&dir, "libcontracts-*.rlib")[0];
+        let [library, metadata] =
+            ["rlib", "rmeta"].map(|kind| fs::read(file.with_extension(kind)).expect("a file"));
+        assert!(!library.windows(metadata.len()).any(|part| part == metadata));
+    }
+}
+
+#[test]
+fn a_library_that_rustc_cannot_read_is_not_blamed_on_the_submission() {
+    let dir = dir_with_submissions("good");
+    for file in built_files(&dir, "libcontracts-*") {
+        // Keep the modification time, so that cargo does not build the library again.
+        let time = file.metadata().and_then(|metadata| metadata.modified()).expect("a time");
+        fs::write(&file, "a future format").expect("written");
+        fs::File::open(&file).and_then(|file| file.set_modified(time)).expect("set");
+    }
+    let stderr = run_for_stderr(grader(&dir, "run -S mine"), 97);
+    assert!(stderr.contains("If your Rust is newer than `grader`, update `grader`"), "{stderr}");
+    assert!(!stderr.contains("the package `mine`"), "{stderr}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_zero_needs_a_trial_and_nothing_else_does() {

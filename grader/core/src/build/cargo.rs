@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cache::OTHER_BUILDS;
 use super::diagnosis::{Diagnosis, Diagnostic};
+use super::libraries::with_metadata;
 use super::memo::CargoCache;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
@@ -99,6 +100,11 @@ impl BuildOutputs {
         files
     }
 
+    /// Returns the paths of all library files and of their metadata files.
+    pub(super) fn library_and_metadata_files(&self) -> Vec<PathBuf> {
+        self.libraries.iter().flat_map(|library| with_metadata(&library.file)).collect()
+    }
+
     /// Returns the path of the executable called `name`, if it was built.
     pub(super) fn executable(&self, name: &str) -> Option<&Path> {
         let mut executables = self.executables.iter();
@@ -139,7 +145,7 @@ pub(super) fn build_command(
 ) -> Result<PathBuf> {
     let request = BuildRequest {
         description: name,
-        manifest: toolkit.package_folder(name).join("Cargo.toml"),
+        manifest: toolkit.root().join("Cargo.toml"),
         packages: vec![name.to_owned()],
         features: None,
         target_dir: toolkit.target_dir(),
@@ -160,7 +166,7 @@ pub(super) fn build_command(
 pub(super) struct BuildRequest<'a> {
     /// The description of the build in progress messages.
     pub(super) description: &'a str,
-    /// Path of the `Cargo.toml` of the package or workspace to build.
+    /// Path of the `Cargo.toml` of the workspace that contains the packages.
     pub(super) manifest: PathBuf,
     /// Names of the packages to build.
     pub(super) packages: Vec<String>,
@@ -210,7 +216,7 @@ impl BuildRequest<'_> {
             built.source_lists.iter().filter(|(package, _)| self.packages.contains(package));
         let lists: Vec<PathBuf> = lists.map(|(_, list)| list.clone()).collect();
         let programs = built.executables.iter().map(|(_, file)| file.clone());
-        let outputs = built.library_files().into_iter().chain(programs).collect();
+        let outputs = built.library_and_metadata_files().into_iter().chain(programs).collect();
         let manifests =
             manifests.chain(workspace_files).chain([self.working_dir.join("Cargo.toml")]).collect();
         memo.store(&built, manifests, &lists, outputs);
@@ -273,6 +279,10 @@ impl BuildRequest<'_> {
         // Force the progress bar on, because cargo reports the total number of steps nowhere else.
         command.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         command.envs(self.toolchain.map(|name| ("RUSTUP_TOOLCHAIN", name)));
+        // Override two settings of Cargo 1.97 that a user may have made for their own packages. A
+        // new lint must not fail this build, and `grader` reads the lock file after the build.
+        command.env("CARGO_BUILD_WARNINGS", "warn");
+        command.env("CARGO_RESOLVER_LOCKFILE_PATH", self.manifest.with_file_name("Cargo.lock"));
         // Enable huge pages in rustc's allocator, which reduces the compile time by about an
         // eighth.
         if std::env::var_os("MALLOC_CONF").is_none() {
@@ -304,7 +314,10 @@ impl CargoOutput {
             Some(count.split([':', ' ']).next()?.replace('/', " of "))
         };
         self.steps_done = bars.rsplit('\r').find_map(parse_step_count).or(self.steps_done.take());
-        self.stderr_lines.push(harmless::line(line.trim()));
+        // Before version 1.97, cargo warns about this setting, which `grader` itself has passed.
+        if !line.contains("ignoring `resolver.lockfile-path`") {
+            self.stderr_lines.push(harmless::line(line.trim()));
+        }
         line.trim()
     }
 

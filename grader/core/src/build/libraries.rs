@@ -13,13 +13,27 @@ use sha2::{Digest, Sha256};
 
 use super::cache::{self, short_name};
 
-/// Returns a folder below `target` that contains exactly `files`, under their original names. An
-/// existing folder for the same files is reused.
+/// Returns the `.rmeta` file next to the library `file`, if there is such a file.
+///
+/// The compiler needs a library's metadata. Older versions of cargo also store the metadata in the
+/// `.rlib` file, but newer versions store the metadata only in the `.rmeta` file.
+pub(super) fn metadata_file(file: &Path) -> Option<PathBuf> {
+    Some(file.with_extension("rmeta")).filter(|metadata| metadata.is_file())
+}
+
+/// Returns the library `file` and its [metadata file](metadata_file).
+pub(super) fn with_metadata(file: &Path) -> Vec<PathBuf> {
+    [file.to_owned()].into_iter().chain(metadata_file(file)).collect()
+}
+
+/// Returns a folder below `target` that contains exactly the libraries `files` and their metadata,
+/// under their original names. An existing folder for the same files is reused.
 ///
 /// # Errors
 /// Fails if the folder cannot be created or filled.
 pub(super) fn isolated_folder(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
-    link_into(&target.join("grader/libraries"), &folder_name_for(files), files)
+    let files: Vec<PathBuf> = files.iter().flat_map(|file| with_metadata(file)).collect();
+    link_into(&target.join("grader/libraries"), &folder_name_for(&files), &files)
 }
 
 /// Returns a link to `program` below `target` that later builds do not overwrite. This is needed
@@ -116,12 +130,12 @@ mod tests {
     fn what_is_lent_stands_there_as_it_is_and_alone() {
         let target = tempfile::tempdir().expect("a folder");
         let file = |name: &str| target.path().join(name);
-        for name in ["a.rlib", "b.so", "secret.rlib"] {
+        for name in ["a.rlib", "a.rmeta", "b.so", "secret.rlib", "secret.rmeta"] {
             fs::write(file(name), name).expect("written");
         }
         let files = [file("a.rlib"), file("b.so")];
         let folder = isolated_folder(&files, target.path()).expect("lent");
-        assert_eq!(file_names(&folder), ["a.rlib", "b.so"]);
+        assert_eq!(file_names(&folder), ["a.rlib", "a.rmeta", "b.so"]);
         // A library that was rebuilt replaces its old version in the folder.
         fs::remove_file(&files[0]).expect("removed");
         fs::write(&files[0], "newer").expect("written");

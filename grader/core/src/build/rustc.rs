@@ -18,6 +18,7 @@ use super::compiler::Compiler;
 pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::incremental::CACHE_DIR;
+use super::libraries::with_metadata;
 use crate::exit::{Result, Stop};
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
@@ -250,9 +251,10 @@ pub(super) fn path_argument(kind: &str, path: &Path) -> OsString {
     argument
 }
 
-/// Returns the compiler arguments `--extern name=file`.
-pub(super) fn extern_arguments(name: &str, file: &Path) -> [OsString; 2] {
-    ["--extern".into(), path_argument(name, file)]
+/// Returns the `--extern` arguments that make the library `file` available as the crate `name`.
+pub(super) fn extern_arguments(name: &str, file: &Path) -> Vec<OsString> {
+    let parts = with_metadata(file);
+    parts.iter().flat_map(|part| option("--extern", path_argument(name, part))).collect()
 }
 
 /// Returns the arguments that make the compiler write its diagnostics as JSON. The rendered text is

@@ -10,6 +10,7 @@ use protocol::Locks;
 use super::cache::PROGRAM;
 use super::code::IrModule;
 use super::incremental::{CACHE_DIR, IncrementalDir};
+use super::libraries::with_metadata;
 use super::lock_rules::LockSearch;
 use super::prebuilt::{CONTRACTS, Prebuilt};
 use super::rust::{RustBuilder, cargo_env_vars, library_arguments};
@@ -292,7 +293,14 @@ impl StagedBuild<'_> {
         arguments.extend(extern_arguments(CONTRACTS, &prebuilt.contracts));
         arguments.extend(extern_arguments("submission", library));
         arguments.push(MAIN_FILE.into());
-        let reads = self.parts.library.iter().cloned().chain([host.to_owned()]).collect();
+        let reads = self
+            .parts
+            .library
+            .as_deref()
+            .into_iter()
+            .chain([host])
+            .flat_map(with_metadata)
+            .collect();
         let call = ToolInvocation { readable_files: reads, ..self.rustc_invocation(arguments) };
         call.compile(self.builder.interrupt)
     }

@@ -18,7 +18,7 @@ use crate::build::cargo::BuildOutputs;
 use crate::build::compiler::Compiler;
 use crate::build::memo::CargoCache;
 use crate::build::prebuilt::HARNESS;
-use crate::build::rustc::{option, path_argument};
+use crate::build::rustc::{extern_arguments, option, path_argument};
 use crate::plan::toolkit::Toolkit;
 use crate::terminal::{self, Activity};
 
@@ -53,7 +53,7 @@ pub(in crate::build) fn unpack_if_compatible(
     match loaded {
         Ok(mut built) => {
             built.executables.push(("judge".to_owned(), judge.to_owned()));
-            memo.store(&built, Vec::new(), &[], built.library_files());
+            memo.store(&built, Vec::new(), &[], built.library_and_metadata_files());
             Some(built)
         }
         // Print no warning if the cache is full or read-only. The build from source, which comes
@@ -99,10 +99,14 @@ fn unpack_all(
     let index = archive.by_name(&format!("{prefix}{INDEX_FILE}"))?;
     let mut built: BuildOutputs = serde_json::from_reader(BufReader::new(index))?;
     for library in &mut built.libraries {
-        let name = format!("{prefix}{}", library.file.display());
+        let metadata = library.file.with_extension("rmeta");
+        let entry_name = |file: &Path| format!("{prefix}{}", file.display());
+        if archive.index_for_name(&entry_name(&metadata)).is_some() {
+            unpack_entry(&mut archive, &entry_name(&metadata), &folder.join(&metadata))?;
+        }
+        unpack_entry(&mut archive, &entry_name(&library.file), &folder.join(&library.file))?;
         library.file = folder.join(&library.file);
         library.manifest = toolkit.root().join(&library.manifest);
-        unpack_entry(&mut archive, &name, &library.file)?;
     }
     Ok(built)
 }
@@ -118,7 +122,7 @@ fn check_loadable(rustc: &Path, built: &BuildOutputs, folder: &Path) -> Result<(
     let output = Command::new(rustc)
         .args(["probe.rs", "--crate-type=lib", "--emit=metadata"])
         .args(option("-L", path_argument("dependency", folder)))
-        .args(option("--extern", path_argument(HARNESS, &harness.file)))
+        .args(extern_arguments(HARNESS, &harness.file))
         .current_dir(&scratch)
         .stdin(Stdio::null())
         .output()?;

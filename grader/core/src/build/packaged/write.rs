@@ -10,6 +10,7 @@ use zip::{CompressionMethod, ZipArchive, ZipWriter};
 use super::crates::INDEX_FILE;
 use super::{CRATES_FOLDER, OWN_EXECUTABLE, RUSTC_ENTRY, UNPACKED_JUDGE, entry_path, open_archive};
 use crate::build::cargo::{Artifact, BuildOutputs};
+use crate::build::libraries::metadata_file;
 use crate::build::prebuilt::{CONTRACTS, Prebuilt};
 use crate::plan::toolkit::Toolkit;
 
@@ -34,7 +35,14 @@ pub fn with_judge_and_crates(
     let mut index = BuildOutputs::default();
     for library in linked_artifacts(&prebuilt.outputs) {
         let file = PathBuf::from(library.file.file_name().unwrap_or_default());
-        add(&format!("{CRATES_FOLDER}{}", file.display()), &fs::read(&library.file)?)?;
+        let contents = fs::read(&library.file)?;
+        add(&format!("{CRATES_FOLDER}{}", file.display()), &contents)?;
+        // To save space, omit the metadata file if the library contains the same metadata.
+        if let Some(metadata) = metadata_file(&library.file).map(fs::read).transpose()?
+            && memchr::memmem::find(&contents, &metadata).is_none()
+        {
+            add(&format!("{CRATES_FOLDER}{}", file.with_extension("rmeta").display()), &metadata)?;
+        }
         // A manifest outside the toolkit gets an empty path, because only the manifests of the
         // toolkit's own crates are ever read.
         let manifest = library.manifest.strip_prefix(toolkit.root()).map(PathBuf::from);
