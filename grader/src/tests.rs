@@ -111,7 +111,10 @@ fn what_is_damaged_is_made_whole_and_nothing_else_is_touched() {
     let damaged = folder.path().join("engine/harness/Cargo.toml");
     let untouched = folder.path().join("engine/harness/src/lib.rs");
     let (original, time) = (std::fs::read(&damaged).expect("a file"), modified(&untouched));
+    assert!(embedded::matches_folder(folder.path()));
+    assert!(folder.path().join(".verified.json").is_file());
     std::fs::write(&damaged, "[package]").expect("written");
+    assert!(!embedded::matches_folder(folder.path()));
     embedded::unpack(folder.path()).expect("unpacked");
     assert_eq!(std::fs::read(&damaged).expect("a file"), original);
     assert_eq!(modified(&untouched), time);

@@ -22,6 +22,7 @@
 //! | [`lab`] | describes each lab with its files, crates and suites |
 //! | [`language`] | describes the supported languages other than Rust |
 //! | [`history`] | stores past sessions on this machine |
+//! | `memo` | stores the result of slow work until a file changes |
 //! | [`outputs`] | writes the report in each requested format |
 //! | [`package`] | identifies the Rust package of a submission |
 //! | [`trace`] | reads the trace of a run |
@@ -48,6 +49,7 @@ pub mod grading;
 pub mod history;
 pub mod lab;
 pub mod language;
+mod memo;
 pub mod outputs;
 pub mod package;
 pub mod plan;

@@ -10,9 +10,9 @@ use reports::units::plural;
 use serde::{Deserialize, Serialize};
 
 use super::cache::OTHER_BUILDS;
+use super::cargo_cache::CargoCache;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::libraries::with_metadata;
-use super::memo::CargoCache;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;

@@ -23,7 +23,7 @@
 //! | `locks` | finds locks in compiled code that the runtime cannot observe |
 //! | [`lock_rules`] | specifies the labs for which such locks matter |
 //! | `cargo` | runs cargo |
-//! | `memo` | caches the result of the last cargo build until its inputs change |
+//! | `cargo_cache` | caches the result of the last cargo build until its inputs change |
 //! | `libraries` | lists the libraries that the compiler may read for a submission |
 //! | [`exploration`] | defines the exploration suite |
 //! | [`go`] | adds scenarios to a lab in Go |
@@ -37,6 +37,7 @@ mod allowed;
 pub mod artifacts;
 pub mod backends;
 pub mod cargo;
+mod cargo_cache;
 mod changes;
 mod code;
 pub mod compiler;
@@ -51,7 +52,6 @@ mod list;
 pub mod lock_rules;
 mod locks;
 pub mod manifest;
-mod memo;
 pub mod packaged;
 pub mod prebuilt;
 pub mod rust;

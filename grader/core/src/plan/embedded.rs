@@ -16,6 +16,7 @@ use toml::{Table, Value};
 use super::toolkit::Toolkit;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::write_if_changed;
+use crate::memo::Memo;
 
 /// The data that `grader/build.rs` embeds in the executable. The executable passes the data to this
 /// crate at run time, so that a change to the data does not recompile this crate.
@@ -43,7 +44,7 @@ pub(crate) fn data() -> Embedded {
 
 /// Unpacks the embedded toolkit and returns it.
 ///
-/// Every call checks all files, so damaged or missing files are restored.
+/// Every call checks the metadata of all files, and restores damaged or missing files.
 pub fn ensure_unpacked() -> Result<Toolkit> {
     let folders = Xdg::new().map_err(|_| {
         let message = "cannot choose a folder to unpack the toolkit into, because `HOME` is not \
@@ -75,21 +76,33 @@ pub fn folder_name() -> String {
 /// cargo compares modification times. Other files are replaced atomically, so another `grader`
 /// process may unpack at the same time.
 pub fn unpack(root: &Path) -> io::Result<()> {
-    for (path, contents) in files()? {
-        let target = root.join(&path);
-        if !has_contents(&target, &contents) {
-            std::fs::create_dir_all(target.parent().unwrap_or(root))?;
-            write_if_changed(&target, contents)?;
-        }
+    for (file, contents) in differing_files(root)? {
+        std::fs::create_dir_all(file.parent().unwrap_or(root))?;
+        write_if_changed(&file, contents)?;
     }
     Ok(())
 }
 
 /// Returns `true` if `root` contains all files of the embedded archive, unchanged.
 pub fn matches_folder(root: &Path) -> bool {
-    files().is_ok_and(|entries| {
-        entries.iter().all(|(path, contents)| has_contents(&root.join(path), contents))
-    })
+    differing_files(root).is_ok_and(|files| files.is_empty())
+}
+
+/// Returns the path and the correct contents of each embedded file that is missing or different in
+/// `root`. If no file differs, later calls skip the comparison until a file changes.
+fn differing_files(root: &Path) -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
+    let memo = Memo::new(root.join(".verified.json"));
+    if memo.load() == Some(folder_name()) {
+        return Ok(Vec::new());
+    }
+    let mut files: Vec<_> =
+        files()?.into_iter().map(|(path, contents)| (root.join(path), contents)).collect();
+    let all_paths = files.iter().map(|(file, _)| file.clone()).collect();
+    files.retain(|(file, contents)| !has_contents(file, contents));
+    if files.is_empty() {
+        memo.store(folder_name(), all_paths, Vec::new());
+    }
+    Ok(files)
 }
 
 /// Returns `true` if `file` has the given `contents`. `Cargo.lock` may list fewer packages, because

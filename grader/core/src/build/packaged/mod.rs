@@ -25,6 +25,7 @@ use flate2::CrcReader;
 use zip::ZipArchive;
 
 use super::cache;
+use crate::memo::Memo;
 use crate::plan::embedded;
 use crate::plan::toolkit::Toolkit;
 use crate::terminal;
@@ -140,7 +141,13 @@ fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()
         archive.index_for_name(&name).is_some(),
         "the test program was built for a different version of the toolkit"
     );
-    unpack_entry(&mut archive, &name, file)
+    let expected_checksum = archive.by_name(&name)?.crc32();
+    let memo = Memo::new(file.with_extension("json"));
+    if memo.load() != Some(expected_checksum) {
+        unpack_entry(&mut archive, &name, file)?;
+        memo.store(expected_checksum, Vec::new(), vec![file.to_owned()]);
+    }
+    Ok(())
 }
 
 /// Extracts the zip entry `name` to `file`, unless `file` already has the right checksum.

@@ -2,39 +2,23 @@
 //! has nothing to build takes longer than most tests.
 
 use std::collections::BTreeSet;
-use std::fs::{self, Metadata};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::SystemTime;
-use std::{env, io};
+use std::{env, fs, io};
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::files;
+use crate::memo::Memo;
 
 /// The cache for the result of one cargo command.
 pub(super) struct CargoCache {
-    file: PathBuf,
+    memo: Memo,
     /// Paths of cargo's configuration files and of the compiler. A path is listed even if the file
     /// does not exist.
     config_files: Vec<PathBuf>,
-    /// A time before the cargo command started. An input that was modified later may have been
-    /// missed by cargo.
-    start: SystemTime,
 }
-
-#[derive(Serialize, Deserialize)]
-struct Entry<T> {
-    answer: T,
-    files: Vec<(PathBuf, Option<FileStamp>)>,
-}
-
-/// A file's inode number, length and modification time in seconds and nanoseconds. Any write to the
-/// file changes this value.
-type FileStamp = (u64, u64, i64, i64);
 
 impl CargoCache {
     /// Creates the cache in `target` for `command`, which runs in `folder` and uses `compiler`.
@@ -50,19 +34,18 @@ impl CargoCache {
         let config_dirs = folder.ancestors().map(|ancestor| ancestor.join(".cargo")).chain(home);
         let config_files =
             config_dirs.flat_map(|dir| [dir.join("config.toml"), dir.join("config")]);
+        let file = target.join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes())));
+        super::cache::hold_until_exit(&file);
         Self {
-            file: target.join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes()))),
+            memo: Memo::new(file),
             config_files: config_files.chain([compiler.to_owned()]).collect(),
-            start: SystemTime::now(),
         }
     }
 
     /// Returns the cached result, or `None` if there is no entry or a file has changed since it was
     /// stored.
     pub(super) fn load<T: DeserializeOwned>(&self) -> Option<T> {
-        super::cache::hold_until_exit(&self.file);
-        let Entry { answer, files } = serde_json::from_slice(&fs::read(&self.file).ok()?).ok()?;
-        files.iter().all(|(file, old_stamp)| file_stamp(file) == *old_stamp).then_some(answer)
+        self.memo.load()
     }
 
     /// Caches `answer` until an input or output file changes. The inputs include `manifests` and
@@ -86,28 +69,8 @@ impl CargoCache {
             .chain(manifests)
             .chain(self.config_files.clone())
             .collect();
-        // Do not cache the result if an input changed during the build, because cargo may have
-        // missed that change.
-        let is_older = |file: &PathBuf| {
-            file.metadata()
-                .and_then(|metadata| metadata.modified())
-                .map_or(true, |time| time < self.start)
-        };
-        if inputs.iter().all(is_older) {
-            let files =
-                inputs.into_iter().chain(outputs).map(|file| (file.clone(), file_stamp(&file)));
-            let entry = serde_json::to_vec(&Entry { answer, files: files.collect() });
-            let _ = fs::create_dir_all(self.file.parent().unwrap_or(&self.file))
-                .and_then(|()| files::write_if_changed(&self.file, entry?));
-        }
+        self.memo.store(answer, Vec::from_iter(inputs), outputs);
     }
-}
-
-fn file_stamp(file: &Path) -> Option<FileStamp> {
-    let to_stamp = |metadata: Metadata| {
-        (metadata.ino(), metadata.len(), metadata.mtime(), metadata.mtime_nsec())
-    };
-    file.metadata().ok().map(to_stamp)
 }
 
 /// Returns the source files in cargo's dep-info file `list`, which uses Makefile syntax.
