@@ -283,10 +283,9 @@ impl BuildRequest<'_> {
         // new lint must not fail this build, and `grader` reads the lock file after the build.
         command.env("CARGO_BUILD_WARNINGS", "warn");
         command.env("CARGO_RESOLVER_LOCKFILE_PATH", self.manifest.with_file_name("Cargo.lock"));
-        // Enable huge pages in rustc's allocator, which reduces the compile time by about an
-        // eighth.
+        // Speed up rustc's allocator, as the file `.cargo/config.toml` does in a clone.
         if std::env::var_os("MALLOC_CONF").is_none() {
-            command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+            command.env("MALLOC_CONF", "thp:always,narenas:1,dirty_decay_ms:-1");
         }
         for package in &self.packages {
             command.args(["-p", package]);
