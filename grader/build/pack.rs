@@ -194,15 +194,21 @@ fn retain_crates(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
     Ok(())
 }
 
-/// Replaces the release profile with a copy of the dev profile.
+/// Replaces the release profile with a copy of the dev profile. Keeps the release settings of each
+/// package that the dev profile does not list.
 ///
 /// An installed command builds the unpacked toolkit with `--release` while a student waits for the
 /// first verdict. Optimizing every crate would make that wait longer.
 fn use_dev_settings_for_release(workspace: &mut Table) {
     if let Some(profiles) = workspace.get_mut("profile").and_then(Value::as_table_mut)
-        && let Some(dev) = profiles.get("dev").cloned()
+        && let Some(mut release) = profiles.get("dev").and_then(Value::as_table).cloned()
     {
-        profiles.insert("release".to_owned(), dev);
+        let packages_in =
+            |profile: &str| profiles.get(profile)?.get("package")?.as_table().cloned();
+        let packages: Table =
+            ["release", "dev"].into_iter().filter_map(packages_in).flatten().collect();
+        release.insert("package".to_owned(), packages.into());
+        profiles.insert("release".to_owned(), release.into());
     }
 }
 

@@ -13,7 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use confine::Seal;
 use labrt::host;
-use protocol::node::frame::Channel;
+use protocol::node::frame::{Broken, Channel};
+use protocol::node::{Report, Turn};
 use protocol::{Clock, NodeProgram, ROLE_MARKER};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::pipe::{PipeFlags, pipe_with};
@@ -24,6 +25,14 @@ use crate::template::order;
 
 /// The judge's message channel to and from one node.
 pub type Pipes = Channel<OutputReader, File>;
+
+/// Sends `turn` to a node, and waits for the node's report. This function is not generic, so the
+/// encoding and decoding are compiled in this crate, which every profile optimizes.
+#[doc(hidden)]
+pub fn exchange(pipes: &mut Pipes, turn: &Turn) -> Result<Report, Broken> {
+    pipes.send(turn)?;
+    pipes.receive()
+}
 
 /// Starts and stops node processes by sending commands to a template process. Each node hosts one
 /// incarnation of a server.

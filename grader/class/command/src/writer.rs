@@ -385,7 +385,9 @@ fn replace_path(report: Report, from: &str, to: &str) -> Report {
     if from == to || from.is_empty() {
         return report;
     }
-    serde_json::from_str(&reports::json::render(&report).replace(&from, &to)).unwrap_or(report)
+    // Parse a `Value` first, so that no second parser for `Report` has to be compiled.
+    let value = reports::json::render(&report).replace(&from, &to).parse::<Value>();
+    value.and_then(serde_json::from_value).unwrap_or(report)
 }
 
 fn hash_json(value: &Value) -> String {

@@ -58,7 +58,7 @@ pub(super) fn apply_profile(name: &str, text: &str, file: &Path) -> Result<(Sett
     }
     merge(&mut settings, profile);
     let text = settings.to_string();
-    Ok((settings.try_into().map_err(|error| file_error(error.message().to_owned()))?, text))
+    Ok((toml::from_str(&text).map_err(|error| file_error(error.message().to_owned()))?, text))
 }
 
 /// Merges `overrides` into `base` recursively. Values in `overrides` replace the values in `base`.

@@ -16,8 +16,9 @@ const RESERVED_WORDS: &str = "abstract alloc as async await become box break con
 const RESERVED_CRATE_NAMES: &str = "bank_api bank_suite confine contracts grader harness inputs \
                       json_lines kv_api kv_suite labapi labkit labrpc labrt linearizability \
                       mapreduce_api mapreduce_suite node protocol raft_api raft_checkers \
-                      raft_suite raft_trace reports runner scenario shared_features style \
-                      submission submission_deps labtest weather_api weather_suite";
+                      raft_suite raft_suite_core raft_trace reports runner scenario \
+                      shared_features style submission submission_deps labtest weather_api \
+                      weather_suite";
 
 /// Returns the name for the package in the folder `path`. If `explicit` is `None`, the name is
 /// derived from the folder's name.

@@ -29,29 +29,18 @@ const REPLY_TIME: Duration = Duration::from_millis(30);
 /// Time for a server to receive a request from the leader and to reply to it.
 const HEARTBEAT_WAIT: Duration = Duration::from_millis(250);
 
-impl Cluster {
-    /// Waits for at most `election_time()` until `server` reports `term` or a later term, and then
-    /// gives the server time to send its reply. Returns `false` if the wait timed out.
-    fn wait_for_term(&self, server: ServerId, term: Term) -> bool {
-        let start_time = Instant::now();
-        while self.state(server).is_some_and(|(current_term, _)| current_term < term)
-            && start_time.elapsed() < election_time()
-        {
-            thread::sleep(POLL_INTERVAL);
-        }
-        let has_entered = start_time.elapsed() < election_time();
-        thread::sleep(REPLY_TIME);
-        has_entered
+/// Waits for at most `election_time()` until `server` reports `term` or a later term, and then
+/// gives the server time to send its reply. Returns `false` if the wait timed out.
+fn wait_for_term(cluster: &Cluster, server: ServerId, term: Term) -> bool {
+    let start_time = Instant::now();
+    while cluster.state(server).is_some_and(|(current_term, _)| current_term < term)
+        && start_time.elapsed() < election_time()
+    {
+        thread::sleep(POLL_INTERVAL);
     }
-
-    /// Restarts `server` and queries its term before reconnecting it. The checkers then see the
-    /// restored term, before a message from another server can change it.
-    pub(crate) fn restart_and_check_term(&self, server: ServerId) -> Result {
-        self.start(server)?;
-        self.state(server);
-        self.connect(server);
-        Ok(())
-    }
+    let has_entered = start_time.elapsed() < election_time();
+    thread::sleep(REPLY_TIME);
+    has_entered
 }
 
 /// Number of rounds in [`new_terms`]. In every second round, one follower lacks an entry.
@@ -99,7 +88,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
         cluster.step(4);
         cluster.reliable(false);
         cluster.restart(follower)?;
-        let learned_from_request = cluster.wait_for_term(follower, term);
+        let learned_from_request = wait_for_term(cluster, follower, term);
 
         cluster.step(5);
         cluster.restart_and_check_term(follower)?;
@@ -119,7 +108,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
             cluster.cut(other, old_leader);
         }
         cluster.connect(old_leader);
-        let learned_from_reply = cluster.wait_for_term(old_leader, term);
+        let learned_from_reply = wait_for_term(cluster, old_leader, term);
 
         cluster.step(9);
         cluster.heal_links();

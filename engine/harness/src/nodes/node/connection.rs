@@ -81,8 +81,7 @@ impl LockstepChannel {
         secret.write_u64(self.turn_count);
         self.turn_count += 1;
         let ticket = secret.finish() as u32;
-        self.pipes.send(&Turn { ticket, ..turn })?;
-        let report: Report = self.pipes.receive()?;
+        let report = ::node::spawner::exchange(&mut self.pipes, &Turn { ticket, ..turn })?;
         // Reject a report that the node wrote before it received the `Turn`. If a node could report
         // in advance, it could count the waiting messages, and so learn how long other nodes had
         // worked.

@@ -7,6 +7,7 @@ use raft_api::LogIndex;
 
 use super::super::cluster::Setup;
 use super::super::{Cluster, election_time};
+use super::{expect_no_new_leader, expect_none_applied_after};
 
 /// The steps of [`two_clusters`].
 pub const TWO_CLUSTERS_STEPS: &[&str] = &[
@@ -57,9 +58,9 @@ pub fn two_clusters(ctx: &Context, setup: Setup) -> Result {
     let all_servers: Vec<_> = second.servers().collect();
     for _ in 0..3 {
         thread::sleep(election_time() / 2);
-        second.expect_no_new_leader(&all_servers, 0)?;
+        expect_no_new_leader(&second, &all_servers, 0)?;
     }
-    second.servers().try_for_each(|server| second.expect_none_applied_after(server, 0))?;
+    second.servers().try_for_each(|server| expect_none_applied_after(&second, server, 0))?;
 
     ctx.step(6);
     second.connect_all(second.servers());

@@ -7,7 +7,7 @@ use raft_api::LogIndex;
 
 use super::super::efficiency::random_text;
 use super::super::{Cluster, election_time};
-use super::wait_for_messages;
+use super::{expect_none_applied_after, last_applied_index, wait_for_messages};
 
 /// The steps of [`missed_entries`].
 pub const MISSED_ENTRIES_STEPS: &[&str] = &[
@@ -43,7 +43,7 @@ pub fn missed_entries(cluster: &Cluster) -> Result {
     let cut_off = if others[0] == never_connected { others[1] } else { others[0] };
     cluster.disconnect(cut_off);
     wait_for_messages();
-    let applied_before = cluster.last_applied_index(cut_off);
+    let applied_before = last_applied_index(cluster, cut_off);
 
     cluster.step(4);
     for _ in 0..MISSED_COMMANDS {
@@ -52,8 +52,8 @@ pub fn missed_entries(cluster: &Cluster) -> Result {
 
     cluster.step(5);
     thread::sleep(election_time());
-    cluster.expect_none_applied_after(never_connected, 0)?;
-    cluster.expect_none_applied_after(cut_off, applied_before)?;
+    expect_none_applied_after(cluster, never_connected, 0)?;
+    expect_none_applied_after(cluster, cut_off, applied_before)?;
 
     cluster.step(6);
     let bytes_before = cluster.ctx().network().total_bytes();
@@ -118,7 +118,7 @@ pub fn untold_commits(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         cluster.disconnect(follower);
-        let applied_before: LogIndex = cluster.last_applied_index(follower);
+        let applied_before: LogIndex = last_applied_index(cluster, follower);
         cluster.heal_links();
 
         cluster.step(5);
@@ -126,7 +126,7 @@ pub fn untold_commits(cluster: &Cluster) -> Result {
 
         cluster.step(6);
         wait_for_messages();
-        cluster.expect_none_applied_after(follower, applied_before)?;
+        expect_none_applied_after(cluster, follower, applied_before)?;
 
         cluster.step(7);
         cluster.connect(follower);

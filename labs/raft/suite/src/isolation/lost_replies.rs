@@ -6,7 +6,7 @@ use labrt::thread;
 use raft_api::{Command, ServerId};
 
 use super::super::{Cluster, election_time};
-use super::wait_for_messages;
+use super::{expect_no_new_leader, expect_none_applied_after, wait_for_messages};
 use crate::traffic::RAFT_METHODS;
 
 /// The steps of [`lost_answers`].
@@ -53,7 +53,7 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
     cluster.step(4);
     thread::sleep(2 * election_time());
     for (server, applied_index) in cluster.servers().zip(applied_before) {
-        cluster.expect_none_applied_after(server, applied_index.max(last_old_index))?;
+        expect_none_applied_after(cluster, server, applied_index.max(last_old_index))?;
     }
 
     cluster.step(5);
@@ -62,7 +62,7 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
     cluster.step(6);
     for _ in 0..6 {
         thread::sleep(election_time() / 2);
-        cluster.expect_no_new_leader(&others, term)?;
+        expect_no_new_leader(cluster, &others, term)?;
     }
 
     cluster.step(7);

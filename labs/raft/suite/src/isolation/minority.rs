@@ -6,7 +6,9 @@ use labrt::thread;
 use raft_api::{Command, ServerId, Term};
 
 use super::super::{Cluster, election_time};
-use super::wait_for_messages;
+use super::{
+    expect_no_new_leader, expect_none_applied_after, last_applied_index, wait_for_messages,
+};
 
 /// The steps of [`minority`].
 pub const MINORITY_STEPS: &[&str] = &[
@@ -31,7 +33,7 @@ pub fn minority(cluster: &Cluster) -> Result {
     let minority_servers = [old_leader, cluster.after(old_leader, 1)];
     cluster.partition(&[minority_servers.to_vec()]);
     wait_for_messages();
-    let applied_before = minority_servers.map(|server| cluster.last_applied_index(server));
+    let applied_before = minority_servers.map(|server| last_applied_index(cluster, server));
     let term = cluster.term_of(old_leader);
 
     cluster.step(3);
@@ -46,9 +48,9 @@ pub fn minority(cluster: &Cluster) -> Result {
     cluster.step(5);
     thread::sleep(election_time());
     for (server, applied_index) in minority_servers.into_iter().zip(applied_before) {
-        cluster.expect_none_applied_after(server, applied_index)?;
+        expect_none_applied_after(cluster, server, applied_index)?;
     }
-    cluster.expect_no_new_leader(&minority_servers, term)?;
+    expect_no_new_leader(cluster, &minority_servers, term)?;
 
     cluster.step(6);
     cluster.heal_links();
@@ -77,7 +79,7 @@ fn agree_in_majority(cluster: &Cluster, minority_servers: &[ServerId], term: Ter
             .state(leader)
             .is_some_and(|(current_term, is_leader)| is_leader && current_term > term);
         if !is_new_leader || minority_servers.contains(&leader) {
-            cluster.expect_no_new_leader(minority_servers, term)?;
+            expect_no_new_leader(cluster, minority_servers, term)?;
             continue;
         }
         let mut started =
@@ -128,10 +130,10 @@ pub fn no_majority(cluster: &Cluster) -> Result {
     let all_servers: Vec<ServerId> = cluster.servers().collect();
     for _ in 0..6 {
         thread::sleep(election_time() / 2);
-        cluster.expect_no_new_leader(&all_servers, term)?;
+        expect_no_new_leader(cluster, &all_servers, term)?;
     }
     for (server, applied_index) in cluster.servers().zip(applied_before) {
-        cluster.expect_none_applied_after(server, applied_index)?;
+        expect_none_applied_after(cluster, server, applied_index)?;
     }
 
     cluster.step(5);

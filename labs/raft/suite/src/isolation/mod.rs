@@ -38,47 +38,39 @@ pub use terms::{LONELY_TERMS_STEPS, lonely_terms};
 /// Time after which all messages in flight have arrived and their effects have been applied.
 const SETTLE_TIME: Duration = Duration::from_millis(300);
 
-impl Cluster {
-    /// Returns the last index that `server` has applied since its last start.
-    fn last_applied_index(&self, server: ServerId) -> LogIndex {
-        self.applied().progress()[server]
-    }
+/// Returns the last index that `server` has applied since its last start.
+fn last_applied_index(cluster: &Cluster, server: ServerId) -> LogIndex {
+    cluster.applied().progress()[server]
+}
 
-    /// Checks that `server` has applied nothing after `index`. The caller has made sure that no
-    /// message told the server about later commits.
-    fn expect_none_applied_after(&self, server: ServerId, index: LogIndex) -> Result {
-        let last_applied = self.last_applied_index(server);
-        if last_applied <= index {
-            return Ok(());
-        }
-        Err(self.ctx().failure(format!(
-            "expected server {server} to apply no entry after index {index}, but it applied \
+/// Checks that `server` has applied nothing after `index`. The caller has made sure that no
+/// message told the server about later commits.
+fn expect_none_applied_after(cluster: &Cluster, server: ServerId, index: LogIndex) -> Result {
+    let last_applied = last_applied_index(cluster, server);
+    if last_applied <= index {
+        return Ok(());
+    }
+    Err(cluster.ctx().failure(format!(
+        "expected server {server} to apply no entry after index {index}, but it applied \
              entries up to index {last_applied}. No message could have told the server that these \
              entries are committed"
-        )))
-    }
+    )))
+}
 
-    /// Checks that none of `servers` is leader in a term after `term`. The caller has made sure
-    /// that none of them can win an election.
-    fn expect_no_new_leader(&self, servers: &[ServerId], term: Term) -> Result {
-        for &server in servers {
-            if let Some((current_term, true)) =
-                self.state(server).filter(|(current_term, _)| *current_term > term)
-            {
-                return Err(self.ctx().failure(format!(
-                    "server {server} became the leader of term {current_term}, although it could \
+/// Checks that none of `servers` is leader in a term after `term`. The caller has made sure
+/// that none of them can win an election.
+fn expect_no_new_leader(cluster: &Cluster, servers: &[ServerId], term: Term) -> Result {
+    for &server in servers {
+        if let Some((current_term, true)) =
+            cluster.state(server).filter(|(current_term, _)| *current_term > term)
+        {
+            return Err(cluster.ctx().failure(format!(
+                "server {server} became the leader of term {current_term}, although it could \
                      not receive votes from a majority of the servers"
-                )));
-            }
+            )));
         }
-        Ok(())
     }
-
-    /// Returns the current term of `server`, which should be running. Returns 0 if the state of the
-    /// server is unavailable.
-    pub(super) fn term_of(&self, server: ServerId) -> Term {
-        self.state(server).map_or(0, |(term, _)| term)
-    }
+    Ok(())
 }
 
 /// Waits until all messages in flight have arrived.

@@ -13,7 +13,10 @@ use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 use super::lag::SnapshotLag;
-use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, run_rounds, snapshot_setup};
+use super::{
+    SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, run_rounds, snapshot_setup,
+    take_sent_snapshots, wait_until_applied,
+};
 use crate::agree::random_command;
 use crate::limits::AGREE_TIMEOUT;
 use crate::{Cluster, election_time, on_cluster};
@@ -82,7 +85,7 @@ fn disturb_transfer(cluster: &Cluster, extra_lag: usize, disturb: Disturbance) -
     cluster.crash(follower);
     cluster.submit_any(leader, SNAPSHOT_INTERVAL + extra_lag);
     cluster.agree_on_any(2)?;
-    cluster.take_sent_snapshots();
+    take_sent_snapshots(cluster);
     let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
     cluster.restart(follower)?;
     let has_begun = replies.wait_for(1, election_time());
@@ -105,7 +108,7 @@ impl PausedTransfer<'_> {
         let snapshot_index = next_snapshot_index(cluster.applied().progress()[leader]);
         cluster.cut(leader, follower);
         cluster.submit_any(leader, SNAPSHOT_INTERVAL);
-        cluster.wait_until_applied(leader, snapshot_index, election_time());
+        wait_until_applied(cluster, leader, snapshot_index, election_time());
         thread::sleep(DELIVERY_TIME);
         cluster.heal_links();
         Ok(())
@@ -132,7 +135,7 @@ impl PausedTransfer<'_> {
     fn repeat_a_chunk(&self) -> Result {
         self.replies.release_oldest();
         self.replies.wait_for(1, election_time() / 4);
-        let requests = self.cluster.take_sent_snapshots();
+        let requests = take_sent_snapshots(self.cluster);
         let latest = &requests[requests.len().saturating_sub(2)..];
         if let Some(request) = latest.choose(&mut labrt::rand::rng()) {
             self.cluster.repeat(request.clone());

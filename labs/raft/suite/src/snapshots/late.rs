@@ -15,7 +15,10 @@ use raft_api::compacting::Compaction;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
 use super::lag::SnapshotLag;
-use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, snapshot_setup};
+use super::{
+    SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, advance_log, let_follower_catch_up, next_snapshot_index,
+    snapshot_setup, take_sent_snapshots, wait_until_applied,
+};
 use crate::steering::DELIVERY_TIME;
 use crate::{Cluster, election_time, filters, on_cluster};
 
@@ -58,7 +61,7 @@ fn late_snapshot_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Resul
     cluster.step(1);
     let leader = cluster.one_leader()?;
     let follower = cluster.after(leader, 1);
-    cluster.start_without_snapshots(follower)?;
+    start_without_snapshots(cluster, follower)?;
     cluster.connect(follower);
     let index = cluster.agree_on_any(3)?;
     let snapshot_index = next_snapshot_index(index + extra_lag as u64);
@@ -92,7 +95,7 @@ fn late_snapshot_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Resul
         // entries are committed.
         let held_appends = requests(APPEND_ENTRIES);
         third_replies.release();
-        let is_installed = cluster.wait_until_applied(follower, snapshot_index, heartbeat_wait());
+        let is_installed = wait_until_applied(cluster, follower, snapshot_index, heartbeat_wait());
         acknowledgements.release();
         (is_installed, held_appends)
     } else {
@@ -100,9 +103,9 @@ fn late_snapshot_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Resul
         third_replies.release();
         let is_sent = snapshots.wait_for(1, heartbeat_wait());
         acknowledgements.release();
-        cluster.wait_until_applied(follower, snapshot_index + EXTRA_ENTRIES, heartbeat_wait());
+        wait_until_applied(cluster, follower, snapshot_index + EXTRA_ENTRIES, heartbeat_wait());
         if round == 3 {
-            cluster.start_without_snapshots(follower)?;
+            start_without_snapshots(cluster, follower)?;
         }
         let held_appends = requests(APPEND_ENTRIES);
         snapshots.release();
@@ -162,7 +165,7 @@ fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Res
     // With pre-votes, stop at the snapshot index, because servers that have a later entry would
     // not give the old leader a pre-vote.
     let last_index = if cluster.pre_votes() { snapshot_index } else { snapshot_index + 1 };
-    cluster.advance_log(last_index.saturating_sub(agreed_index + 1) as usize)?;
+    advance_log(cluster, last_index.saturating_sub(agreed_index + 1) as usize)?;
 
     cluster.step(2);
     let is_sent = Arc::new(AtomicBool::new(false));
@@ -178,7 +181,7 @@ fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Res
             .matching(move |_, _| sent_flag_reader.load(Ordering::Relaxed)),
     );
     cluster.connect(old_leader);
-    let is_installed = cluster.wait_until_applied(old_leader, snapshot_index, 2 * election_time());
+    let is_installed = wait_until_applied(cluster, old_leader, snapshot_index, 2 * election_time());
 
     cluster.step(3);
     thread::sleep(DELIVERY_TIME);
@@ -219,8 +222,8 @@ fn old_terms(cluster: &Cluster) -> Result {
     const PROPERTY: &str = "snapshots of earlier terms are refused";
     cluster.step(1);
     let server = SnapshotLag::new(cluster)
-        .until_sent(|extra_lag| cluster.let_follower_catch_up(extra_lag))?;
-    let mut requests = cluster.take_sent_snapshots();
+        .until_sent(|extra_lag| let_follower_catch_up(cluster, extra_lag))?;
+    let mut requests = take_sent_snapshots(cluster);
     requests.retain(|request| request.to == server);
     let deliver = || requests.iter().for_each(|request| cluster.repeat(Sent::clone(request)));
 
@@ -302,14 +305,14 @@ fn late_reply_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<b
     let leader = cluster.one_leader()?;
     let follower = cluster.after(leader, 1);
     cluster.crash(follower);
-    cluster.advance_log(SNAPSHOT_INTERVAL + extra_lag)?;
+    advance_log(cluster, SNAPSHOT_INTERVAL + extra_lag)?;
     let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
     cluster.restart(follower)?;
     let mut is_reached = replies.wait_for(1, election_time());
     cluster.crash(follower);
 
     cluster.step(2);
-    cluster.advance_log(SNAPSHOT_INTERVAL + 2)?;
+    advance_log(cluster, SNAPSHOT_INTERVAL + 2)?;
     if round == 2 {
         for server in [cluster.third_server(leader, follower), leader] {
             is_reached &= cluster.try_elect(server);
@@ -324,11 +327,9 @@ fn late_reply_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Result<b
     cluster.agree_on_any(3).map(|_| is_reached)
 }
 
-impl Cluster {
-    /// Starts `server` without connecting it. The state machine of this incarnation takes no
-    /// snapshots.
-    fn start_without_snapshots(&self, server: ServerId) -> Result {
-        let no_compaction = Compaction { every: u64::MAX, repeats: false };
-        self.start_with(server, |birth| self.start_compacting(birth, no_compaction))
-    }
+/// Starts `server` without connecting it. The state machine of this incarnation takes no
+/// snapshots.
+fn start_without_snapshots(cluster: &Cluster, server: ServerId) -> Result {
+    let no_compaction = Compaction { every: u64::MAX, repeats: false };
+    cluster.start_with(server, |birth| cluster.start_compacting(birth, no_compaction))
 }

@@ -168,36 +168,39 @@ fn run_rounds(cluster: &Cluster, count: u32, mut round: impl FnMut(u32) -> Resul
     Ok(())
 }
 
-impl Cluster {
-    /// Submits `count` commands to the leader without waiting. Then waits until all connected
-    /// servers agree on one more command.
-    fn advance_log(&self, count: usize) -> Result {
-        self.submit_any(self.one_leader()?, count);
-        self.agree_on_any(self.connected().len()).map(drop)
-    }
+/// Submits `count` commands to the leader without waiting. Then waits until all connected
+/// servers agree on one more command.
+fn advance_log(cluster: &Cluster, count: usize) -> Result {
+    cluster.submit_any(cluster.one_leader()?, count);
+    cluster.agree_on_any(cluster.connected().len()).map(drop)
+}
 
-    /// Crashes a follower, commits commands without it, and then lets the follower catch up. The
-    /// follower misses enough commands for two snapshots, plus `extra_lag` commands. Returns the ID
-    /// of the follower.
-    fn let_follower_catch_up(&self, extra_lag: usize) -> Result<ServerId> {
-        let follower = self.after(self.one_leader()?, 1);
-        self.crash(follower);
-        self.advance_log(2 * SNAPSHOT_INTERVAL + extra_lag)?;
-        self.restart(follower)?;
-        self.agree_on_any(3).map(|_| follower)
-    }
+/// Crashes a follower, commits commands without it, and then lets the follower catch up. The
+/// follower misses enough commands for two snapshots, plus `extra_lag` commands. Returns the ID
+/// of the follower.
+fn let_follower_catch_up(cluster: &Cluster, extra_lag: usize) -> Result<ServerId> {
+    let follower = cluster.after(cluster.one_leader()?, 1);
+    cluster.crash(follower);
+    advance_log(cluster, 2 * SNAPSHOT_INTERVAL + extra_lag)?;
+    cluster.restart(follower)?;
+    cluster.agree_on_any(3).map(|_| follower)
+}
 
-    /// Waits until the state machine of `server` has reached `index`. Returns `false` if `timeout`
-    /// expires first.
-    fn wait_until_applied(&self, server: ServerId, index: LogIndex, timeout: Duration) -> bool {
-        wait_until(timeout, || self.applied().progress()[server] >= index)
-    }
+/// Waits until the state machine of `server` has reached `index`. Returns `false` if `timeout`
+/// expires first.
+fn wait_until_applied(
+    cluster: &Cluster,
+    server: ServerId,
+    index: LogIndex,
+    timeout: Duration,
+) -> bool {
+    wait_until(timeout, || cluster.applied().progress()[server] >= index)
+}
 
-    /// Removes and returns the InstallSnapshot requests that were sent since the last call. If
-    /// there were many requests, only the earliest are recorded.
-    fn take_sent_snapshots(&self) -> Vec<Sent> {
-        std::mem::take(&mut *self.lab().observers.snapshot_requests.lock())
-    }
+/// Removes and returns the InstallSnapshot requests that were sent since the last call. If
+/// there were many requests, only the earliest are recorded.
+fn take_sent_snapshots(cluster: &Cluster) -> Vec<Sent> {
+    std::mem::take(&mut *cluster.lab().observers.snapshot_requests.lock())
 }
 
 /// Returns the first index after `index` at which the state machines take a snapshot.
@@ -251,7 +254,7 @@ fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
     run_rounds(cluster, 4, |round| {
         lag.until_sent(|extra_lag| {
             cluster.step(1);
-            cluster.advance_log(SNAPSHOT_INTERVAL)?;
+            advance_log(cluster, SNAPSHOT_INTERVAL)?;
             let absent_server = cluster.after(cluster.one_leader()?, round as usize % 2);
             cluster.disconnect(absent_server);
             // If the absent server was the leader, it accepts these commands. Its log then extends
@@ -264,7 +267,7 @@ fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
             cluster.step(2);
             let missed_count =
                 labrt::rand::rng().random_range(2 * SNAPSHOT_INTERVAL..3 * SNAPSHOT_INTERVAL);
-            cluster.advance_log(missed_count + extra_lag)?;
+            advance_log(cluster, missed_count + extra_lag)?;
 
             cluster.step(3);
             if absence == Absence::Crashed {
@@ -331,7 +334,7 @@ fn crash_between_saves(cluster: &Cluster) -> Result {
             cluster.step(1);
             let lagging = cluster.after(cluster.one_leader()?, 1);
             cluster.crash(lagging);
-            cluster.advance_log(3 + extra_lag)?;
+            advance_log(cluster, 3 + extra_lag)?;
 
             cluster.step(2);
             let leader = cluster.one_leader()?;
@@ -355,20 +358,20 @@ fn old_and_repeated_snapshots(ctx: &Context) -> Result {
         let mut lag = SnapshotLag::new(cluster);
         run_rounds(cluster, 2, |_| {
             cluster.step(1);
-            let lagging = lag.until_sent(|extra_lag| cluster.let_follower_catch_up(extra_lag))?;
+            let lagging = lag.until_sent(|extra_lag| let_follower_catch_up(cluster, extra_lag))?;
 
             cluster.step(2);
-            let snapshots = cluster.take_sent_snapshots();
+            let snapshots = take_sent_snapshots(cluster);
             // Deliver the old snapshots to the follower again. At first, the follower's log has
             // entries after these snapshots. In the last iteration, the follower has a newer
             // snapshot.
             for count in [1, 2, SNAPSHOT_INTERVAL] {
-                cluster.advance_log(count)?;
+                advance_log(cluster, count)?;
                 for request in &snapshots {
                     cluster.repeat(request.clone());
                 }
             }
-            cluster.advance_log(1)?;
+            advance_log(cluster, 1)?;
 
             cluster.step(3);
             cluster.restart(lagging)?;
@@ -380,7 +383,8 @@ fn old_and_repeated_snapshots(ctx: &Context) -> Result {
 fn restart_all(cluster: &Cluster) -> Result {
     run_rounds(cluster, 6, |_| {
         cluster.step(1);
-        cluster.advance_log(
+        advance_log(
+            cluster,
             labrt::rand::rng().random_range(SNAPSHOT_INTERVAL / 2..2 * SNAPSHOT_INTERVAL),
         )?;
 

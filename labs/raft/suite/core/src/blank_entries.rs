@@ -13,7 +13,8 @@ use super::Cluster;
 
 /// Extends the message of `failure` to report that the blank entry at `index` caused it. Marks the
 /// failure as a violation of a course rule.
-pub(crate) fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
+#[doc(hidden)]
+pub fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
     failure.message = format!(
         "{}. A leader added a blank (no-op) entry at index {index}. Raft allows this (§8), but \
          this test expects exact log indices. To pass, {remedy}",
@@ -43,7 +44,8 @@ impl Cluster {
 
     /// Creates the failure for a test that expected a different entry at `index`. If the log has a
     /// blank entry at or before `index`, the failure reports that blank entry as the cause.
-    pub(super) fn wrong_index_failure(&self, index: LogIndex, message: String) -> Failure {
+    #[doc(hidden)]
+    pub fn wrong_index_failure(&self, index: LogIndex, message: String) -> Failure {
         let (safety, failure) = (&self.lab().observers.safety, self.ctx().failure(message));
         let applied = self.applied_blank_indices().into_iter().find(|blank| *blank <= index);
         match applied.or_else(|| (1..=index).find(|blank| safety.is_blank_at(*blank))) {
@@ -59,7 +61,8 @@ impl Cluster {
 
     /// Checks that `command`, which was applied at `index`, is the `nth` command in the log.
     /// Counting starts at 1 and skips blank entries.
-    pub(super) fn expect_nth_command(
+    #[doc(hidden)]
+    pub fn expect_nth_command(
         &self,
         command: impl Into<Command>,
         index: LogIndex,

@@ -59,7 +59,8 @@ impl Safety {
 
     /// Calls `f` with the checkers, either to query them or to record an event that cannot violate
     /// a property.
-    pub(super) fn with_checkers<T>(&self, f: impl FnOnce(&mut Checkers) -> T) -> T {
+    #[doc(hidden)]
+    pub fn with_checkers<T>(&self, f: impl FnOnce(&mut Checkers) -> T) -> T {
         f(&mut self.lock())
     }
 
@@ -148,7 +149,8 @@ impl Safety {
     /// Describes a server that rejected an AppendEntries from the leader of its own term, although
     /// the server's log contained the request's `prev` entry. Returns `None` if no such server is
     /// known.
-    pub(super) fn describe_refused_leader(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn describe_refused_leader(&self) -> Option<String> {
         self.lock().refused_leader(0)
     }
 
@@ -177,13 +179,15 @@ impl Safety {
 
     /// Returns the reason why the checkers cannot observe votes, and how to fix that. Returns
     /// `None` if votes are observed.
-    pub(super) fn hidden_votes_reason(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn hidden_votes_reason(&self) -> Option<String> {
         self.lock().hidden_votes().map(str::to_owned)
     }
 
     /// Returns the number of requests so far that were not recognized as one of the contract's
     /// RPCs.
-    pub(super) fn unrecognized_requests(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn unrecognized_requests(&self) -> u64 {
         self.lock().other_requests()
     }
 

@@ -7,14 +7,14 @@ use raft_api::{APPEND_ENTRIES, LogIndex, REQUEST_VOTE};
 use crate::traffic::{Append, Reply, Request, as_encoded};
 
 /// Selects RequestVote requests for real votes. Pre-vote requests are not selected.
-pub(crate) fn vote_requests() -> Messages {
+pub fn vote_requests() -> Messages {
     filter_by_content(Messages::requests(), REQUEST_VOTE, |request, _| {
         matches!(request, Request::Vote(_))
     })
 }
 
 /// Selects RequestVote replies that grant a real vote, as opposed to a pre-vote.
-pub(crate) fn granted_votes() -> Messages {
+pub fn granted_votes() -> Messages {
     filter_by_content(
         Messages::replies(),
         REQUEST_VOTE,
@@ -23,9 +23,7 @@ pub(crate) fn granted_votes() -> Messages {
 }
 
 /// Selects the AppendEntries requests for which `predicate` returns `true`.
-pub(crate) fn append_requests(
-    predicate: impl Fn(&Append) -> bool + Send + Sync + 'static,
-) -> Messages {
+pub fn append_requests(predicate: impl Fn(&Append) -> bool + Send + Sync + 'static) -> Messages {
     filter_by_content(
         Messages::requests(),
         APPEND_ENTRIES,
@@ -34,12 +32,12 @@ pub(crate) fn append_requests(
 }
 
 /// Selects AppendEntries requests that contain at least one entry. Heartbeats are not selected.
-pub(crate) fn nonempty_appends() -> Messages {
+pub fn nonempty_appends() -> Messages {
     append_requests(|append| !append.entries.is_empty())
 }
 
 /// Selects successful AppendEntries replies that acknowledge the log at least up to `index`.
-pub(crate) fn acknowledgements(index: LogIndex) -> Messages {
+pub fn acknowledgements(index: LogIndex) -> Messages {
     filter_by_content(Messages::replies(), APPEND_ENTRIES, move |request, reply| {
         matches!(request, Request::Append(append) if append.last().index >= index)
             && matches!(reply, Reply::Append(reply) if reply.success)

@@ -89,7 +89,8 @@ impl Deref for Cluster {
 /// The Raft-specific part of a [`Cluster`], which creates the servers and monitors them.
 pub struct Rafts {
     applied: Arc<Applied>,
-    pub(super) observers: Arc<Observers>,
+    #[doc(hidden)]
+    pub observers: Arc<Observers>,
     /// Whether a slow call to `make`, `start` or `kill` causes a warning or a failure.
     pub(super) slow_call_severity: Severity,
     /// For each server, the rule for when its state machine takes snapshots. `None` disables
@@ -159,7 +160,8 @@ impl Cluster {
 
     /// Like [`new`](Self::new), but takes a separate snapshot rule for each server in
     /// `compactions`.
-    pub(super) fn with_compactions(
+    #[doc(hidden)]
+    pub fn with_compactions(
         ctx: &Context,
         setup: Setup,
         compactions: Vec<Option<Compaction>>,
@@ -225,7 +227,8 @@ impl Cluster {
     }
 
     /// Starts a new incarnation of a server whose state machine takes snapshots.
-    pub(super) fn start_compacting(
+    #[doc(hidden)]
+    pub fn start_compacting(
         &self,
         StartContext { life: incarnation, peers, storage }: StartContext,
         compaction: Compaction,

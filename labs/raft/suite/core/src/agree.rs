@@ -290,7 +290,8 @@ impl Committed {
 impl Committed {
     /// Returns one line of text that reports how many servers have applied the command, and which
     /// of the `connected` servers have not.
-    pub(super) fn describe(&self, connected: &[ServerId]) -> String {
+    #[doc(hidden)]
+    pub fn describe(&self, connected: &[ServerId]) -> String {
         let Some(command) = &self.command else {
             return "no server has applied an entry at that index".to_owned();
         };

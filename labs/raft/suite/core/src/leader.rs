@@ -56,7 +56,8 @@ impl Cluster {
 
     /// Checks every `poll_interval` for a connected server that leads a term after `term`. Returns
     /// that server, or `None` if `timeout` expires first.
-    pub(super) fn wait_for_new_leader(
+    #[doc(hidden)]
+    pub fn wait_for_new_leader(
         &self,
         term: Term,
         timeout: Duration,
@@ -80,7 +81,8 @@ impl Cluster {
     /// leader. The suffix is empty if the reason is unknown.
     ///
     /// `since` is the elapsed time of the run when the wait for a leader began.
-    pub(super) fn no_leader_reason(&self, since: Duration) -> String {
+    #[doc(hidden)]
+    pub fn no_leader_reason(&self, since: Duration) -> String {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
         reason_suffix(safety.with_checkers(|checkers| checkers.why_nobody_leads(&connected, since)))
     }
@@ -88,7 +90,8 @@ impl Cluster {
     /// Returns a suffix for a failure message that explains why the current leader started its
     /// election, such as ". Hint: server 1 started an election …". The suffix is empty if the
     /// reason is unknown.
-    pub(super) fn leader_change_reason(&self) -> String {
+    #[doc(hidden)]
+    pub fn leader_change_reason(&self) -> String {
         let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
         reason_suffix(
             leader.and_then(|leader| self.lab().observers.safety.explain_candidacy(leader)),

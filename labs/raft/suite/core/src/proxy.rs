@@ -57,10 +57,7 @@ pub(crate) fn create_compacting_server(
 
 /// Builds a Raft server from `submission` with the given initial `state`, either in this process or
 /// in a node process. Returns `None` if the submission does not support this.
-pub(crate) fn build_with_state(
-    submission: &Submission,
-    state: State,
-) -> Option<Box<dyn RaftInternals>> {
+pub fn build_with_state(submission: &Submission, state: State) -> Option<Box<dyn RaftInternals>> {
     if let Some(build) = submission.get::<Build>(Internals::KIND) {
         return Some(build(state));
     }

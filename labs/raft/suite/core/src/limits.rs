@@ -7,8 +7,8 @@ use labkit::Limit;
 /// list `ALL` of these limits.
 macro_rules! limits {
     ($($constant:ident = $name:literal, $default:literal, $about:literal;)*) => {
-        $(pub(crate) const $constant: Limit = Limit::new($name, $default, $about);)*
-        pub(crate) const ALL: &[Limit] = &[$($constant),*];
+        $(pub const $constant: Limit = Limit::new($name, $default, $about);)*
+        pub const ALL: &[Limit] = &[$($constant),*];
     };
 }
 

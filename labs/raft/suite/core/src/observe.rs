@@ -31,10 +31,10 @@ const MAX_STORED_SNAPSHOTS: usize = 32;
 /// The components that monitor a cluster during a run. They check safety and the course's
 /// requirements, and track coverage.
 #[derive(Debug)]
-pub(super) struct Observers {
+pub struct Observers {
     /// The Raft safety checkers. They can also explain why the cluster has no leader, or why a
     /// command is not applied.
-    pub(super) safety: Arc<Safety>,
+    pub safety: Arc<Safety>,
     /// Whether the checkers also inspect the messages between the servers.
     checks_traffic: bool,
     /// Whether the observers write the messages to the trace. This is `false` in a lab that builds
@@ -47,9 +47,9 @@ pub(super) struct Observers {
     /// The sender of each in-flight request that the checkers could not fully decode, by call ID.
     undecoded_senders: Lock<BTreeMap<u32, ServerId>>,
     /// The first `MAX_STORED_SNAPSHOTS` InstallSnapshot requests that the servers have sent.
-    pub(super) snapshot_requests: Lock<Vec<Sent>>,
+    pub snapshot_requests: Lock<Vec<Sent>>,
     /// Number of InstallSnapshot requests that the servers have sent.
-    pub(super) snapshot_request_count: Lock<u64>,
+    pub snapshot_request_count: Lock<u64>,
     /// The most recent vote requests of each candidate.
     pub(super) vote_requests: Lock<BTreeMap<ServerId, VoteRequests>>,
 }

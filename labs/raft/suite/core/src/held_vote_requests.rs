@@ -21,14 +21,15 @@ const MAX_DELIVERIES: u32 = 16;
 
 /// The RequestVote requests that one candidate has sent in one term.
 #[derive(Debug)]
-pub(crate) struct VoteRequests {
-    pub(crate) term: Term,
-    pub(crate) requests: Vec<Sent>,
+pub struct VoteRequests {
+    pub term: Term,
+    pub requests: Vec<Sent>,
 }
 
+#[doc(hidden)]
 impl Cluster {
     /// Returns whether there has been an election and the checkers could decode all votes so far.
-    pub(crate) fn can_read_votes(&self) -> bool {
+    pub fn can_read_votes(&self) -> bool {
         let safety = &self.lab().observers.safety;
         safety.with_checkers(|checkers| {
             checkers.latest_election() > 0 && checkers.hidden_votes().is_none()
@@ -37,7 +38,7 @@ impl Cluster {
 
     /// Like [`run_until_reached`](Self::run_until_reached) with one round, but skips `round` if the
     /// checkers cannot decode the votes.
-    pub(crate) fn run_if_votes_readable(
+    pub fn run_if_votes_readable(
         &self,
         property: &'static str,
         round: impl Fn() -> Result<bool>,
@@ -47,12 +48,12 @@ impl Cluster {
 
     /// Returns the candidate that `voter` voted for in `term`, or `None` if the checkers saw no
     /// such vote.
-    pub(crate) fn observed_vote(&self, voter: ServerId, term: Term) -> Option<ServerId> {
+    pub fn observed_vote(&self, voter: ServerId, term: Term) -> Option<ServerId> {
         self.lab().observers.safety.with_checkers(|checkers| checkers.vote_in(voter, term))
     }
 
     /// Returns the highest term that the checkers have observed for `server`.
-    pub(crate) fn observed_term(&self, server: ServerId) -> Term {
+    pub fn observed_term(&self, server: ServerId) -> Term {
         self.lab().observers.safety.with_checkers(|checkers| checkers.term_of(server))
     }
 
@@ -63,7 +64,7 @@ impl Cluster {
     /// If the candidate needs pre-votes, the connected servers grant them. The outgoing calls of
     /// those servers remain blocked until the test heals the links, so that their terms do not
     /// change.
-    pub(crate) fn hold_vote_requests(
+    pub fn hold_vote_requests(
         &self,
         candidate: ServerId,
         term: Term,
@@ -98,7 +99,7 @@ impl Cluster {
     /// the vote was granted.
     ///
     /// The candidate must have crashed after it sent the request.
-    pub(crate) fn deliver_vote_request(&self, held: &VoteRequests, voter: ServerId) -> bool {
+    pub fn deliver_vote_request(&self, held: &VoteRequests, voter: ServerId) -> bool {
         let Some(request) = held.requests.iter().find(|sent| sent.to == voter) else {
             return false;
         };
@@ -123,7 +124,7 @@ impl Cluster {
     /// addressed to it. Otherwise, the late servers restart and begin their own election. This
     /// function then restarts the voter repeatedly until the voter answers a request, so that the
     /// voter's election timer never expires.
-    pub(crate) fn request_vote_again(
+    pub fn request_vote_again(
         &self,
         voter: ServerId,
         late_servers: &[ServerId],

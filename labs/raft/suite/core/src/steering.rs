@@ -10,13 +10,13 @@ use super::agree::random_command;
 use super::{Cluster, election_time, name_servers};
 
 /// A wait that is long enough for a message to arrive and be handled.
-pub(crate) const DELIVERY_TIME: Duration = Duration::from_millis(20);
+pub const DELIVERY_TIME: Duration = Duration::from_millis(20);
 /// A wait that is too short to trigger an election. Any election timeout that works with ten
 /// heartbeats per second is longer.
-pub(crate) const SHORT_WAIT: Duration = Duration::from_millis(100);
+pub const SHORT_WAIT: Duration = Duration::from_millis(100);
 /// Number of entries in a backlog. Some Raft implementations limit the size of a request, and most
 /// of them need several requests for this many entries.
-pub(crate) const BACKLOG_ENTRIES: usize = 70;
+pub const BACKLOG_ENTRIES: usize = 70;
 /// Time allowed for an election that only one server can win. The other servers delay the winner by
 /// starting elections that fail.
 const SLOW_ELECTION_DEADLINE: Duration = Duration::from_secs(20);
@@ -25,7 +25,7 @@ const SLOW_ELECTION_DEADLINE: Duration = Duration::from_secs(20);
 const MAX_EXTRA_ROUNDS: u32 = 3;
 
 /// Polls `condition` until it is true. Returns `false` if `timeout` expires first.
-pub(crate) fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
+pub fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
     let start_time = Instant::now();
     while !condition() {
         if start_time.elapsed() >= timeout {
@@ -36,14 +36,30 @@ pub(crate) fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool)
     true
 }
 
+#[doc(hidden)]
 impl Cluster {
+    /// Returns the current term of `server`, which should be running. Returns 0 if the state of the
+    /// server is unavailable.
+    pub fn term_of(&self, server: ServerId) -> Term {
+        self.state(server).map_or(0, |(term, _)| term)
+    }
+
+    /// Restarts `server` and queries its term before reconnecting it. The checkers then see the
+    /// restored term, before a message from another server can change it.
+    pub fn restart_and_check_term(&self, server: ServerId) -> Result {
+        self.start(server)?;
+        self.state(server);
+        self.connect(server);
+        Ok(())
+    }
+
     /// Calls `round` repeatedly to drive the cluster into the situation that tests `property`.
     /// `rounds` is the normal number of calls. If no round reaches the situation, runs up to
     /// `MAX_EXTRA_ROUNDS` more rounds. Records the result for the report.
     ///
     /// `round` receives the round number, starting at 1, and returns whether it reached the
     /// situation.
-    pub(crate) fn run_until_reached(
+    pub fn run_until_reached(
         &self,
         property: &'static str,
         rounds: u32,
@@ -66,13 +82,13 @@ impl Cluster {
 
     /// Records whether the cluster reached the situation that tests `property`. If it did not, the
     /// property is reported as not observed.
-    pub(crate) fn record_reached(&self, property: &'static str, is_reached: bool) {
+    pub fn record_reached(&self, property: &'static str, is_reached: bool) {
         let reason = (!is_reached).then(|| protocol::NOT_REACHED.to_owned());
         self.ctx().record_check(PropertyCheck::new(property, is_reached.into(), reason));
     }
 
     /// Waits until a connected server leads a term after `term`, and returns its ID.
-    pub(crate) fn leader_after(&self, term: Term) -> Result<ServerId> {
+    pub fn leader_after(&self, term: Term) -> Result<ServerId> {
         let since = labrt::world::elapsed();
         self.wait_for_new_leader(term, SLOW_ELECTION_DEADLINE, SHORT_WAIT).ok_or_else(|| {
             self.ctx().overdue(format!(
@@ -87,14 +103,14 @@ impl Cluster {
 
     /// Gets all connected servers to apply a random command. Uses a long timeout, because possibly
     /// only one of the servers can win an election.
-    pub(crate) fn agree_on_connected(&self) -> Result {
+    pub fn agree_on_connected(&self) -> Result {
         self.agree_within(random_command(), self.connected().len(), SLOW_ELECTION_DEADLINE)
             .map(drop)
     }
 
     /// Heals all links, starts and connects all servers, and gets all servers to apply a random
     /// command.
-    pub(crate) fn recover_cluster(&self) -> Result {
+    pub fn recover_cluster(&self) -> Result {
         self.heal_links();
         for server in self.servers().filter(|server| !self.is_running(*server)) {
             self.start(server)?;
@@ -105,7 +121,7 @@ impl Cluster {
 
     /// Blocks the outgoing calls of all servers except `caller`, and removes all earlier link cuts.
     /// The blocked servers still reply to requests.
-    pub(crate) fn silence_all_but(&self, caller: ServerId) {
+    pub fn silence_all_but(&self, caller: ServerId) {
         self.heal_links();
         for from in self.servers().filter(|from| *from != caller) {
             self.servers().for_each(|to| self.cut(from, to));
@@ -114,7 +130,7 @@ impl Cluster {
 
     /// Waits until `server` takes part in an election in a term after `term`. Its vote request or
     /// its vote then reveals the state of its log. Returns `false` if the wait timed out.
-    pub(crate) fn await_election(&self, server: ServerId, term: Term) -> bool {
+    pub fn await_election(&self, server: ServerId, term: Term) -> bool {
         let takes_part = wait_until(2 * election_time(), || self.term_of(server) > term);
         thread::sleep(DELIVERY_TIME);
         takes_part
@@ -122,19 +138,19 @@ impl Cluster {
 
     /// Tries to make `server` the leader by blocking the vote requests of all other servers. The
     /// log of `server` must be up to date. Returns whether the server won the election.
-    pub(crate) fn try_elect(&self, server: ServerId) -> bool {
+    pub fn try_elect(&self, server: ServerId) -> bool {
         self.silence_all_but(server);
         let wins = wait_until(10 * election_time(), || self.claims_leadership(server));
         self.heal_links();
         wins
     }
 
-    pub(crate) fn claims_leadership(&self, server: ServerId) -> bool {
+    pub fn claims_leadership(&self, server: ServerId) -> bool {
         self.state(server).is_some_and(|(_, is_leader)| is_leader)
     }
 
     /// Returns the server that is neither `first` nor `second` in a cluster of three servers.
-    pub(crate) fn third_server(&self, first: ServerId, second: ServerId) -> ServerId {
+    pub fn third_server(&self, first: ServerId, second: ServerId) -> ServerId {
         self.servers().sum::<ServerId>() - first - second
     }
 }

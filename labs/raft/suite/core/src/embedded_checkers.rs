@@ -25,6 +25,7 @@ use crate::watch::Applied;
 /// immediately.
 ///
 /// ```
+/// # use raft_suite_core as raft_suite;
 /// # use labkit::cluster::Objects;
 /// # use labkit::{Cluster, Context, Result};
 /// # fn test<C>(ctx: &Context) -> Result

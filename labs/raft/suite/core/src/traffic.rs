@@ -24,8 +24,8 @@ use super::safety::Inspector;
 
 /// The names of the RPC methods that the Raft contract defines. A Raft may use other method names
 /// too, for example to send a reply as a separate message.
-pub(super) const RAFT_METHODS: &[&str] =
-    &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
+#[doc(hidden)]
+pub const RAFT_METHODS: &[&str] = &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
 
 /// Wraps the bytes of a `labrpc` message in the type that the checkers decode.
 pub(super) fn as_encoded(message: &[u8]) -> Encoded<'_> {
