@@ -1,6 +1,7 @@
 //! Serializes and deserializes messages with serde, in the postcard format.
 
 use postcard::Error;
+use postcard::ser_flavors::Flavor;
 use serde::{Deserialize, Serialize};
 
 /// Initial capacity of the encoding buffer, in bytes. Most messages in the labs fit without a
@@ -9,7 +10,33 @@ const INITIAL_CAPACITY: usize = 64;
 
 /// Serializes `value` to bytes.
 pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
-    postcard::to_extend(value, Vec::with_capacity(INITIAL_CAPACITY))
+    postcard::serialize_with_flavor(value, Buffer(Vec::with_capacity(INITIAL_CAPACITY)))
+}
+
+/// Collects the bytes of an encoded message. Postcard's own buffers would be compiled as part of
+/// the submission, where an incremental build makes them several times slower.
+struct Buffer(Vec<u8>);
+
+impl Flavor for Buffer {
+    type Output = Vec<u8>;
+
+    fn try_push(&mut self, byte: u8) -> Result<(), Error> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Error> {
+        match bytes {
+            // Most numbers need only one byte, for which a call of `memcpy` would be slow.
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn finalize(self) -> Result<Vec<u8>, Error> {
+        Ok(self.0)
+    }
 }
 
 /// Deserializes a `T` from `bytes`. Trailing bytes are an error, because they mean that the sender

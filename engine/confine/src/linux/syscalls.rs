@@ -328,43 +328,47 @@ pub(super) enum SyscallAction {
 /// first number of a range and the action for that range. Unknown numbers fail with ENOSYS,
 /// including the very high numbers of the x32 ABI on x86-64.
 pub(super) fn actions_by_number(options: &FilterOptions) -> Vec<(u32, SyscallAction)> {
-    let action_for = |number: u32| {
-        let is_in = |tables: &[&[c_long]]| {
-            tables.iter().any(|table| table.contains(&c_long::from(number.cast_signed())))
-        };
-        let is_denied = is_in(&[ALWAYS_DENIED, ALWAYS_DENIED_ARCH])
-            || (!options.may_change_modes && is_in(&[METADATA_CALLS, METADATA_CALLS_ARCH]))
-            || (!options.may_spawn && is_in(&[FORK_CALLS]))
-            || (!options.may_use_sockets && is_in(&[SOCKET_CALLS]))
-            || (options.is_isolated && is_in(&[SIDE_CHANNEL_CALLS, SIDE_CHANNEL_CALLS_ARCH]))
-            || (!options.may_stat_paths && is_in(&[STAT_BY_PATH_CALLS, &[libc::SYS_socketpair]]))
-            || (options.is_compute_only && !is_in(&[COMPUTE_ONLY_CALLS, COMPUTE_ONLY_CALLS_ARCH]));
-        match is_denied {
-            // glibc calls `sched_getaffinity` with a thread ID when it looks up the stack of a
-            // thread. It tolerates ENOSYS from that call, but fails on EPERM.
-            _ if options.is_isolated && is_in(&[&[libc::SYS_sched_getaffinity]]) => {
-                SyscallAction::AllowForSelf
+    use SyscallAction::{Allow, AllowForSelf, Deny, FakeSuccess, NotImplemented};
+
+    let default_action = if options.is_compute_only { Deny } else { Allow };
+    let mut actions = vec![default_action; MAX_KNOWN_SYSCALL as usize + 1];
+    // If `applies` is true, changes the action of each call in `tables` to `new`, but only if the
+    // call's current action is in `old`.
+    let mut change = |applies: bool, tables: &[&[c_long]], old: &[SyscallAction], new| {
+        for &number in tables.iter().filter(|_| applies).copied().flatten() {
+            if let Some(action) = actions.get_mut(number as usize)
+                && old.contains(action)
+            {
+                *action = new;
             }
-            _ if number > MAX_KNOWN_SYSCALL || is_in(&[ENOSYS_CALLS]) => {
-                SyscallAction::NotImplemented
-            }
-            true if options.fakes_mode_changes && is_in(&[METADATA_CALLS, METADATA_CALLS_ARCH]) => {
-                SyscallAction::FakeSuccess
-            }
-            true => SyscallAction::Deny,
-            false if !options.may_change_modes && is_in(&[OPEN_FILE_METADATA_CALLS]) => {
-                SyscallAction::FakeSuccess
-            }
-            false => SyscallAction::Allow,
         }
     };
-    let mut actions = vec![(0, action_for(0))];
-    for number in 1..=MAX_KNOWN_SYSCALL + 1 {
-        if actions.last().is_some_and(|(_, last)| *last != action_for(number)) {
-            actions.push((number, action_for(number)));
-        }
-    }
-    actions
+    change(options.is_compute_only, &[COMPUTE_ONLY_CALLS, COMPUTE_ONLY_CALLS_ARCH], &[Deny], Allow);
+
+    let mut deny = |applies: bool, tables: &[&[c_long]]| change(applies, tables, &[Allow], Deny);
+    deny(true, &[ALWAYS_DENIED, ALWAYS_DENIED_ARCH]);
+    deny(!options.may_change_modes, &[METADATA_CALLS, METADATA_CALLS_ARCH]);
+    deny(!options.may_spawn, &[FORK_CALLS]);
+    deny(!options.may_use_sockets, &[SOCKET_CALLS]);
+    deny(options.is_isolated, &[SIDE_CHANNEL_CALLS, SIDE_CHANNEL_CALLS_ARCH]);
+    deny(!options.may_stat_paths, &[STAT_BY_PATH_CALLS, &[libc::SYS_socketpair]]);
+
+    // glibc calls `sched_getaffinity` with a thread ID when it looks up the stack of a thread. It
+    // tolerates ENOSYS from that call, but fails on EPERM.
+    change(options.is_isolated, &[&[libc::SYS_sched_getaffinity]], &[Allow, Deny], AllowForSelf);
+    change(true, &[ENOSYS_CALLS], &[Allow, Deny], NotImplemented);
+    change(
+        options.fakes_mode_changes,
+        &[METADATA_CALLS, METADATA_CALLS_ARCH],
+        &[Deny],
+        FakeSuccess,
+    );
+    change(!options.may_change_modes, &[OPEN_FILE_METADATA_CALLS], &[Allow], FakeSuccess);
+
+    actions.push(NotImplemented);
+    let mut ranges: Vec<(u32, SyscallAction)> = (0..).zip(actions).collect();
+    ranges.dedup_by_key(|(_, action)| *action);
+    ranges
 }
 
 /// Maps a system call number to rules about its arguments. The call is denied if any of its rules

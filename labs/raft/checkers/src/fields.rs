@@ -88,10 +88,11 @@ impl Part {
     /// Looks up the last segment of `path` in [`names`](Self::names), and returns its position in
     /// that list, if any. Underscores in the listed names are ignored.
     pub fn rank(self, path: &str) -> Option<usize> {
-        let name = path.rsplit('.').next().unwrap_or(path);
+        // Compare backwards, because most names then differ at the first comparison.
+        let name = path.bytes().rev().take_while(|c| *c != b'.');
         self.names()
             .iter()
-            .position(|role_name| role_name.bytes().filter(|c| *c != b'_').eq(name.bytes()))
+            .position(|role_name| role_name.bytes().rev().filter(|c| *c != b'_').eq(name.clone()))
     }
 }
 
@@ -213,7 +214,7 @@ impl<'a> Fields<'a> {
         };
         let ranked_fields = self.0.iter().enumerate().filter_map(|(index, field)| {
             let rank = part.rank(&field.path).filter(|_| field.value != Value::Other)?;
-            let depth = field.path.matches('.').count();
+            let depth = field.path.bytes().filter(|c| *c == b'.').count();
             Some((rank, depth, depth > 0 && is_outside_main_struct(field), index))
         });
         ranked_fields.min().map(|(.., index)| index)
@@ -223,7 +224,9 @@ impl<'a> Fields<'a> {
 /// Converts a field name to lowercase and removes underscores, so that `prevLogIndex` and
 /// `prev_log_index` are equal.
 pub(crate) fn normalize_name(name: &str) -> String {
-    name.chars().filter(|c| *c != '_').map(|c| c.to_ascii_lowercase()).collect()
+    let mut name = name.to_ascii_lowercase();
+    name.retain(|c| c != '_');
+    name
 }
 
 /// A parser for one JSON value. The variant specifies where in the message the value appears.
