@@ -154,6 +154,28 @@ fn a_linker_that_is_none_is_to_blame() {
     );
 }
 
+#[test]
+fn rustup_is_asked_for_the_toolchain_again_only_after_its_settings_change() {
+    let dir = dir_with_submissions("good");
+    let output = Command::new("rustc").args(["--print", "sysroot"]).output().expect("rustc");
+    let tools = Path::new(str::from_utf8(&output.stdout).expect("a text").trim()).join("bin");
+    let script = r#"[ "$*" != '--print sysroot' ] || echo >>"$RUSTUP_HOME/calls"
+        exec "$TOOLS/rustc" "$@""#;
+    let bin = write_programs(&dir, &[("rustup", script)]);
+    fs::hard_link(bin.join("rustup"), bin.join("rustc")).expect("a link");
+    let path = std::env::var("PATH").expect("a path");
+    let path = format!("{}:{}:{path}", bin.display(), tools.display());
+    let total_calls = || {
+        let list = grader(&dir, "list --reference").env("PATH", &path).env("TOOLS", &tools);
+        list.env("RUSTUP_HOME", dir.path("rustup")).assert().success();
+        read(&dir.path("rustup/calls")).len()
+    };
+    dir.write("rustup/settings.toml", "");
+    assert_eq!([total_calls(), total_calls()], [1, 1]);
+    dir.write("rustup/settings.toml", "default_toolchain = 'beta'");
+    assert_eq!(total_calls(), 2);
+}
+
 /// Returns the content of the class's `summary.csv`.
 fn read_summary(dir: &TestDir) -> String {
     read(&dir.path("class-grades/summary.csv"))

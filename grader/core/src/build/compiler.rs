@@ -1,12 +1,14 @@
 //! Finds the Rust toolchain that builds the libraries and the submissions.
 
 use std::env;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Once;
 
 use protocol::{cut, harmless};
 
+use super::cargo_cache::CargoCache;
 use super::packaged;
 use crate::exit::Result;
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -79,17 +81,49 @@ fn requested_version() -> Option<&'static str> {
 /// if `rustup_name` is `None`.
 fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Result<Compiler> {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
+    let mut command = Command::new(&rustc);
+    command.args(["--print", "sysroot"]).current_dir(toolkit.root());
+    if let Some(name) = rustup_name {
+        command.envs([("RUSTUP_TOOLCHAIN", name), ("RUSTUP_AUTO_INSTALL", "0")]);
+    }
+    // Starting rustup and the compiler takes as long as a short run, so cache the result. Other
+    // programs are always asked, because the files that determine their answer are unknown.
+    let Some((proxy, home)) = find_rustup(rustc.as_ref()) else {
+        return Ok(Compiler { sysroot: run_sysroot_query(&mut command)?, rustup_name });
+    };
+    let cache = CargoCache::new(&command, toolkit.root(), &toolkit.target_dir(), &proxy);
+    if let Some((cached_home, sysroot)) = cache.load::<(PathBuf, PathBuf)>()
+        && cached_home == home
+    {
+        return Ok(Compiler { sysroot, rustup_name });
+    }
+    let compiler = Compiler { sysroot: run_sysroot_query(&mut command)?, rustup_name };
+    let mut inputs =
+        vec![home.join("settings.toml"), home.join("toolchains"), compiler.tool("rustc")];
+    for folder in toolkit.root().ancestors() {
+        inputs.extend([folder.join(TOOLCHAIN_FILE), folder.join("rust-toolchain")]);
+    }
+    cache.store((&home, &compiler.sysroot), inputs, &[], Vec::new());
+    Ok(compiler)
+}
+
+/// If the command `rustc` starts rustup's proxy, returns the path of the proxy and rustup's home
+/// folder. The proxy is a link to the file `rustup` in the same folder.
+fn find_rustup(rustc: &Path) -> Option<(PathBuf, PathBuf)> {
+    let path = env::var_os("PATH")?;
+    let proxy =
+        env::split_paths(&path).map(|folder| folder.join(rustc)).find(|file| file.is_file())?;
+    let inode = |file: &Path| Some(file.metadata().ok()?.ino());
+    let home = env::var_os("RUSTUP_HOME").map(PathBuf::from);
+    let home = home.or_else(|| Some(env::home_dir()?.join(".rustup")))?;
+    let is_rustup = inode(&proxy)? == inode(&proxy.with_file_name("rustup"))?;
+    (is_rustup && home.join("settings.toml").is_file()).then_some((proxy, home))
+}
+
+/// Runs `command`, which is `rustc --print sysroot`, and returns the printed folder.
+fn run_sysroot_query(command: &mut Command) -> Result<PathBuf> {
     let to_error = |reason: String| machine::cannot_run_rust_tool("rustc", reason);
-    let output = Command::new(&rustc)
-        .args(["--print", "sysroot"])
-        .envs(
-            rustup_name
-                .into_iter()
-                .flat_map(|name| [("RUSTUP_TOOLCHAIN", name), ("RUSTUP_AUTO_INSTALL", "0")]),
-        )
-        .current_dir(toolkit.root())
-        .output()
-        .map_err(|error| to_error(error.to_string()))?;
+    let output = command.output().map_err(|error| to_error(error.to_string()))?;
     let sysroot = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     if !output.status.success() || sysroot.is_empty() {
         let stderr = String::from_utf8_lossy(&output.stderr);
@@ -105,5 +139,5 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
             cut(&harmless::line(&sysroot))
         )));
     }
-    Ok(Compiler { sysroot: PathBuf::from(sysroot), rustup_name })
+    Ok(PathBuf::from(sysroot))
 }
