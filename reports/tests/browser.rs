@@ -286,7 +286,8 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     page.type_into("[data-find]", "unreachable");
     assert_eq!(page.call_timeline("visible()"), 1);
     page.click(".tl-list > summary");
-    page.wait_for_timeline(".timeline");
+    // The browser sends the `toggle` event, which fills the list, some time after the click.
+    page.until("the list is filled", |page| page.count(".tl-list button") > 0);
     page.click(".tl-list button");
     assert!(page.text(".tl-detail").contains("unreachable: 2"), "{}", page.text(".tl-detail"));
     page.assert_no_problems("timeline-filtered");
