@@ -9,7 +9,6 @@ mod pack;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use flate2::{Compression, GzBuilder};
 use xxhash_rust::xxh3::xxh3_64;
 
 fn main() -> io::Result<()> {
@@ -21,20 +20,7 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed={}", source.display());
     }
     let out_dir = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
-    let archive = create_archive(&pack)?;
+    let archive = pack.to_archive()?;
     println!("cargo::rustc-env=TOOLKIT_HASH={:016x}", xxh3_64(&archive));
     fs::write(out_dir.join("toolkit.tar.gz"), archive)
-}
-
-/// Returns the files of `pack` as a `.tar.gz` archive. The same files always give the same bytes.
-fn create_archive(pack: &pack::Pack) -> io::Result<Vec<u8>> {
-    let mut tar = tar::Builder::new(GzBuilder::new().write(Vec::new(), Compression::default()));
-    for (path, contents) in &pack.files {
-        let mut header = tar::Header::new_ustar();
-        header.set_size(contents.len() as u64);
-        header.set_mode(0o644);
-        header.set_mtime(1);
-        tar.append_data(&mut header, path, contents.as_slice())?;
-    }
-    tar.into_inner()?.finish()
 }

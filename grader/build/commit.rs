@@ -45,7 +45,7 @@ mod tests {
     fn a_clone_and_its_archive_name_their_commit_and_a_copy_inside_does_not() {
         let folder = tempfile::tempdir().expect("a folder");
         let script = r#"mkdir -p grader copy/grader archive && git init -q &&
-            cp "$0/.gitattributes" grader &&
+            cp "$0/../.gitattributes" grader &&
             echo '$Format:%H$' | tee grader/COMMIT >copy/grader/COMMIT &&
             git add . && git -c user.name=a -c user.email=a@b commit -qm one && git tag v1 &&
             git archive HEAD | tar x -C archive && git rev-parse HEAD"#;

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use flate2::{Compression, GzBuilder};
 use toml::{Table, Value};
 
 /// The crates to embed, together with their dependencies in the workspace. A crate that does not
@@ -95,6 +96,19 @@ impl Pack {
             pack.add_if_exists(root, part)?;
         }
         Ok(pack)
+    }
+
+    /// Returns the files as a `.tar.gz` archive. The same files always give the same bytes.
+    pub(crate) fn to_archive(&self) -> io::Result<Vec<u8>> {
+        let mut tar = tar::Builder::new(GzBuilder::new().write(Vec::new(), Compression::default()));
+        for (path, contents) in &self.files {
+            let mut header = tar::Header::new_ustar();
+            header.set_size(contents.len() as u64);
+            header.set_mode(0o644);
+            header.set_mtime(1);
+            tar.append_data(&mut header, path, contents.as_slice())?;
+        }
+        tar.into_inner()?.finish()
     }
 
     fn insert_file(&mut self, path: String, contents: Vec<u8>) {

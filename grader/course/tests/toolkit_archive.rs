@@ -1,24 +1,37 @@
-//! Tests of the toolkit's archive, which `build.rs` creates.
+//! Tests of the toolkit's archive, which `grader/build.rs` embeds. The tests pack their own copy,
+//! so that a change to a packed file does not recompile them.
 
-#[path = "../build/commit.rs"]
+#[path = "../../build/commit.rs"]
 mod commit;
-#[path = "../build/pack.rs"]
+#[path = "../../build/pack.rs"]
 mod pack;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 
+use grader_core::plan::embedded::{self, Embedded};
 use grader_course::scaffold::name::package_name;
 
-use super::{EMBEDDED, embedded};
+fn register_archive() {
+    static REGISTERED: Once = Once::new();
+    REGISTERED.call_once(|| {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let archive = pack::Pack::from_workspace(&root).and_then(|pack| pack.to_archive());
+        embedded::register(Embedded {
+            archive: archive.expect("packed").leak(),
+            ..Embedded::default()
+        });
+    });
+}
 
 fn embedded_files() -> Vec<(PathBuf, Vec<u8>)> {
-    embedded::register(EMBEDDED);
+    register_archive();
     embedded::files().expect("an archive")
 }
 
 fn unpack_to_temp_dir() -> tempfile::TempDir {
-    embedded::register(EMBEDDED);
+    register_archive();
     let folder = tempfile::tempdir().expect("a folder");
     embedded::unpack(folder.path()).expect("unpacked");
     folder
