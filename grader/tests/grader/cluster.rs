@@ -186,3 +186,17 @@ fn services_can_read_their_files() {
         }
     }
 }
+
+#[needs(schemas)]
+#[test]
+#[ignore = "slow"]
+fn the_jobs_on_the_manuals_ci_page_match_the_schemas_of_their_services() {
+    let dir = TestDir::new();
+    let mut blocks = testkit::manual_page("ci.md").split("```yaml\n").skip(1);
+    for schema in ["vendor.github-workflows", "vendor.gitlab-ci"] {
+        let (job, _) = blocks.next().and_then(|block| block.split_once("```")).expect("a job");
+        let mut check = Command::new("check-jsonschema");
+        check.args(["--builtin-schema", schema]).arg(dir.write("job.yml", job));
+        assert_check_passes(&dir, check);
+    }
+}
