@@ -286,9 +286,13 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     page.type_into("[data-find]", "unreachable");
     assert_eq!(page.call_timeline("visible()"), 1);
     page.click(".tl-list > summary");
-    // The browser sends the `toggle` event, which fills the list, some time after the click.
-    page.until("the list is filled", |page| page.count(".tl-list button") > 0);
-    page.click(".tl-list button");
+    // The list is filled some time after it opens, and each redraw replaces its buttons. Therefore
+    // find and click the button in one script.
+    let click = "const button = document.querySelector('.tl-list button');
+                 button?.click();
+                 return button !== null";
+    page.until("the list has a button", |page| page.eval(click) == Value::Bool(true));
+    page.wait_for_timeline(".timeline");
     assert!(page.text(".tl-detail").contains("unreachable: 2"), "{}", page.text(".tl-detail"));
     page.assert_no_problems("timeline-filtered");
 }
