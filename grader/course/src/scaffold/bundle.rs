@@ -64,3 +64,6 @@ pub(super) fn pack_tar_gz<'a>(
     }
     tar.into_inner()?.finish()
 }
+
+#[cfg(test)]
+pub(super) mod tests;

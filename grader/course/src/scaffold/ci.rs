@@ -292,6 +292,7 @@ mod tests {
 
     #[test]
     fn the_files_fit_each_service_with_the_largest_package() {
+        bundle::tests::register_archive();
         let project = Project { name: "lab".to_owned(), kind: ProjectKind::Rust(Labs::built_in()) };
         let settings = Settings::default();
         let installer = Installer::new(&project, &settings).expect("no addresses");

@@ -1,19 +1,20 @@
 //! Tests of the toolkit's archive, which `grader/build.rs` embeds. The tests pack their own copy,
 //! so that a change to a packed file does not recompile them.
 
-#[path = "../../build/commit.rs"]
+#[path = "../../../../build/commit.rs"]
 mod commit;
-#[path = "../../build/pack.rs"]
+#[path = "../../../../build/pack.rs"]
 mod pack;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 
-use grader_core::plan::embedded::{self, Embedded};
-use grader_course::scaffold::name::package_name;
+use crate::plan::embedded::{self, Embedded};
+use crate::scaffold::name::package_name;
 
-fn register_archive() {
+/// Registers the archive, as the `grader` executable does when it starts.
+pub(crate) fn register_archive() {
     static REGISTERED: Once = Once::new();
     REGISTERED.call_once(|| {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
