@@ -8,12 +8,14 @@
 //! | `layout` | defines which folders belong to the cache |
 //! | `holds` | protects the entries that a running command uses |
 //! | `eviction` | measures the cache, and removes entries |
+//! | `programs` | stores a built program, and detects later damage |
 //! | `health` | detects that the cache is full or read-only |
 
 mod eviction;
 mod health;
 mod holds;
 mod layout;
+mod programs;
 #[cfg(test)]
 mod tests;
 
@@ -27,14 +29,15 @@ use std::time::{Duration, Instant};
 
 use confine::walk;
 use sha2::{Digest, Sha256};
-use tempfile::TempDir;
 
 use crate::exit::{Result, Stop};
+pub use programs::keep;
 #[doc(hidden)]
 pub use {
     health::{check_folder, storage_error},
     holds::{Hold, hold, hold_until_exit, lend_to_parent, temp_folder},
     layout::Cache,
+    programs::is_intact,
 };
 
 /// File name of the built program inside a cache folder.
@@ -172,15 +175,5 @@ pub fn prune(cache_root: &Path) {
         if is_expired {
             let _ = fs::remove_dir_all(entry.path);
         }
-    }
-}
-
-/// Moves the temporary folder `staging` into the cache as `folder`. If another process has already
-/// put the program there, deletes `staging` instead.
-pub fn keep(staging: TempDir, folder: &Path) -> io::Result<()> {
-    let path = staging.keep();
-    match std::fs::rename(&path, folder) {
-        Err(_) if folder.join(PROGRAM).is_file() => std::fs::remove_dir_all(&path),
-        result => result,
     }
 }

@@ -233,6 +233,17 @@ fn a_submission_builds_if_cargo_keeps_metadata_out_of_rlib_files() {
 }
 
 #[test]
+fn a_damaged_program_in_the_cache_is_built_again() {
+    let dir = dir_with_submissions("good");
+    let program = &built_files(&dir, "submission")[0];
+    fs::write(program, "truncated").expect("written");
+    grader(&dir, "run --reference --isolation full").assert().success();
+    fs::remove_file(program).expect("removed");
+    grader(&dir, "run --reference --isolation full").assert().success();
+    assert!(program.is_file());
+}
+
+#[test]
 fn a_library_that_rustc_cannot_read_is_not_blamed_on_the_submission() {
     let dir = dir_with_submissions("good");
     for file in built_files(&dir, "libcontracts-*") {

@@ -80,7 +80,7 @@ impl GoBuilder<'_> {
         let programs_folder = self.programs_folder()?;
         let folder = programs_folder.join(format!("judge-{}", self.judge_cache_key()));
         cache::hold_until_exit(&folder);
-        let is_built = || folder.join(PROGRAM).is_file();
+        let is_built = || cache::is_intact(&folder);
         if !is_built() {
             let _lock = self.acquire_build_lock("go.lock", activity)?;
             if !is_built() {

@@ -249,7 +249,7 @@ impl RustBuilder<'_> {
         ));
         let program = folder.join(PROGRAM);
         let hold = cache::hold(&folder);
-        if program.is_file() {
+        if cache::is_intact(&folder) {
             return Ok((program, hold));
         }
         let stage = cache::temp_folder(&programs_dir, "building").map_err(failed)?;
