@@ -681,7 +681,8 @@ fn several_machines_grade_a_class_as_one_does() {
 #[test]
 fn a_file_system_without_locks_is_one_to_take_care_of() {
     let dir = dir_with_class(&[("ann", "good")]);
-    let mut grade = dir.process(&fixture_path("without-locks"));
+    let mut grade = dir.process("python3".as_ref());
+    grade.arg(fixture_path("without-locks"));
     grade.arg(grader_path()).args(["class", "class", "--count", "4"]).envs(toolkit_env(&dir));
     let done = grade.output().expect("python3");
     assert!(done.status.success(), "{done:?}");
