@@ -37,7 +37,7 @@ pub use {
     health::{check_folder, storage_error},
     holds::{Hold, hold, hold_until_exit, lend_to_parent, temp_folder},
     layout::Cache,
-    programs::is_intact,
+    programs::{is_intact, record_files},
 };
 
 /// File name of the built program inside a cache folder.

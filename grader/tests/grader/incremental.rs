@@ -92,11 +92,24 @@ fn earlier_work_that_is_in_use_or_damaged_is_left_out() {
     assert!(!has_reused_objects(&dir));
     lock.unlock().expect("unlocked");
 
-    for unit in find_build_files(&dir, ".o") {
-        fs::write(unit, "").expect("written");
+    let objects = || find_build_files(&dir, ".o");
+    for file in objects() {
+        // The compiler and the linker would accept this file.
+        fs::write(&file, [fs::read(&file).expect("read"), vec![0]].concat()).expect("written");
     }
     set_name_body(&dir, "\"third\"");
     assert_eq!(built_name(&dir), "third");
+    assert!(!has_reused_objects(&dir));
+
+    // If the length and the time of a damaged file are unchanged, only the linker notices.
+    for file in objects() {
+        let metadata = file.metadata().expect("a file");
+        let file = fs::File::create(file).expect("emptied");
+        file.set_len(metadata.len()).expect("filled with zeros");
+        file.set_modified(metadata.modified().expect("a time")).expect("set");
+    }
+    set_name_body(&dir, "\"fourth\"");
+    assert_eq!(built_name(&dir), "fourth");
     assert_eq!(find_build_files(&dir, "/incremental"), [] as [PathBuf; 0]);
 }
 

@@ -74,7 +74,8 @@ pub(super) struct IncrementalDir<'a> {
 }
 
 impl<'a> IncrementalDir<'a> {
-    /// Locks `folder` and removes everything in it except the compiler's incremental cache.
+    /// Locks `folder` and removes everything in it except the compiler's incremental cache. Also
+    /// removes that cache if it is damaged, because the compiler would link the damaged code.
     ///
     /// # Errors
     /// Fails if another process holds the lock, or if the folder cannot be created or cleaned.
@@ -83,9 +84,11 @@ impl<'a> IncrementalDir<'a> {
         fs::create_dir_all(folder)?;
         let lock = File::create(folder.join(LOCK_FILE))?;
         lock.try_lock()?;
-        for entry in walk::entries(folder)
-            .filter(|entry| entry.name() != CACHE_DIR && entry.name() != LOCK_FILE)
-        {
+        let is_cache_intact = cache::is_intact(&folder.join(CACHE_DIR));
+        let is_kept = |entry: &walk::Entry| {
+            entry.name() == LOCK_FILE || (entry.name() == CACHE_DIR && is_cache_intact)
+        };
+        for entry in walk::entries(folder).filter(|entry| !is_kept(entry)) {
             if entry.kind.is_dir() {
                 fs::remove_dir_all(entry.path)?;
             } else {
@@ -98,5 +101,12 @@ impl<'a> IncrementalDir<'a> {
     /// Deletes the compiler's incremental cache.
     pub(super) fn delete_cache(self) {
         let _ = fs::remove_dir_all(self.folder.join(CACHE_DIR));
+    }
+}
+
+impl Drop for IncrementalDir<'_> {
+    fn drop(&mut self) {
+        // If this fails, the next build starts without the incremental cache.
+        let _ = cache::record_files(&self.folder.join(CACHE_DIR));
     }
 }
