@@ -98,12 +98,11 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
         return Ok(Compiler { sysroot, rustup_name });
     }
     let compiler = Compiler { sysroot: run_sysroot_query(&mut command)?, rustup_name };
-    let mut inputs =
-        vec![home.join("settings.toml"), home.join("toolchains"), compiler.tool("rustc")];
+    let mut inputs = vec![home.join("settings.toml"), home.join("toolchains")];
     for folder in toolkit.root().ancestors() {
         inputs.extend([folder.join(TOOLCHAIN_FILE), folder.join("rust-toolchain")]);
     }
-    cache.store((&home, &compiler.sysroot), inputs, &[], Vec::new());
+    cache.store((&home, &compiler.sysroot), inputs, &[], vec![compiler.tool("rustc")]);
     Ok(compiler)
 }
 

@@ -91,16 +91,22 @@ pub fn matches_folder(root: &Path) -> bool {
 /// Returns the path and the correct contents of each embedded file that is missing or different in
 /// `root`. If no file differs, later calls skip the comparison until a file changes.
 fn differing_files(root: &Path) -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
-    let memo = Memo::new(root.join(".verified.json"));
+    let memo_file = root.join(".verified.json");
+    let memo = Memo::new(memo_file.clone());
     if memo.load() == Some(folder_name()) {
         return Ok(Vec::new());
     }
     let mut files: Vec<_> =
         files()?.into_iter().map(|(path, contents)| (root.join(path), contents)).collect();
-    let all_paths = files.iter().map(|(file, _)| file.clone()).collect();
+    let all_paths: Vec<PathBuf> = files.iter().map(|(file, _)| file.clone()).collect();
     files.retain(|(file, contents)| !has_contents(file, contents));
     if files.is_empty() {
-        memo.store(folder_name(), all_paths, Vec::new());
+        memo.store(folder_name(), all_paths.clone(), Vec::new());
+        // A memo accepts missing inputs. A file that was deleted right after its comparison would
+        // therefore never be restored.
+        if !all_paths.iter().all(|file| file.exists()) {
+            let _ = std::fs::remove_file(memo_file);
+        }
     }
     Ok(files)
 }
