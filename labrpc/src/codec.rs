@@ -14,7 +14,7 @@ pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error>
 }
 
 /// Collects the bytes of an encoded message. Postcard's own buffers would be compiled as part of
-/// the submission, where an incremental build makes them several times slower.
+/// the submission, where an incremental build does not inline their calls.
 struct Buffer(Vec<u8>);
 
 impl Flavor for Buffer {

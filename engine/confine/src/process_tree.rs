@@ -109,7 +109,8 @@ mod tests {
         shell.args(["-c", "sh -c 'echo $$; read line'; true"]);
         let mut child = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let line = BufReader::new(child.stdout.take().unwrap()).lines().next().unwrap().unwrap();
-        let (pid, grandchild) = (Pid::from_child(&child), parse_pid(&line).unwrap());
+        let pid = Pid::from_child(&child);
+        let grandchild = parse_pid(&line).unwrap();
         for source in [ChildSource::new(), ChildSource::scan()] {
             assert_eq!(source.tree(pid), [pid, grandchild]);
         }

@@ -1,5 +1,8 @@
 //! Stores a built program in the cache, and detects later damage to the program's files. A damaged
 //! program would crash, and the crash would be blamed on the submission.
+//!
+//! Unlike `grader_core::memo`, this check accepts a folder that was moved or copied. A false alarm
+//! would cost a whole build here, instead of one comparison.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -42,6 +45,7 @@ pub fn is_intact(folder: &Path) -> bool {
     let recorded: Vec<&str> = listing.split_terminator('\0').collect();
     let current = list_files(folder);
     // Container images and CI caches may cut a time to whole seconds, which is not damage.
+    // Each entry ends with its time, so the cut entry without its trailing zeros is a prefix.
     let is_same = |(old, new): (&&str, &String)| old.starts_with(new.trim_end_matches('0'));
     recorded.len() == current.len() && recorded.iter().zip(&current).all(is_same)
 }

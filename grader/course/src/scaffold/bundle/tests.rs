@@ -68,7 +68,7 @@ const ALLOWED_PATHS: [&str; 24] = [
 ];
 
 #[test]
-fn holds_no_solution_and_no_test() {
+fn the_archive_contains_no_solution_and_no_integration_test() {
     let entries = embedded_files();
     let crates = entries.iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
     let tests: Vec<PathBuf> = crates.map(|(path, _)| path.with_file_name("tests")).collect();
@@ -87,7 +87,7 @@ fn holds_no_solution_and_no_test() {
 }
 
 #[test]
-fn links_of_its_pages_lead_somewhere() {
+fn the_embedded_manual_links_only_to_embedded_files() {
     let folder = unpack_to_temp_dir();
     let link = regex_lite::Regex::new(r"\]\(([^)#:]+)[)#]").expect("an expression");
     let mut links = 0;
@@ -106,12 +106,12 @@ fn links_of_its_pages_lead_somewhere() {
 }
 
 #[test]
-fn what_was_unpacked_packs_into_the_same() {
+fn packing_an_unpacked_toolkit_gives_the_same_files() {
     let folder = unpack_to_temp_dir();
     let repacked = pack::Pack::from_workspace(folder.path()).expect("packed");
     assert!(repacked.sources.len() > 10, "{:?}", repacked.sources);
     let paths: Vec<_> = repacked.files.keys().collect();
-    let files: Vec<_> = embedded_files().into_iter().collect();
+    let files = embedded_files();
     assert_eq!(paths.len(), files.len(), "{paths:?}");
     for (path, contents) in files {
         let path = path.to_string_lossy();
@@ -120,11 +120,12 @@ fn what_was_unpacked_packs_into_the_same() {
 }
 
 #[test]
-fn what_is_damaged_is_made_whole_and_nothing_else_is_touched() {
+fn unpack_restores_a_damaged_file_and_does_not_rewrite_other_files() {
     let folder = unpack_to_temp_dir();
     let damaged = folder.path().join("engine/harness/Cargo.toml");
     let untouched = folder.path().join("engine/harness/src/lib.rs");
-    let (original, time) = (std::fs::read(&damaged).expect("a file"), modified(&untouched));
+    let original = std::fs::read(&damaged).expect("a file");
+    let time = modified(&untouched);
     assert!(embedded::matches_folder(folder.path()));
     assert!(folder.path().join(".verified.json").is_file());
     std::fs::write(&damaged, "[package]").expect("written");
@@ -135,7 +136,7 @@ fn what_is_damaged_is_made_whole_and_nothing_else_is_touched() {
 }
 
 #[test]
-fn no_package_can_be_called_like_a_crate_of_it() {
+fn a_new_package_cannot_have_the_name_of_a_toolkit_crate() {
     let crates: BTreeSet<String> = embedded_files()
         .into_iter()
         .filter(|(path, _)| path.ends_with("Cargo.toml"))

@@ -52,8 +52,8 @@ fn expect_none_applied_after(cluster: &Cluster, server: ServerId, index: LogInde
     }
     Err(cluster.ctx().failure(format!(
         "expected server {server} to apply no entry after index {index}, but it applied \
-             entries up to index {last_applied}. No message could have told the server that these \
-             entries are committed"
+         entries up to index {last_applied}. No message could have told the server that these \
+         entries are committed"
     )))
 }
 
@@ -66,7 +66,7 @@ fn expect_no_new_leader(cluster: &Cluster, servers: &[ServerId], term: Term) -> 
         {
             return Err(cluster.ctx().failure(format!(
                 "server {server} became the leader of term {current_term}, although it could \
-                     not receive votes from a majority of the servers"
+                 not receive votes from a majority of the servers"
             )));
         }
     }
