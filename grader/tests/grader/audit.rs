@@ -56,7 +56,7 @@ fn add_variant(dir: &TestDir, name: &str, behaviour: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_corpus_that_is_as_it_should_be() {
+fn audit_passes_when_tests_catch_the_bug_but_accept_the_correct_solution() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_variant(&dir, "other", "well");
@@ -77,7 +77,7 @@ fn a_corpus_that_is_as_it_should_be() {
 
 #[test]
 #[ignore = "slow"]
-fn several_machines_audit_a_corpus_as_one_does() {
+fn merged_audit_shards_match_an_unsharded_audit() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "fails", "bad", "bank/one");
@@ -132,7 +132,7 @@ error: `2.json` cannot be merged, because it was created with different inputs: 
 }
 
 #[test]
-fn a_waste_is_caught_by_runs_that_warn_of_it() {
+fn audit_treats_warnings_as_bug_detection_only_when_configured() {
     let dir = dir_with_bank_reference();
     for name in ["wastes", "wastes-unsaid"] {
         add_bug(&dir, name, "wasteful", "bank/one");
@@ -151,7 +151,7 @@ fn a_waste_is_caught_by_runs_that_warn_of_it() {
 
 #[test]
 #[ignore = "slow"]
-fn iterations_end_when_a_bug_is_settled() {
+fn audit_stops_iterating_once_a_bug_is_reliably_detected() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "hides", "well", "bank/one");
@@ -167,7 +167,7 @@ fn iterations_end_when_a_bug_is_settled() {
 
 #[test]
 #[ignore = "slow"]
-fn each_lapse_and_each_false_alarm_is_told() {
+fn audit_reports_missed_bugs_and_false_alarms() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "elsewhere", "half", "bank/two");
     add_bug(&dir, "hidden", "well", "bank/one");
@@ -220,7 +220,7 @@ at most 2 iterations per suite, took [..]; seed 1
 }
 
 #[test]
-fn an_entry_that_no_longer_fits_is_an_error_before_anything_is_built() {
+fn audit_rejects_an_outdated_bug_patch_before_building() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "stale", "half", "bank/one");
     write_submission(&dir.path("toolkit/bank"), "bank", &lib_source("better"));
@@ -231,7 +231,7 @@ error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: cannot apply change 1 to 
 }
 
 #[test]
-fn a_test_that_is_none_is_named() {
+fn audit_rejects_a_bug_that_refers_to_an_unknown_test() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/won");
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
@@ -244,7 +244,7 @@ error: the `bug.toml` of `bank/halves` refers to the test `bank/won`, but the la
 
 #[test]
 #[ignore = "slow"]
-fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
+fn audit_continues_when_one_buggy_solution_does_not_compile() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "typo", "half\" + 1 + \"", "bank/one");
@@ -257,7 +257,7 @@ fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
 
 #[test]
 #[ignore = "slow"]
-fn what_matches_nothing_and_a_toolkit_without_a_corpus() {
+fn audit_fails_when_there_are_no_solutions_to_audit() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --only ^raft/").assert().code(4).stdout_eq("").stderr_eq(str![[r#"
@@ -272,7 +272,7 @@ error: there are no solutions to audit. The folders `bugs` and `variants` exist 
 }
 
 #[test]
-fn a_page_and_places_that_cannot_be_written() {
+fn audit_writes_an_html_report_only_to_a_valid_destination() {
     let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --html gone/audit.html").assert().code(110).stdout_eq("").stderr_eq(str![

@@ -24,7 +24,7 @@ const MINIMAL_LIB: &str =
 
 #[test]
 #[ignore = "slow"]
-fn the_submission_is_the_named_one_or_the_one_here() {
+fn submission_is_selected_by_flag_settings_or_current_folder() {
     let dir = dir_with_submission(MINIMAL_LIB);
     let submission = |command: Command| {
         let done = command.assert().success();
@@ -58,7 +58,7 @@ fn the_submission_is_the_named_one_or_the_one_here() {
 /// personal toolchain is inside a folder that other users cannot enter.
 #[test]
 #[ignore = "slow"]
-fn a_compiler_that_every_user_reaches_builds_a_submission() {
+fn submission_builds_with_a_toolchain_readable_by_all_users() {
     let dir = incremental::dir_with_name_module();
     // The toolchain is large, so hard-link its files if possible and copy them otherwise.
     let script = "all=$(rustc --print sysroot) && mkdir rust && \
@@ -78,7 +78,7 @@ fn a_compiler_that_every_user_reaches_builds_a_submission() {
 }
 
 #[test]
-fn a_folder_without_a_submission_is_not_graded_as_the_reference() {
+fn run_rejects_a_folder_without_a_submission() {
     let dir = dir_with_submission(MINIMAL_LIB);
     let refused = |folder: &str, expected_stderr: Inline| {
         fs::create_dir_all(dir.path(folder)).expect("a folder");
@@ -112,7 +112,7 @@ error: --submission and --reference cannot be used together, because both select
 }
 
 #[test]
-fn a_change_makes_another_program() {
+fn submission_is_rebuilt_after_a_source_change() {
     let dir = dir_with_submission(MINIMAL_LIB);
     let programs = || {
         grader(&dir, "list -S mine").assert().success();
@@ -207,7 +207,7 @@ const LOCK_CASES: &[(&str, Option<&str>)] = &[
 
 #[test]
 #[ignore = "slow"]
-fn a_lock_is_found_in_the_code_however_it_is_written() {
+fn build_detects_std_locks_and_spin_locks_in_compiled_code() {
     let dir = dir_with_submission(MINIMAL_LIB);
     for (text, expected) in LOCK_CASES {
         fs::write(dir.path("mine/src/lib.rs"), format!("{MINIMAL_LIB}\n{text}")).expect("written");
@@ -224,7 +224,7 @@ fn a_lock_is_found_in_the_code_however_it_is_written() {
 }
 
 #[test]
-fn a_compile_error_is_shown_and_named() {
+fn run_prints_the_compile_error_of_a_submission() {
     let dir = dir_with_submission("pub fn submission() -> contracts::Submission { nothing }");
     let done = grader(&dir, "run -S mine").assert().code(101);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
@@ -235,7 +235,7 @@ fn a_compile_error_is_shown_and_named() {
 }
 
 #[test]
-fn a_library_without_the_function_learns_what_is_missing() {
+fn build_error_explains_a_missing_submission_function() {
     let done = grader(&dir_with_submission("pub fn submit() {}"), "run -S mine").assert().code(101);
     let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(
@@ -259,7 +259,7 @@ fn append_to_submission(dir: &TestDir, file: &str, text: &str) {
 }
 
 #[test]
-fn what_a_submission_may_not_ask_for_is_named_by_line() {
+fn build_rejects_forbidden_dependencies_and_build_scripts() {
     let dir = dir_with_submission(MINIMAL_LIB);
     append_to_submission(&dir, "Cargo.toml", "nowhere = { path = '../nowhere' }\n");
     let stderr = build_error(&dir);
@@ -285,7 +285,7 @@ fn what_a_submission_may_not_ask_for_is_named_by_line() {
 
 #[test]
 #[ignore = "slow"]
-fn a_course_may_allow_more() {
+fn course_settings_can_allow_extra_dependencies() {
     let text =
         "pub fn submission() -> contracts::Submission { contracts::Submission(extra::NAME) }";
     let dir = dir_with_submission(text);
@@ -311,7 +311,7 @@ fn a_course_may_allow_more() {
 }
 
 #[test]
-fn unsafe_code_is_refused_unless_the_course_takes_it() {
+fn build_rejects_unsafe_code_unless_allow_unsafe_is_set() {
     let text = format!(
         "{MINIMAL_LIB}\npub fn f(x: &i32) -> i32 {{ unsafe {{ *std::ptr::from_ref(x) }} }}"
     );
@@ -330,7 +330,7 @@ fn unsafe_code_is_refused_unless_the_course_takes_it() {
 }
 
 #[test]
-fn sources_elsewhere_are_out_of_reach() {
+fn submission_cannot_include_a_module_from_outside_the_package() {
     let dir = dir_with_submission(&format!(
         "#[path = \"../../toolkit/harness/src/lib.rs\"] mod stolen;\n{MINIMAL_LIB}"
     ));
@@ -339,7 +339,7 @@ fn sources_elsewhere_are_out_of_reach() {
 }
 
 #[test]
-fn an_included_data_file_is_refused_with_the_reason() {
+fn build_error_explains_why_data_files_cannot_be_included() {
     let dir = dir_with_submission(&format!(
         "pub const DATA: &str = include_str!(\"data.txt\");\n{MINIMAL_LIB}"
     ));
@@ -350,7 +350,7 @@ fn an_included_data_file_is_refused_with_the_reason() {
 
 #[needs(landlock)]
 #[test]
-fn the_compiler_is_confined_and_includes_no_other_file() {
+fn sandboxed_compiler_cannot_read_a_file_outside_the_submission() {
     let secret = tempfile::NamedTempFile::new().expect("a file");
     let dir = dir_with_submission(&format!(
         "pub const SECRET: &str = include_str!({:?});\n{MINIMAL_LIB}",
@@ -366,7 +366,7 @@ fn the_compiler_is_confined_and_includes_no_other_file() {
 }
 
 #[test]
-fn a_harness_that_speaks_but_runs_nothing_passes_nothing() {
+fn run_fails_a_submission_that_exits_with_0_during_tests() {
     let dir = dir_with_submission(&lib_source("exits"));
     grader(&dir, "run -S mine").assert().code(100).stderr_eq(str![[r#"
 building the test suites (may take up to [..]) …
@@ -376,7 +376,7 @@ building the test suites (may take up to [..]) …
 
 #[test]
 #[ignore = "slow"]
-fn thousands_of_huge_errors_are_told_in_short() {
+fn run_truncates_long_compiler_output() {
     let huge = "x".repeat(1_500);
     let wrong = |number| format!("const C{number}: u8 = \"{huge}\";");
     let lib: Vec<String> = (0..4_000).map(wrong).collect();
@@ -389,7 +389,7 @@ fn thousands_of_huge_errors_are_told_in_short() {
 }
 
 #[test]
-fn what_a_source_says_to_the_compiler_commands_nobody() {
+fn compile_errors_cannot_inject_terminal_escapes_or_github_commands() {
     let text = "a\\n::error::b\\n  ##[group]c\\u{1b}[2J\\u{202e}";
     let dir = dir_with_submission(&format!("compile_error!(\"{text}\");"));
     let github = |command: Command| command.env("GITHUB_ACTIONS", "true");
@@ -412,7 +412,7 @@ fn what_a_source_says_to_the_compiler_commands_nobody() {
 }
 
 #[test]
-fn github_is_told_where_a_submission_does_not_build() {
+fn github_annotation_shows_the_file_and_line_of_a_build_error() {
     let dir = dir_with_submission("fn one() -> u32 {\n    \"one\"\n}\n");
     let annotations = || {
         let run = grader(&dir, "run -S mine --github").env("GITHUB_WORKSPACE", dir.path(""));
@@ -428,7 +428,7 @@ fn github_is_told_where_a_submission_does_not_build() {
 }
 
 #[test]
-fn a_library_is_no_file_of_options() {
+fn build_rejects_a_library_path_that_looks_like_a_compiler_option() {
     let dir = dir_with_submission(MINIMAL_LIB);
     let package = |path: &str| {
         let manifest = format!(
@@ -452,7 +452,7 @@ fn a_library_is_no_file_of_options() {
 
 #[test]
 #[ignore = "slow"]
-fn a_source_is_no_script_of_the_linker() {
+fn submission_cannot_pass_a_source_file_as_a_linker_script() {
     let script = "../../../../../../../../../proc/self/cwd/source/src/script.rs";
     let block = |unsafety: &str| {
         format!(
@@ -487,7 +487,7 @@ fn a_source_is_no_script_of_the_linker() {
 #[needs(landlock)]
 #[test]
 #[ignore = "slow"]
-fn a_compiler_reads_what_is_lent_and_not_the_reference() {
+fn sandboxed_compiler_cannot_read_the_compiled_reference_solution() {
     let dir = dir_with_submission(MINIMAL_LIB);
     grader(&dir, "list --reference").assert().success();
     grader(&dir, "list -S mine").assert().success();
@@ -530,7 +530,7 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
 /// When rustc overflows its stack, it suggests setting `RUST_MIN_STACK`. `grader` must hide this
 /// advice, because it does not pass that variable to rustc.
 #[test]
-fn a_source_that_is_nested_too_deeply_is_told_so() {
+fn build_error_explains_that_code_is_nested_too_deeply() {
     let nested =
         format!("pub fn deep() -> u64 {{ {}1{} }}", "(".repeat(60_000), ")".repeat(60_000));
     let dir = dir_with_submission(&format!("{MINIMAL_LIB}\n{nested}"));

@@ -5,7 +5,7 @@ use std::fs;
 use crate::TestDir;
 
 #[test]
-fn the_size_limit_needs_a_unit() {
+fn cache_size_option_rejects_a_number_without_a_unit() {
     let dir = TestDir::new();
     let output = dir.grader("run --cache-size 2").assert().code(2);
     let stderr = String::from_utf8_lossy(&output.get_output().stderr);
@@ -13,7 +13,7 @@ fn the_size_limit_needs_a_unit() {
 }
 
 #[test]
-fn a_command_removes_old_entries_only_above_the_limit() {
+fn run_evicts_old_cache_entries_only_above_the_size_limit() {
     let dir = TestDir::new();
     let old_program = dir.path("target/grader/programs/old-0123456789abcdef");
     dir.write("target/grader/programs/old-0123456789abcdef/submission", &"x".repeat(200_000));

@@ -100,7 +100,7 @@ fn set_up_autograder(dir: &TestDir) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
+fn setup_script_compiles_grader_only_if_the_bundled_binary_fails() {
     for (script, is_compiled) in [("echo came/along", false), ("exit 126", true)] {
         let dir = dir_with_stubs();
         write_stub(&dir, "autograder/toolkit/bin", "grader", script);
@@ -113,7 +113,7 @@ fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
 
 #[test]
 #[ignore = "slow"]
-fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
+fn setup_script_downloads_rustup_when_the_system_rust_is_too_old() {
     let dir = dir_with_stubs();
     let calls = set_up_autograder(&dir);
     let commit = fs::read_to_string(dir.path("autograder/toolkit/grader/COMMIT"));
@@ -134,7 +134,7 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
 }
 
 #[test]
-fn a_command_for_another_processor_is_not_used_although_it_starts() {
+fn setup_script_rejects_a_binary_for_another_cpu_architecture() {
     let dir = dir_with_stubs();
     let starts = || {
         let mut check = dir.process(Path::new("/bin/bash"));
@@ -177,7 +177,7 @@ fn configure_download(dir: &TestDir, checksum: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn servers_get_no_rust_where_the_course_names_a_package() {
+fn install_script_downloads_a_prebuilt_grader_instead_of_installing_rust() {
     let dir = dir_with_stubs();
     let version = dir.plain_grader("--version").output().expect("it starts").stdout;
     let version = String::from_utf8(version).expect("a text");
@@ -214,7 +214,7 @@ fn servers_get_no_rust_where_the_course_names_a_package() {
 
 #[test]
 #[ignore = "slow"]
-fn the_grader_is_kept_before_anything_is_graded() {
+fn generated_ci_workflows_cache_the_grader_even_if_grading_fails() {
     let dir = TestDir::new();
     dir.plain_grader("new raft mine --ci github,gitlab").assert().success();
     let read = |file: &str| read(&dir.path("mine").join(file));
@@ -229,7 +229,7 @@ fn the_grader_is_kept_before_anything_is_graded() {
 #[needs(schemas)]
 #[test]
 #[ignore = "slow"]
-fn shellcheck_accepts_each_kind_of_installer() {
+fn generated_install_scripts_pass_shellcheck() {
     let dir = TestDir::new();
     let package = format!("{{ url = 'https://127.0.0.1/a', sha256 = '{}' }}", "0".repeat(64));
     dir.write("course.toml", &format!("[download]\naarch64 = {package}"));

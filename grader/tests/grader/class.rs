@@ -63,7 +63,7 @@ pub(crate) fn normalized_summary(dir: &TestDir) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn each_has_its_row_whatever_it_does_and_the_class_goes_on() {
+fn class_summary_has_a_row_for_every_working_or_broken_submission() {
     let members = [
         ("ann", "good"),
         ("bob smith", "flaky"),
@@ -144,7 +144,7 @@ no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
 
 #[test]
 #[ignore = "slow"]
-fn an_exploration_has_its_points() {
+fn class_grading_awards_points_for_random_fault_scenarios() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "bad")]);
     let settings = "[class]\nexplore = \"6runs\"\n[points.tests]\n\"explore/any-scenario\" = 5\n";
     dir.write("grader.toml", settings);
@@ -162,7 +162,7 @@ bob||graded|0|9|0|0|0|0|3|0|0|3|3||…|reports/bob|
 
 #[test]
 #[ignore = "slow"]
-fn points_are_given_as_the_settings_say_and_hidden_tests_stay_hidden() {
+fn student_reports_omit_hidden_tests_from_results_and_scores() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "flaky"), ("cy", "half")]);
     let settings = "hidden = ['two']\n[points]\nflaky = 'proportional'\nsuites = { s = 20 }\n";
     dir.write("grader.toml", settings);
@@ -208,7 +208,7 @@ fn points_are_given_as_the_settings_say_and_hidden_tests_stay_hidden() {
 }
 
 #[test]
-fn a_list_names_the_class() {
+fn class_command_grades_only_the_students_in_the_csv_list() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "bad"), ("cy", "good")]);
     dir.write("list.csv", "path,name,email\ncy,\"Cy, C.\",cy@x\nann,Ann,ann@x\n");
     grader(&dir, "class class --list list.csv --seed 1").assert().success();
@@ -225,7 +225,7 @@ ann|Ann|ann@x|graded|4|4|4|2|0|0|0|0|2|0||…|reports/ann|
 
 #[test]
 #[ignore = "slow"]
-fn a_list_finds_each_submission_that_the_folder_has() {
+fn student_list_matches_nested_folders_and_unicode_names() {
     let dir =
         dir_with_class(&[("ann", "good"), ("eve/lab3", "good"), ("Jose\u{301}/lab3", "half")]);
     dir.write("list.csv", "Path,ID\nann,s1\neve,\nJos\u{e9},s3\n");
@@ -241,7 +241,7 @@ fn a_list_finds_each_submission_that_the_folder_has() {
 
 #[test]
 #[ignore = "slow"]
-fn whoever_hands_in_under_another_name_has_one_row() {
+fn resubmission_in_a_renamed_folder_replaces_the_students_summary_row() {
     let dir = dir_with_class(&[("ann/lab", "good"), ("bob", "good")]);
     let ids = || {
         let summary = normalized_summary(&dir);
@@ -270,7 +270,7 @@ fn whoever_hands_in_under_another_name_has_one_row() {
 
 #[test]
 #[ignore = "slow"]
-fn a_folder_with_hardly_any_of_the_list_is_refused_and_no_grade_is_lost() {
+fn class_command_rejects_a_folder_that_lacks_most_listed_submissions() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "good"), ("cy", "good"), ("dee", "good")]);
     dir.write("list.csv", "path;name\nann;Ann\nbob;Bob\ncy;Cy\ndee;Dee\neve;Eve\n");
     fs::create_dir(dir.path("wrong")).expect("made");
@@ -353,7 +353,7 @@ fn sorted_ids(rows: &[serde_json::Value]) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn a_killed_run_resumes_where_it_stopped() {
+fn class_grading_resumes_after_sigkill() {
     let dir = dir_with_class(SLOW_SUBMISSIONS);
     let mut child = start_grading(&dir, "class class --count 2 --seed 1");
     child.kill().expect("killed");
@@ -368,7 +368,7 @@ fn a_killed_run_resumes_where_it_stopped() {
 
 #[test]
 #[ignore = "slow"]
-fn ctrl_c_ends_it_cleanly_and_it_resumes() {
+fn class_grading_resumes_after_ctrl_c() {
     let dir = dir_with_class(SLOW_SUBMISSIONS);
     let mut child = start_grading(&dir, "class class --count 2 --seed 1");
     let pid = rustix::process::Pid::from_child(&child);
@@ -387,7 +387,7 @@ fn ctrl_c_ends_it_cleanly_and_it_resumes() {
 
 #[test]
 #[ignore = "slow"]
-fn what_cannot_be_written_is_named_and_the_class_goes_on() {
+fn class_grading_continues_when_one_report_cannot_be_written() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "good")]);
     fs::create_dir_all(dir.path("class-grades/reports")).expect("made");
     dir.write("class-grades/reports/ann", "in the way");
@@ -406,7 +406,7 @@ fn what_cannot_be_written_is_named_and_the_class_goes_on() {
 }
 
 #[test]
-fn after_the_deadline_nothing_is_begun() {
+fn class_command_starts_no_grading_after_the_deadline_expires() {
     let dir = dir_with_class(&[("ann", "good")]);
     grader(&dir, "class class --deadline 0.001").assert().code(124);
     assert!(read_journal(&dir).is_empty());
@@ -416,7 +416,7 @@ fn after_the_deadline_nothing_is_begun() {
 
 #[test]
 #[ignore = "slow"]
-fn a_submission_has_its_time() {
+fn class_grading_stops_a_submission_that_exceeds_the_time_limit() {
     let dir = dir_with_class(&[("ann", "slow")]);
     grader(&dir, "class class --count 1000 --submission-time 15s").assert().success();
     let rows = read_journal(&dir);
@@ -443,7 +443,7 @@ fn read_output_file(dir: &TestDir, file: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn other_points_and_hidden_tests_need_no_run() {
+fn changed_settings_recompute_points_without_rerunning_tests() {
     let dir = dir_with_class(&[("ann", "good"), ("cy", "half")]);
     write_submission(&dir.path("class/hal"), "raft", "pub fn submission() -> u32 { \"\" }");
     grade_class(&dir, "--seed 1");
@@ -484,7 +484,7 @@ fn other_points_and_hidden_tests_need_no_run() {
 
 #[test]
 #[ignore = "slow"]
-fn who_is_late_loses_points_unless_the_course_says_otherwise() {
+fn late_penalty_applies_unless_the_student_has_an_extension() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "good"), ("cy", "half"), ("dee", "good")]);
     let late = "[late]\ndue = '2026-03-01T23:59-05:00'\ndays = 3\npenalty = 10\n";
     dir.write("grader.toml", late);
@@ -538,7 +538,7 @@ dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|the instructor set the gra
 
 #[test]
 #[ignore = "slow"]
-fn a_grade_is_not_late_because_a_later_submission_is() {
+fn ungraded_late_resubmission_does_not_lower_the_earlier_grade() {
     let dir = dir_with_class(&[("ann", "good")]);
     dir.write("grader.toml", "[late]\ndue = '2026-03-01T23:59-05:00'\npenalty = 10\n");
     dir.write("list.csv", "path,submitted\nann,2026-03-01T12:00Z\n");
@@ -570,7 +570,7 @@ fn a_grade_is_not_late_because_a_later_submission_is() {
 
 #[test]
 #[ignore = "slow"]
-fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
+fn grade_overrides_match_students_by_id_or_folder_name() {
     let dir =
         dir_with_class(&[("@bob", "bad"), ("cy/a", "bad"), ("cy/b", "bad"), ("dee/lab", "bad")]);
     dir.write("exceptions.csv", "id,points\n'@bob,1\ncy,2\ndee,3\n");
@@ -583,7 +583,7 @@ fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
 
 #[test]
 #[ignore = "slow"]
-fn some_can_be_graded_alone_and_some_again() {
+fn class_command_can_grade_or_regrade_selected_students() {
     let dir = dir_with_class(&[("ann", "good"), ("bob", "good"), ("cy", "good")]);
     let stdout = grade_class(&dir, "--seed 1 --only ann,cy --jobs 1");
     let expected_heading = "the class has 3 submissions, 1 to be graded by a later command; \
@@ -612,7 +612,7 @@ fn some_can_be_graded_alone_and_some_again() {
 
 #[test]
 #[ignore = "slow"]
-fn several_machines_grade_a_class_as_one_does() {
+fn merged_class_shards_give_the_same_grades_as_one_machine() {
     let members = [("ann", "good"), ("bob", "flaky"), ("cy", "bad"), ("dee", "half")];
     let dir = dir_with_class(&members);
     let words = "--html --seed 1";
@@ -679,7 +679,7 @@ fn several_machines_grade_a_class_as_one_does() {
 }
 
 #[test]
-fn a_file_system_without_locks_is_one_to_take_care_of() {
+fn class_grading_warns_on_a_file_system_without_locks() {
     let dir = dir_with_class(&[("ann", "good")]);
     let mut grade = dir.process("python3".as_ref());
     grade.arg(fixture_path("without-locks"));
@@ -693,7 +693,7 @@ fn a_file_system_without_locks_is_one_to_take_care_of() {
 
 #[test]
 #[ignore = "slow"]
-fn a_mended_toolkit_is_another_one_and_two_gradings_are_compared() {
+fn compare_shows_changed_grades_after_a_toolkit_fix() {
     let dir = dir_with_class(&[("ann", "good"), ("cy", "half")]);
     grade_class(&dir, "--seed 1");
     let node = dir.path("toolkit/node/src/lib.rs");
@@ -728,7 +728,7 @@ fn points_by_id(dir: &TestDir) -> Vec<(String, f64)> {
 
 #[test]
 #[ignore = "slow"]
-fn who_hangs_takes_nothing_from_its_neighbours() {
+fn hanging_submissions_do_not_affect_other_students_points() {
     let behaviours = ["good", "half"];
     let dir = dir_with_class(&behaviours.map(|behaviour| (behaviour, behaviour)));
     // First grade the two well-behaved submissions alone. This also caches their programs, so that
@@ -755,7 +755,7 @@ fn who_hangs_takes_nothing_from_its_neighbours() {
 
 #[test]
 #[ignore = "slow"]
-fn what_cannot_be_graded_is_one_line() {
+fn class_command_rejects_invalid_arguments_and_settings() {
     let dir = dir_with_class(&[("ann", "good")]);
     let refused = |words: &str, code: i32| {
         let done = grader(&dir, words).assert().code(code);

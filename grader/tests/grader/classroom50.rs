@@ -55,7 +55,7 @@ fn read_result(dir: &TestDir, file: &str) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
+fn autograder_writes_a_result_and_exits_with_0_when_tests_fail() {
     let dir = dir_with_autograder();
     let settings = "[assignment]\nassignment = 'last-year'\n[points.suites]\ns = 40\n";
     let ended = run_autograder(&dir, settings);
@@ -70,7 +70,7 @@ fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
 
 #[test]
 #[ignore = "slow"]
-fn slow_labs_get_fewer_runs() {
+fn generated_autograder_uses_fewer_runs_for_slow_labs() {
     let dir = TestDir::new();
     for (lab, count) in [("raft a", 9), ("all b", 3), ("raft --language python c", 3)] {
         dir.plain_grader(&format!("new {lab} --ci classroom50")).assert().success();
@@ -82,7 +82,7 @@ fn slow_labs_get_fewer_runs() {
 
 #[test]
 #[ignore = "slow"]
-fn wrong_settings_are_an_error_and_a_committed_result_does_not_count() {
+fn autograder_deletes_a_forged_result_even_if_settings_are_invalid() {
     let dir = dir_with_autograder();
     let forged = dir.write("student/result.json", "{\"score\": 100}");
     let ended = run_autograder(&dir, "cuont = 5\n");
@@ -91,7 +91,7 @@ fn wrong_settings_are_an_error_and_a_committed_result_does_not_count() {
 }
 
 #[test]
-fn outside_the_runner_its_variables_do_not_count_and_review_is_the_commit() {
+fn local_run_ignores_environment_variables_of_the_classroom50_runner() {
     let dir = TestDir::new();
     let settings = "[assignment]\nclassroom = 'c'\nassignment = 'a'\nowner = 'ada'\n\
                     submission = 'submit/1'\ncommit = '0123abc'\nreview = ''\n";

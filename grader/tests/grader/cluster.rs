@@ -14,7 +14,7 @@ use testkit::exit::{CLASS_UNFINISHED, MACHINE};
 use crate::{TestDir, read};
 
 #[test]
-fn what_people_type_stays_what_it_is() {
+fn generated_job_files_escape_special_characters_in_arguments() {
     let dir = TestDir::new();
     let odd = ["it's $HOME; `ls`", "a ${{ github.token }}"];
     fs::create_dir(dir.path(odd[0])).expect("made");
@@ -35,7 +35,7 @@ fn what_people_type_stays_what_it_is() {
 }
 
 #[test]
-fn open_questions_of_a_class_do_not_fail_the_build_job() {
+fn cluster_build_job_succeeds_when_class_grading_is_unfinished() {
     for engine in ["kubernetes", "slurm"] {
         let dir = TestDir::new();
         dir.plain_grader(&format!("cluster {engine} --out jobs run part2")).assert().success();
@@ -51,7 +51,7 @@ fn open_questions_of_a_class_do_not_fail_the_build_job() {
 }
 
 #[test]
-fn other_machines_get_what_the_environment_says_here() {
+fn cluster_command_passes_environment_settings_to_jobs_as_flags() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[profile.full]\ncount = 3\n");
     let mut make = dir.plain_grader("cluster github run part2 --seed 7");
@@ -67,7 +67,7 @@ fn other_machines_get_what_the_environment_says_here() {
 
 #[test]
 #[ignore = "slow"]
-fn files_that_somebody_may_have_changed_stay() {
+fn cluster_command_does_not_overwrite_an_edited_job_file() {
     let dir = TestDir::new();
     // The second invocation succeeds, because it reuses the random seed of the first and generates
     // identical files.
@@ -83,7 +83,7 @@ error: the file `.gitlab-ci.yml` already exists with different contents. Delete 
 }
 
 #[test]
-fn what_cannot_be_shared_is_refused() {
+fn cluster_rejects_unsupported_commands_and_options() {
     let dir = TestDir::new();
     let refused = |words: &str, expected_error: &str| {
         let words = format!("cluster {words}");
@@ -151,7 +151,7 @@ fn assert_check_passes(dir: &TestDir, mut check: Command) {
 #[needs(schemas)]
 #[test]
 #[ignore = "slow"]
-fn kubernetes_can_read_its_file() {
+fn generated_kubernetes_manifests_pass_validation() {
     for work in ["run part2 --count 9", "class all --html --deadline 2h", "explore --for 2h"] {
         let mut check = Command::new("kubernetes-validate");
         let dir = TestDir::new();
@@ -165,7 +165,7 @@ fn kubernetes_can_read_its_file() {
 #[needs(schemas)]
 #[test]
 #[ignore = "slow"]
-fn services_can_read_their_files() {
+fn generated_github_and_gitlab_files_pass_schema_validation() {
     for work in ["run part2 --count 9", "class all --html", "explore --for 2h"] {
         let dir = TestDir::new();
         fs::create_dir(dir.path("all")).expect("made");
@@ -190,7 +190,7 @@ fn services_can_read_their_files() {
 #[needs(schemas)]
 #[test]
 #[ignore = "slow"]
-fn the_jobs_on_the_manuals_ci_page_match_the_schemas_of_their_services() {
+fn ci_examples_in_the_manual_pass_schema_validation() {
     let dir = TestDir::new();
     let mut blocks = testkit::manual_page("ci.md").split("```yaml\n").skip(1);
     for schema in ["vendor.github-workflows", "vendor.gitlab-ci"] {

@@ -31,7 +31,7 @@ fn start_and_suspend(dir: &TestDir, count: u32, work: &str) -> Child {
 
 #[test]
 #[ignore = "slow"]
-fn a_delay_excuses_only_the_runs_that_an_idle_machine_would_have_finished() {
+fn timeout_costs_points_unless_caused_by_a_busy_machine() {
     let cases = [
         (3, SPIN, 0.0, "a run of steady/first may hang"),
         (3, ":", 1.0, "Missing runs therefore cost no points in 1 test"),
@@ -56,7 +56,7 @@ fn a_delay_excuses_only_the_runs_that_an_idle_machine_would_have_finished() {
 
 #[test]
 #[ignore = "slow"]
-fn the_deadline_of_a_platform_stops_the_build_and_a_result_is_written() {
+fn build_timeout_still_writes_a_gradescope_result() {
     let dir = dir_with_toolkit();
     fs::create_dir(dir.path("mine")).expect("a folder");
     dir.write("mine/node.toml", "build = 'sleep 600'\ncommand = './server'\n");
@@ -68,7 +68,7 @@ fn the_deadline_of_a_platform_stops_the_build_and_a_result_is_written() {
 }
 
 #[test]
-fn an_exploration_that_is_longer_than_the_time_limit_is_refused() {
+fn grader_rejects_an_explore_duration_longer_than_the_time_limit() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     dir.write("course.toml", "suite = ['s']\nexplore = '10m'\n");
@@ -85,7 +85,7 @@ fn an_exploration_that_is_longer_than_the_time_limit_is_refused() {
 }
 
 #[test]
-fn setup_warns_only_about_settings_that_do_not_fit_the_platform() {
+fn setup_warns_when_settings_may_exceed_the_gradescope_timeout() {
     let dir = dir_with_toolkit();
     grader(&dir, "new raft staff").assert().success();
     for (settings, expected) in [

@@ -107,7 +107,7 @@ const DEBUGGER_QUIT_CODE: i32 = 122;
 #[needs(gdb)]
 #[test]
 #[ignore = "slow"]
-fn gdb_stops_in_any_server_of_an_isolated_run() {
+fn replay_with_gdb_stops_at_breakpoints_in_server_processes() {
     let anchor = "let (term, prev) = (self.term(), args.prev_log_index);";
     let mistake = "assert!(prev < 2, \"too far\");";
     let (dir, _) = run_with_bug("labs/raft/variants/one-ticker", "src/receive.rs", anchor, mistake);
@@ -146,7 +146,7 @@ fn gdb_stops_in_any_server_of_an_isolated_run() {
 
 #[test]
 #[ignore = "slow"]
-fn a_breakpoint_in_python_stops_only_a_debugged_run() {
+fn python_breakpoint_pauses_a_run_only_with_the_debug_flag() {
     let mistake = "        if index == 2 and self.me == 1: breakpoint(); [][index]";
     let (dir, failure) =
         run_with_bug("sdk/python", "raft.py", "def commit_up_to(self, index):", mistake);
@@ -184,7 +184,7 @@ fn a_breakpoint_in_python_stops_only_a_debugged_run() {
 }
 
 #[test]
-fn other_kinds_of_submissions_have_no_debugger() {
+fn debug_flag_requires_a_rust_or_python_submission() {
     let dir = TestDir::new();
     let result = dir.grader("replay --test broken/fails --seed 1 --debug").assert().code(2);
     result.stderr_eq("error: `--debug` works only with source code in Rust or Python. [..]\n");

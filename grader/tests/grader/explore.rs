@@ -5,7 +5,7 @@ use snapbox::str;
 use crate::{TestDir, read, read_json};
 
 #[test]
-fn what_was_not_observed_is_undetermined() {
+fn explore_reports_undetermined_when_an_invariant_was_never_checked() {
     let dir = TestDir::new();
     dir.grader("explore --runs 3 --seed 7 --jobs 1 --servers 5 --policy fifo")
         .assert()
@@ -27,7 +27,7 @@ undetermined: no failure was found, but the checks were incomplete; 1 property w
 }
 
 #[test]
-fn a_violation_is_shrunk_reported_and_replayed() {
+fn explore_reports_a_safety_violation_with_a_minimized_scenario() {
     let dir = TestDir::new();
     let explore = "explore --runs 9 --seed 7 --jobs 1 --shrink-runs 60 --json found.json";
     dir.set_harness_var("FAKE_EXPLORE", "safety");
@@ -74,7 +74,7 @@ sandbox off: the submission ran with all permissions of the user who started the
 }
 
 #[test]
-fn a_violation_that_does_not_come_again_says_so() {
+fn explore_reports_when_a_violation_cannot_be_reproduced() {
     let dir = TestDir::new();
     let once = dir.write_program(
         "once",
@@ -95,7 +95,7 @@ fn a_violation_that_does_not_come_again_says_so() {
 }
 
 #[test]
-fn every_run_counts_when_it_keeps_going() {
+fn explore_with_keep_going_continues_after_a_violation() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader("explore --runs 9 --keep-going --no-shrink --json found.json").assert().code(100);
@@ -105,7 +105,7 @@ fn every_run_counts_when_it_keeps_going() {
 }
 
 #[test]
-fn what_the_toolkit_could_not_judge_is_undetermined() {
+fn explore_reports_undetermined_after_an_internal_error() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_EXPLORE", "internal");
     let result = dir.grader("explore --runs 4 --json found.json").assert().code(122);
@@ -121,7 +121,7 @@ fn what_the_toolkit_could_not_judge_is_undetermined() {
 }
 
 #[test]
-fn a_submission_without_a_raft_cannot_be_explored() {
+fn explore_rejects_a_submission_without_a_raft_implementation() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_EXPLORE", "absent");
     dir.grader("explore --runs 4").assert().code(4).stderr_eq(str![[r#"
@@ -143,7 +143,7 @@ fn dir_with_raft() -> TestDir {
 }
 
 #[test]
-fn a_session_explores_after_its_tests() {
+fn run_with_explore_reports_a_violation_as_a_failed_test() {
     let dir = dir_with_raft();
     dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader("run --suite steady --seed 7 --jobs 1 --explore 9runs --json report.json")
@@ -183,7 +183,7 @@ sandbox off: the submission ran with all permissions of the user who started the
 }
 
 #[test]
-fn an_exploration_that_finds_nothing_passes_with_the_runs_it_made() {
+fn run_with_explore_passes_when_no_violation_is_found() {
     let dir = dir_with_raft();
     let report = dir.report("run --suite steady --seed 7 --explore 9runs", 0);
     let test = &report["suites"][1]["tests"][0];
@@ -191,7 +191,7 @@ fn an_exploration_that_finds_nothing_passes_with_the_runs_it_made() {
 }
 
 #[test]
-fn bad_values_get_one_line() {
+fn invalid_explore_options_give_a_one_line_error() {
     let dir = TestDir::new();
     let refused = |words: &[&str], expected_stderr: snapbox::data::Inline| {
         dir.grader("").args(words).assert().code(2).stdout_eq("").stderr_eq(expected_stderr);

@@ -191,7 +191,7 @@ const BUG_CASES: [BugCase; 6] = [
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn suites_are_named_after_what_the_names_of_tests_end_with() {
+fn list_groups_go_tests_into_suites_by_name_suffix() {
     let dir = dir_with_go_course();
     grader(&dir, "list").assert().success().stdout_eq(str![[r#"
 4a  tests 4A (lab/raft; budget 240 s)
@@ -222,7 +222,7 @@ fn suites_are_named_after_what_the_names_of_tests_end_with() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_correct_raft_passes_on_the_simulated_clock() {
+fn correct_go_raft_passes_on_the_simulated_clock() {
     let dir = dir_with_go_course();
     let report = run_and_read_report(&dir, "--count 5", 0);
     assert_eq!(report["totals"]["pass"], 14, "{report:#}");
@@ -235,7 +235,7 @@ fn a_correct_raft_passes_on_the_simulated_clock() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn signals_and_files_are_no_trouble_on_the_simulated_clock() {
+fn go_tests_can_use_signals_and_files_on_the_simulated_clock() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import ("os"; "os/signal"; "testing"; "time")
@@ -256,7 +256,7 @@ func TestSignalsAndFiles(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
+fn local_run_warns_that_grading_forbids_importing_unsafe() {
     let dir = dir_with_go_course();
     let test =
         "package raft\nimport (\"testing\"; _ \"unsafe\")\nfunc TestNothing(*testing.T) {}\n";
@@ -279,7 +279,7 @@ fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_package_may_have_a_test_main() {
+fn go_test_main_runs_but_cannot_hide_a_failed_test() {
     let dir = dir_with_go_course();
     let test = |main: &str, test: &str| {
         let text = format!(
@@ -306,7 +306,7 @@ fn a_package_may_have_a_test_main() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn on_the_real_clock_a_test_passes_or_is_late() {
+fn run_enforces_the_time_limit_of_go_tests_on_the_real_clock() {
     let dir = dir_with_go_course();
     let nothing = "package raft\nimport \"testing\"\nfunc TestNothing(t *testing.T) {}\n";
     dir.write("lab/raft/nothing_test.go", nothing);
@@ -323,7 +323,7 @@ fn on_the_real_clock_a_test_passes_or_is_late() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_failure_says_what_is_wrong_and_where() {
+fn go_test_failure_has_the_expected_kind_message_and_location() {
     for fault in BUG_CASES {
         let dir = dir_with_go_course();
         edit_raft_file(&dir, fault.file, fault.changes);
@@ -337,7 +337,7 @@ fn a_failure_says_what_is_wrong_and_where() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_fails_now_and_then_is_flaky() {
+fn randomly_failing_go_test_is_reported_as_flaky() {
     let dir = dir_with_go_course();
     let changes = [
         ["package raft", "package raft; import \"math/rand\""],
@@ -351,7 +351,7 @@ fn what_fails_now_and_then_is_flaky() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_courses_files_count_and_not_the_students() {
+fn course_test_files_replace_the_students_test_files() {
     let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("course/raft")).expect("made");
     for file in ["raft/test_test.go", "raft/config.go", "raft/persister.go"] {
@@ -384,7 +384,7 @@ fn the_courses_files_count_and_not_the_students() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn tests_read_the_files_beside_them() {
+fn go_tests_can_read_data_files_in_the_package_folder() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import (_ "embed"; "os"; "testing")
@@ -418,7 +418,7 @@ func TestFiles(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_course_that_would_replace_what_students_write_is_refused() {
+fn grader_rejects_course_files_that_would_replace_student_code() {
     let dir = dir_with_go_course();
     copy_folder(&fixture_path("go"), &dir.path("course"));
     edit_raft_file(&dir, "raft.go", &[["heartbeat = 50", "heartbeat = 60"]]);
@@ -438,7 +438,7 @@ fn a_course_that_would_replace_what_students_write_is_refused() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn other_packages_embed_files() {
+fn vendored_go_package_can_embed_files() {
     let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("lab/vendor/example.org/checker/page")).expect("made");
     let checker = "package checker\nimport \"embed\"\n//go:embed page\nvar Page embed.FS\n";
@@ -461,7 +461,7 @@ func TestPage(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn each_run_has_a_folder_tmp_of_its_own() {
+fn each_go_test_run_has_a_private_tmp_folder() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import ("net"; "os"; "testing"; "time")
@@ -494,7 +494,7 @@ func TestStations(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_reason_that_a_tester_prints_is_told() {
+fn report_includes_the_failure_reason_that_a_go_test_prints() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import ("fmt"; "testing")
@@ -518,7 +518,7 @@ func TestPrinted(t *testing.T) { fmt.Println("no quorum"); t.FailNow() }
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_lab_gets_options_of_its_own() {
+fn run_passes_custom_flags_to_go_tests() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import ("flag"; "testing")
@@ -552,7 +552,7 @@ func TestLevel(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_suite_is_found_in_capitals_too() {
+fn suite_option_matches_go_suite_names_case_insensitively() {
     let dir = dir_with_go_course();
     let listed = |suite: &str| {
         let done = grader(&dir, &format!("run --no-run --suite {suite}")).assert();
@@ -563,7 +563,7 @@ fn a_suite_is_found_in_capitals_too() {
 
 #[test]
 #[ignore = "slow"]
-fn a_folder_of_several_kinds_is_answered_with_their_names() {
+fn error_lists_the_go_packages_when_the_folder_is_ambiguous() {
     let dir = TestDir::new();
     copy_folder(&fixture_path("go"), &dir.path("lab"));
     fs::remove_file(dir.path("lab/go.mod")).expect("removed");
@@ -587,7 +587,7 @@ fn a_folder_of_several_kinds_is_answered_with_their_names() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn bench_measures_a_lab_in_go() {
+fn bench_measures_the_performance_of_a_go_lab() {
     let dir = dir_with_go_course();
     // This package has no suite `4a`. One of its four tests reads the real time, so the seed does
     // not determine its trace.
@@ -615,7 +615,7 @@ func TestAny1B(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_does_not_build_is_named_by_file_and_line() {
+fn go_build_error_shows_the_file_and_line() {
     let dir = dir_with_go_course();
     dir.write("lab/raft/more.go", "package raft\n\nvar x = unknown\n");
     let failed = grader(&dir, "run").assert().code(BUILD_FAILED);
@@ -626,7 +626,7 @@ fn what_does_not_build_is_named_by_file_and_line() {
 
 #[test]
 #[ignore = "slow"]
-fn without_go_it_says_how_to_get_one() {
+fn run_explains_how_to_install_go_when_go_is_missing() {
     let dir = TestDir::new();
     copy_folder(&fixture_path("go"), &dir.path("lab"));
     let mut command = grader(&dir, "run").env("GRADER_GO", dir.path("gone"));
@@ -640,7 +640,7 @@ fn without_go_it_says_how_to_get_one() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_harness_in_go_passes_its_tests() {
+fn unit_tests_of_the_go_harness_pass() {
     // Creating the test folder fills the build cache with Go's standard library.
     dir_with_go_course();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../backends/go/judge");

@@ -33,7 +33,7 @@ fn assert_no_result(dir: &TestDir, args: &str, code: i32, expected_error: &str) 
 }
 
 #[test]
-fn points_are_given_by_the_settings() {
+fn gradescope_results_use_the_points_from_the_settings() {
     let dir = TestDir::new();
     let toml =
         "gradescope = 'results.json'\nhidden = ['broken/exits']\n[points.suites]\nsteady = 40\n";
@@ -66,19 +66,19 @@ fn points_are_given_by_the_settings() {
 }
 
 #[test]
-fn points_for_what_there_is_not_are_refused_and_give_no_result() {
+fn run_rejects_settings_that_give_points_to_an_unknown_suite() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[points.suites]\nstedy = 40\n");
     assert_no_result(&dir, "", 2, "`stedy`, but there is no such suite (did you mean `steady`?)");
 }
 
 #[test]
-fn tests_that_the_course_names_wrongly_give_no_result() {
+fn run_writes_no_gradescope_result_for_an_unknown_test_name() {
     assert_no_result(&TestDir::new(), "stedy", 4, "Run `grader list` to see all suites and tests");
 }
 
 #[test]
-fn a_quick_run_is_no_grade_and_has_its_points_all_the_same() {
+fn gradescope_run_rejects_a_repeat_count_too_low_to_earn_points() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[points]\nflaky = 'at-least 5'\n");
     let done = dir.grader("run --suite steady --count 1 --json out.json").assert().success();
@@ -92,7 +92,7 @@ fn a_quick_run_is_no_grade_and_has_its_points_all_the_same() {
 }
 
 #[test]
-fn patterns_that_match_no_test_are_refused_and_give_no_result() {
+fn run_rejects_a_hidden_tests_pattern_that_matches_nothing() {
     let dir = TestDir::new();
     for key in ["hidden = ['stedy/']", "[results]\nafter-published = ['stedy/']"] {
         dir.write("grader.toml", key);
@@ -103,7 +103,7 @@ fn patterns_that_match_no_test_are_refused_and_give_no_result() {
 }
 
 #[test]
-fn results_go_to_standard_output_alone() {
+fn gradescope_results_can_be_written_to_stdout() {
     let dir = TestDir::new();
     let done = dir.grader("run --suite steady --gradescope -").assert().success();
     let results: Value = serde_json::from_slice(&done.get_output().stdout).expect("JSON");
@@ -113,7 +113,7 @@ fn results_go_to_standard_output_alone() {
 }
 
 #[test]
-fn what_does_not_build_is_told_in_the_compilers_words() {
+fn gradescope_results_include_the_compile_error() {
     let dir = dir_with_toolkit();
     let lib = "pub fn submission() -> contracts::Submission { nothing }";
     write_submission(&dir.path("mine"), "mine", lib);
@@ -159,7 +159,7 @@ fn run_autograder(dir: &TestDir) -> (Output, Value) {
 
 #[test]
 #[ignore = "slow"]
-fn the_autograder_finds_the_package_wherever_it_lies() {
+fn autograder_finds_the_package_in_nested_folders() {
     for folder in ["", "my-raft", "lab3/my-raft"] {
         let dir = dir_with_toolkit();
         install_autograder(&dir, grader_path());
@@ -178,7 +178,7 @@ fn the_autograder_finds_the_package_wherever_it_lies() {
 
 #[test]
 #[ignore = "slow"]
-fn the_autograder_has_results_whatever_comes() {
+fn autograder_writes_results_even_if_the_build_fails_or_grader_is_killed() {
     let dir = dir_with_toolkit();
     install_autograder(&dir, grader_path());
     let (ended, nothing) = run_autograder(&dir);
@@ -199,7 +199,7 @@ fn the_autograder_has_results_whatever_comes() {
 }
 
 #[test]
-fn an_old_report_says_what_it_does_not_hide() {
+fn report_command_warns_when_a_hidden_test_pattern_matches_nothing() {
     let dir = TestDir::new();
     dir.report("run --suite steady", 0);
     dir.write("grader.toml", "hidden = ['^zzz/']\n");
@@ -212,7 +212,7 @@ fn an_old_report_says_what_it_does_not_hide() {
 }
 
 #[test]
-fn the_autograder_ends_before_gradescopes_time_out_unless_the_course_sets_a_time() {
+fn autograder_time_limit_defaults_to_nine_minutes() {
     let dir = TestDir::new();
     let grader = dir.write_program("prints", "#!/bin/sh\necho \"time: $GRADER_SESSION_TIME.\"\n");
     install_autograder(&dir, &grader);
@@ -224,7 +224,7 @@ fn the_autograder_ends_before_gradescopes_time_out_unless_the_course_sets_a_time
 }
 
 #[test]
-fn a_mistake_in_the_settings_fails_the_autograder_and_is_no_zero() {
+fn autograder_fails_without_a_score_when_settings_are_invalid() {
     let dir = TestDir::new();
     install_autograder(&dir, grader_path());
     dir.write("autograder/source/grader.toml", "cuont = 2\n");
@@ -253,7 +253,7 @@ pub(crate) fn deny_syscall(call: i64, error: Errno) {
 
 #[test]
 #[ignore = "slow"]
-fn a_submission_can_neither_read_hidden_files_nor_write_results() {
+fn submission_cannot_read_secret_files_or_write_the_results_file() {
     let dir = dir_with_toolkit();
     install_autograder(&dir, grader_path());
     // Gradescope grades as root, so as root the files must be protected even without Landlock. Any
@@ -322,7 +322,7 @@ fn write_metadata(dir: &TestDir, created: &str, due_dates: &[&str]) {
 }
 
 #[test]
-fn late_work_loses_points_by_gradescopes_metadata() {
+fn late_penalty_is_computed_from_gradescope_metadata() {
     let dir = TestDir::new();
     let (usual, extended) = ("01T23:59", "03T23:59");
     let cases: [(&str, &[&str], &str, f64); 9] = [
@@ -350,7 +350,7 @@ fn late_work_loses_points_by_gradescopes_metadata() {
 }
 
 #[test]
-fn late_work_is_told_its_cost_but_not_its_total_where_tests_are_hidden() {
+fn late_penalty_note_omits_the_total_score_when_tests_are_hidden() {
     let dir = TestDir::new();
     write_metadata(&dir, "03T12:00:00.000000", &[]);
     grade_late(&dir, "penalty = 10\n[results]\nafter-published = ['steady/first']");
@@ -361,7 +361,7 @@ fn late_work_is_told_its_cost_but_not_its_total_where_tests_are_hidden() {
 }
 
 #[test]
-fn missing_metadata_is_a_warning_and_damaged_metadata_an_error() {
+fn run_warns_about_missing_metadata_but_rejects_invalid_metadata() {
     let dir = TestDir::new();
     let (code, stderr) = grade_late(&dir, "penalty = 10");
     assert!(

@@ -33,7 +33,7 @@ fn backdate_session(dir: &TestDir, id: &str, started: &str) {
 }
 
 #[test]
-fn each_session_is_kept_and_shown_again() {
+fn show_prints_the_saved_report_of_an_earlier_session() {
     let dir = TestDir::new();
     // Keep sessions practically forever. Also add a folder that is not a valid session, which
     // `grader` must ignore.
@@ -65,7 +65,7 @@ fn each_session_is_kept_and_shown_again() {
 }
 
 #[test]
-fn the_latest_failure_is_repeated_where_none_is_named() {
+fn replay_without_arguments_uses_the_latest_failure() {
     let dir = TestDir::new();
     dir.grader("replay").assert().code(4).stderr_eq(str![[r#"
 error: there is no failed run to replay. `grader` searched 0 sessions in the history (`[..]/history`). Use `grader run` to run the tests
@@ -99,7 +99,7 @@ error: cannot use `--failure 4`, because the report (session [..]) contains only
 }
 
 #[test]
-fn nothing_is_kept_where_nothing_is_to_be() {
+fn run_saves_no_session_when_history_is_disabled() {
     let dir = TestDir::new();
     run_session(&dir, "--suite steady --no-history");
     dir.write("grader.toml", "[history]\noff = true\n");
@@ -116,7 +116,7 @@ error: there are no saved sessions in the history folder `[..]/history`. Each `g
 }
 
 #[test]
-fn the_old_and_the_many_go_and_nothing_else() {
+fn history_cleanup_deletes_old_sessions_but_not_unrelated_files() {
     let dir = TestDir::new();
     run_session(&dir, "--suite steady");
     backdate_session(&dir, &session_ids(&dir)[0], "2025-01-01T00:00:00Z");
@@ -140,7 +140,7 @@ fn the_old_and_the_many_go_and_nothing_else() {
 }
 
 #[test]
-fn a_session_that_cannot_be_kept_is_a_warning() {
+fn run_warns_when_the_history_cannot_be_saved() {
     let dir = TestDir::new();
     let file = dir.write("file", "");
     let run = dir.grader("run --suite steady --seed 1").env("GRADER_HISTORY", &file);
@@ -152,7 +152,7 @@ warning: cannot save these results in the history (`grader history`): [..]/file:
 }
 
 #[test]
-fn a_name_must_mean_one_session() {
+fn show_rejects_an_ambiguous_or_invalid_session_id() {
     let dir = TestDir::new();
     run_session(&dir, "--suite steady");
     run_session(&dir, "--suite steady");
@@ -171,7 +171,7 @@ error: there are only 2 matching sessions in the history folder `[..]/history`. 
 }
 
 #[test]
-fn the_exit_code_says_whether_anything_regressed() {
+fn compare_exits_with_an_error_code_when_a_test_regressed() {
     let dir = TestDir::new();
     // The seed determines whether a run of the test `broken/flaky` passes.
     let flaky = "--test broken/flaky --count 40";
@@ -205,7 +205,7 @@ error: the report `nowhere.json` cannot be read: No such file or directory (os e
 }
 
 #[test]
-fn a_session_is_replayed_by_its_name() {
+fn replay_latest_reproduces_the_failure_of_the_last_session() {
     let dir = TestDir::new();
     run_session(&dir, "--test broken/fails --seed 1");
     let replay = dir.grader("replay latest").assert().success();

@@ -56,7 +56,7 @@ pub(crate) fn has_reused_objects(dir: &TestDir) -> bool {
 }
 
 #[test]
-fn each_edit_counts_and_the_rest_is_not_compiled_again() {
+fn incremental_build_applies_edits_without_recompiling_unchanged_code() {
     let dir = dir_with_name_module();
     assert_eq!(built_name(&dir), "first");
     assert!(!has_reused_objects(&dir));
@@ -82,7 +82,7 @@ fn each_edit_counts_and_the_rest_is_not_compiled_again() {
 
 #[test]
 #[ignore = "slow"]
-fn earlier_work_that_is_in_use_or_damaged_is_left_out() {
+fn build_ignores_a_locked_or_damaged_incremental_cache() {
     let dir = dir_with_name_module();
     assert_eq!(built_name(&dir), "first");
     let lock = fs::File::open(&find_build_files(&dir, "/lock")[0]).expect("a file");
@@ -114,7 +114,7 @@ fn earlier_work_that_is_in_use_or_damaged_is_left_out() {
 }
 
 #[test]
-fn work_for_others_is_compiled_afresh() {
+fn ci_and_grading_builds_do_not_use_incremental_compilation() {
     let dir = dir_with_name_module();
     grader(&dir, "list -S mine").assert().success();
     grader_in_submission(&dir, "list").env("CI", "true").assert().success();

@@ -29,7 +29,7 @@ fn run_and_read_report(dir: &TestDir, command: Command, code: i32) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn only_ones_own_code_without_points_gets_one_process() {
+fn full_isolation_is_the_default_except_for_local_ungraded_runs() {
     let dir = dir_with_submission("good");
     dir.write("points.toml", "[points]\nflaky = 'proportional'\n");
     dir.write("none.toml", "isolation = 'none'\n");
@@ -65,7 +65,7 @@ fn only_ones_own_code_without_points_gets_one_process() {
 
 #[test]
 #[ignore = "slow"]
-fn a_submission_cannot_lower_its_isolation() {
+fn settings_file_in_a_submission_cannot_disable_isolation() {
     let dir = dir_with_submission("good");
     dir.write("mine/grader.toml", "isolation = 'none'\n");
     let refused = grader_in_submission(&dir, "run --count 3").assert().code(2);
@@ -81,7 +81,7 @@ fn a_submission_cannot_lower_its_isolation() {
 
 #[test]
 #[ignore = "slow"]
-fn a_replay_line_says_how_its_run_was_made() {
+fn replay_command_includes_the_isolation_mode_of_the_failed_run() {
     let dir = dir_with_submission("flaky");
     let mut seen = Vec::new();
     // With some of these seeds the first run fails, which is fully isolated. With other seeds only
@@ -104,7 +104,7 @@ fn a_replay_line_says_how_its_run_was_made() {
 
 #[test]
 #[ignore = "slow"]
-fn a_change_of_the_toolkit_is_built_although_cargo_is_not_always_asked() {
+fn cached_toolkit_is_rebuilt_after_a_source_change() {
     let dir = dir_with_submission("good");
     let run = || grader(&dir, "run --reference --count 2");
     run().assert().success();

@@ -20,7 +20,7 @@ const STALE_READ_HISTORY: &str = r#"{:process 1, :type :invoke, :f :put, :key "x
 "#;
 
 #[test]
-fn a_stale_read_is_explained_and_drawn() {
+fn linearizability_checker_explains_a_stale_read() {
     let dir = TestDir::new();
     for text in [
         STALE_READ_HISTORY.replace('\n', "\r"),
@@ -45,7 +45,7 @@ not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b
 }
 
 #[test]
-fn a_repeated_append_is_named() {
+fn linearizability_checker_reports_an_append_applied_twice() {
     let dir = TestDir::new();
     let lines = [
         ("invoke", "append", "a"),
@@ -64,7 +64,7 @@ not linearizable: client 0 read x = "aa" in line 4, as if client 0's append of "
 }
 
 #[test]
-fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_can_be_checked() {
+fn checker_verifies_failed_compare_and_swap_calls_only_on_request() {
     let dir = TestDir::new();
     let start = [
         "0 :invoke :write 1",
@@ -120,7 +120,7 @@ const JEPSEN_LOG_HEADER: &str =
 ";
 
 #[test]
-fn each_format_of_a_history_gives_the_same_violation() {
+fn checker_finds_the_same_violation_in_every_history_format() {
     let each = |template: &str, between: &str| {
         let event = |(process, kind, f, value): (u8, &str, &str, &str)| {
             let text = template.replace("%p", &process.to_string()).replace("%t", kind);
@@ -161,7 +161,7 @@ fn each_format_of_a_history_gives_the_same_violation() {
 }
 
 #[test]
-fn a_register_starts_as_the_option_says() {
+fn checker_uses_the_initial_register_value_from_the_command_line() {
     let dir = TestDir::new();
     dir.write("h", "0 :invoke :read nil\n0 :ok :read -1\n");
     let result = dir.plain_grader("linearizable h --model register").assert().code(100);
@@ -178,7 +178,7 @@ fn a_register_starts_as_the_option_says() {
 }
 
 #[test]
-fn too_many_calls_at_once_are_named_as_the_limit() {
+fn checker_reports_undetermined_for_too_many_concurrent_calls() {
     let dir = TestDir::new();
     let all =
         |kind: &'static str| (0..129).map(move |process| format!("{process} :{kind} :write 1"));
@@ -190,7 +190,7 @@ fn too_many_calls_at_once_are_named_as_the_limit() {
 }
 
 #[test]
-fn a_malformed_line_is_refused_with_its_number() {
+fn history_parser_reports_the_line_number_of_a_malformed_line() {
     let dir = TestDir::new();
     let first = STALE_READ_HISTORY.lines().next().expect("a line");
     for (second, expected_error) in [

@@ -48,7 +48,7 @@ fn replay_commands(grader: &str, text: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn each_report_of_a_class_has_the_same_lines_and_they_repeat_its_failures() {
+fn replay_commands_in_class_reports_reproduce_the_failures() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann lee"), "raft", &lib_source("good"));
     dir.write("grader.toml", "[suites.s]\nrpc-limit = 5\n[class]\nhtml = true\n");
@@ -81,7 +81,7 @@ fn each_report_of_a_class_has_the_same_lines_and_they_repeat_its_failures() {
 
 #[test]
 #[ignore = "slow"]
-fn a_path_of_any_kind_gives_a_line_that_can_be_pasted() {
+fn printed_replay_command_quotes_special_characters_in_paths() {
     let dir = dir_with_toolkit();
     let odd: [&[u8]; 4] =
         [b"it's \"here\" $HOME", b"two\nlines", b"no\xfftext", "\u{202e}".as_bytes()];
@@ -98,7 +98,7 @@ fn a_path_of_any_kind_gives_a_line_that_can_be_pasted() {
 }
 
 #[test]
-fn a_line_names_the_settings_that_a_build_needs() {
+fn printed_replay_command_keeps_the_build_settings() {
     let dir = dir_with_toolkit();
     let unsafe_code = "\npub fn f(x: &i32) -> i32 { unsafe { *std::ptr::from_ref(x) } }";
     write_submission(&dir.path("mine"), "mine", &(lib_source("good") + unsafe_code));

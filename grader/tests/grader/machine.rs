@@ -29,7 +29,7 @@ fn grader_after_setup(dir: &TestDir, setup: &str, args: &str) -> Command {
 }
 
 #[test]
-fn limits_that_are_too_low_are_named_and_how_to_raise_them() {
+fn grader_reports_an_error_when_a_ulimit_is_too_low() {
     for (limit, expected_error) in [
         ("ulimit -n 20", "20 open files, but grading needs 256. Raise the limit with `ulimit -n`"),
         ("ulimit -v 3000000", "3000000 KiB of memory, but grading needs 8388608"),
@@ -50,7 +50,7 @@ fn limits_that_are_too_low_are_named_and_how_to_raise_them() {
 }
 
 #[test]
-fn without_a_folder_for_temporary_files_nothing_is_graded() {
+fn run_fails_when_the_temporary_folder_does_not_exist() {
     let dir = TestDir::new();
     let gone = dir.path("gone");
     let stderr = run_for_stderr(dir.grader("run").env("TMPDIR", &gone), 97);
@@ -63,7 +63,7 @@ fn without_a_folder_for_temporary_files_nothing_is_graded() {
 }
 
 #[test]
-fn a_result_that_is_not_known_is_not_found() {
+fn run_deletes_the_old_results_file_when_a_ulimit_prevents_grading() {
     let dir = TestDir::new();
     dir.write("results.json", "{\"score\": 0}");
     let run = grader_after_setup(&dir, "ulimit -n 20", "run --gradescope results.json --github");
@@ -116,7 +116,7 @@ fn assert_nothing_graded(dir: &TestDir, path: &Path, expected: &[&str]) {
 }
 
 #[test]
-fn a_compiler_that_is_none_is_to_blame() {
+fn missing_or_broken_compiler_gives_an_error_instead_of_a_grade() {
     let dir = dir_with_submissions("good");
     let advice = "Install a stable Rust toolchain from https://rustup.rs";
     let nothing = write_programs(&dir, &[]);
@@ -140,7 +140,7 @@ fn a_compiler_that_is_none_is_to_blame() {
 
 #[test]
 #[ignore = "slow"]
-fn a_linker_that_is_none_is_to_blame() {
+fn missing_or_broken_linker_gives_an_error_instead_of_a_grade() {
     let dir = dir_with_submissions("good");
     let (rustc, cargo) = (forwarding_script("rustc"), forwarding_script("cargo"));
     let advice = "Linking needs a C compiler in PATH";
@@ -155,7 +155,7 @@ fn a_linker_that_is_none_is_to_blame() {
 }
 
 #[test]
-fn rustup_is_asked_for_the_toolchain_again_only_after_its_settings_change() {
+fn toolchain_path_is_cached_until_rustup_settings_change() {
     let dir = dir_with_submissions("good");
     let output = Command::new("rustc").args(["--print", "sysroot"]).output().expect("rustc");
     let tools = Path::new(str::from_utf8(&output.stdout).expect("a text").trim()).join("bin");
@@ -183,7 +183,7 @@ fn read_summary(dir: &TestDir) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn cargo_may_build_in_any_folder_and_layout() {
+fn grading_works_with_a_custom_cargo_build_folder_or_layout() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     grader(&dir, "run --reference")
@@ -212,7 +212,7 @@ fn built_files(dir: &TestDir, name: &str) -> Vec<PathBuf> {
 
 #[test]
 #[ignore = "slow"]
-fn a_submission_builds_if_cargo_keeps_metadata_out_of_rlib_files() {
+fn submission_builds_when_cargo_omits_metadata_from_rlib_files() {
     for new_layout in ["false", "true"] {
         let dir = dir_with_toolkit();
         fs::remove_dir_all(dir.path("target")).expect("removed");
@@ -233,7 +233,7 @@ fn a_submission_builds_if_cargo_keeps_metadata_out_of_rlib_files() {
 }
 
 #[test]
-fn a_damaged_program_in_the_cache_is_built_again() {
+fn run_rebuilds_a_damaged_executable_in_the_cache() {
     let dir = dir_with_submissions("good");
     let program = &built_files(&dir, "submission")[0];
     fs::write(program, "truncated").expect("written");
@@ -244,7 +244,7 @@ fn a_damaged_program_in_the_cache_is_built_again() {
 }
 
 #[test]
-fn a_library_that_rustc_cannot_read_is_not_blamed_on_the_submission() {
+fn unreadable_toolkit_library_is_not_blamed_on_the_submission() {
     let dir = dir_with_submissions("good");
     for file in built_files(&dir, "libcontracts-*") {
         // Keep the modification time, so that cargo does not build the library again.
@@ -259,7 +259,7 @@ fn a_library_that_rustc_cannot_read_is_not_blamed_on_the_submission() {
 
 #[test]
 #[ignore = "slow"]
-fn a_zero_needs_a_trial_and_nothing_else_does() {
+fn grader_checks_the_toolchain_before_giving_0_points_for_a_build_error() {
     let dir = dir_with_submissions("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
     let (calls, broken) = (dir.path("calls"), dir.path("broken"));
@@ -309,7 +309,7 @@ fn rust_only_path(dir: &TestDir) -> PathBuf {
 }
 
 #[test]
-fn a_missing_interpreter_gives_no_row_and_no_result() {
+fn missing_interpreter_gives_an_error_instead_of_a_grade() {
     let dir = dir_with_submissions("good");
     let cases = [
         ("go", "build = 'go build -o raft .'\ncommand = './raft'", "add `go` to PATH"),
@@ -359,7 +359,7 @@ fn write_legacy_zeros(dir: &TestDir, ids: &[&str]) {
 
 #[test]
 #[ignore = "slow"]
-fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
+fn class_grading_rechecks_zero_scores_from_an_older_grader_version() {
     let dir = dir_with_submissions("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
     write_submission(&dir.path("class/cy"), "ann", &lib_source("good"));
@@ -385,7 +385,7 @@ fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
 
 #[test]
 #[ignore = "slow"]
-fn building_the_toolkit_takes_nothing_of_a_sessions_time() {
+fn session_time_limit_excludes_the_toolkit_build_time() {
     let dir = dir_with_submissions("good");
     grader(&dir, "list -S mine").assert().success();
     let slow = dir.write_program(
@@ -396,7 +396,7 @@ fn building_the_toolkit_takes_nothing_of_a_sessions_time() {
 }
 
 #[test]
-fn a_strict_umask_costs_no_points_and_keeps_grades_private() {
+fn class_grading_works_with_a_strict_umask() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     let mut shell = dir.process(Path::new("sh"));
@@ -411,7 +411,7 @@ fn a_strict_umask_costs_no_points_and_keeps_grades_private() {
 }
 
 #[test]
-fn a_linker_in_a_folder_of_its_own_is_passed_over() {
+fn submission_builds_with_a_linker_wrapper_in_a_nonstandard_folder() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("mine"), "mine", &lib_source("good"));
     let wrapper = "exec /usr/bin/cc \"$@\"";
@@ -421,7 +421,7 @@ fn a_linker_in_a_folder_of_its_own_is_passed_over() {
 }
 
 #[test]
-fn a_source_that_blames_the_machine_does_not_build() {
+fn compile_error_that_imitates_a_system_error_still_gets_0_points() {
     let dir = dir_with_toolkit();
     let words = "linker `cc` not found: No space left on device, Too many open files";
     let lib = format!("compile_error!(\"{words}\");\n{}", lib_source("good"));
@@ -433,7 +433,7 @@ fn a_source_that_blames_the_machine_does_not_build() {
 
 #[test]
 #[ignore = "slow"]
-fn a_test_of_which_nothing_is_known_gives_no_result() {
+fn internal_grader_error_prevents_an_automatic_grade() {
     let dir = dir_with_submissions("internal");
     write_submission(&dir.path("class/bob"), "bob", &lib_source("internal"));
     dir.write("results.json", "{\"score\": 0}");
@@ -458,7 +458,7 @@ fn a_test_of_which_nothing_is_known_gives_no_result() {
 
 #[test]
 #[ignore = "slow"]
-fn gradescope_finds_no_result_where_the_machine_failed() {
+fn autograder_writes_no_result_when_the_compiler_is_broken() {
     let dir = dir_with_submissions("good");
     let bin = write_programs(&dir, &[("rustc", "echo nonsense")]);
     dir.plain_grader("new raft scaffold --ci gradescope").assert().success();
@@ -489,7 +489,7 @@ fn gradescope_finds_no_result_where_the_machine_failed() {
 }
 
 #[test]
-fn a_doctor_says_what_is_missing_and_how_to_get_it() {
+fn doctor_explains_how_to_install_missing_tools() {
     let dir = TestDir::new();
     let done = grader_after_setup(&dir, "PATH=/nowhere", "doctor").assert().code(97);
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();

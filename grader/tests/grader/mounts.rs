@@ -50,7 +50,7 @@ fn read_points(dir: &TestDir, grades: &str) -> Vec<f64> {
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
-fn a_full_or_read_only_cache_is_named_as_the_cause() {
+fn run_reports_a_full_or_read_only_cache_folder() {
     let dir = dir_with_class();
     fs::create_dir(dir.path("small")).expect("a folder");
     for (options, problem) in [("size=4k", "is on a full disk"), ("ro", "is read-only")] {
@@ -66,7 +66,7 @@ fn a_full_or_read_only_cache_is_named_as_the_cause() {
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
-fn a_read_only_root_takes_a_few_folders_that_are_not() {
+fn class_grading_works_on_a_read_only_root_file_system() {
     let dir = dir_with_class();
     // Make the root file system read-only, except for the test folder.
     let mount = "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro / && exec \"$@\"";
@@ -94,7 +94,7 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
-fn on_a_network_mount_that_only_root_enters_all_is_as_at_home() {
+fn class_grading_works_on_a_network_mount_that_only_root_can_access() {
     let dir = dir_with_class();
     for folder in ["server", "net"] {
         fs::create_dir(dir.path(folder)).expect("a folder");

@@ -38,7 +38,7 @@ fn assert_refused(command: Command, code: i32, expected_stderr: impl IntoData) {
 
 #[test]
 #[ignore = "slow"]
-fn a_package_for_each_lab() {
+fn new_command_creates_a_package_for_each_lab() {
     let dir = TestDir::new();
     dir.plain_grader("new raft my-raft").assert().success().stderr_eq("").stdout_eq(str![[r#"
 created the package `my-raft`. Read its README.md first.
@@ -104,7 +104,7 @@ fn with_cargo_env(mut command: Command) -> Command {
 }
 
 #[test]
-fn the_lock_file_has_only_what_the_package_needs() {
+fn generated_cargo_lock_omits_unneeded_dependencies() {
     let dir = TestDir::new();
     with_cargo_env(dir.plain_grader("new raft my-raft")).assert().success();
     let lock = fs::read_to_string(dir.path("my-raft/Cargo.lock")).expect("a file");
@@ -114,7 +114,7 @@ fn the_lock_file_has_only_what_the_package_needs() {
 
 #[test]
 #[ignore = "slow"]
-fn the_sources_are_as_rustfmt_has_them() {
+fn generated_source_files_pass_rustfmt_check() {
     let dir = TestDir::new();
     dir.plain_grader("new all labs").assert().success();
     let sources = ["src/lib.rs", "tests/suites.rs"].map(|file| dir.path("labs").join(file));
@@ -127,7 +127,7 @@ fn the_sources_are_as_rustfmt_has_them() {
 }
 
 #[test]
-fn an_empty_folder_will_do() {
+fn new_command_accepts_an_existing_empty_folder() {
     let dir = TestDir::new();
     fs::create_dir(dir.path("my-bank")).expect("made");
     dir.plain_grader("new bank .").current_dir(dir.path("my-bank")).assert().success();
@@ -136,7 +136,7 @@ fn an_empty_folder_will_do() {
 }
 
 #[test]
-fn files_for_a_courses_machines() {
+fn new_command_generates_github_gitlab_and_gradescope_files() {
     let dir = TestDir::new();
     dir.plain_grader("new bank my-bank --ci github,gitlab --ci gradescope").assert().success();
     let read = |file: &str| fs::read_to_string(dir.path("my-bank").join(file)).expect("a file");
@@ -165,7 +165,7 @@ fn files_for_a_courses_machines() {
 }
 
 #[test]
-fn what_is_refused_leaves_nothing() {
+fn new_command_rejects_invalid_arguments_without_creating_files() {
     let dir = TestDir::new();
     fs::create_dir(dir.path("full")).expect("made");
     dir.write("full/file", "");
@@ -233,7 +233,7 @@ error: cannot use `harness` as a package name: the name is reserved by Rust, car
 }
 
 #[test]
-fn a_folder_that_takes_nothing() {
+fn new_command_fails_when_the_folder_cannot_be_created() {
     // No user can create a folder in `/proc`, not even root.
     assert_refused(
         TestDir::new().plain_grader("new raft /proc/my-raft"),
@@ -246,7 +246,7 @@ error: cannot create `/proc/my-raft`: No such file or directory (os error 2) at 
 }
 
 #[test]
-fn a_link_is_made_anew() {
+fn link_command_repairs_a_broken_toolkit_symlink() {
     let dir = TestDir::new();
     dir.plain_grader("new raft my-raft").assert().success();
     let link = dir.path("my-raft/toolkit");
@@ -307,7 +307,7 @@ fn unpacked_toolkit(dir: &TestDir) -> PathBuf {
 }
 
 #[test]
-fn an_installed_command_brings_its_toolkit() {
+fn installed_grader_unpacks_the_embedded_toolkit() {
     let dir = TestDir::new();
     installed_grader(&dir, "new raft my-raft").assert().success();
     let toolkit = unpacked_toolkit(&dir);
@@ -321,7 +321,7 @@ fn an_installed_command_brings_its_toolkit() {
 }
 
 #[test]
-fn an_installed_command_says_what_it_lacks() {
+fn installed_grader_reports_a_missing_submission_or_bad_data_folder() {
     let dir = TestDir::new();
     assert_refused(
         installed_grader(&dir, "run"),
@@ -344,7 +344,7 @@ error: cannot unpack the toolkit to `[..]/file/grader/toolkit-[..]`: Not a direc
 }
 
 #[test]
-fn what_is_made_is_for_its_owner_and_whoever_may_read() {
+fn new_command_creates_the_folder_with_default_permissions() {
     let dir = TestDir::new();
     dir.plain_grader("new bank my-bank").assert().success();
     let mode = |path: &str| dir.path(path).metadata().expect("there").permissions().mode();
@@ -356,7 +356,7 @@ fn what_is_made_is_for_its_owner_and_whoever_may_read() {
 /// compiled into the workspace's target folder, to reuse the output of earlier builds.
 #[test]
 #[ignore = "slow"]
-fn a_new_package_is_graded_and_nothing_of_it_is_implemented() {
+fn run_reports_every_test_of_a_new_package_as_not_implemented() {
     let dir = TestDir::new();
     dir.plain_grader("new all labs").assert().success();
     let target = grader_path().ancestors().nth(2).expect("target/PROFILE/grader");

@@ -29,7 +29,7 @@ fn with_report_flags(command: Command) -> Command {
 }
 
 #[test]
-fn a_session_goes_to_all_formats_and_an_old_report_does_too() {
+fn report_command_writes_the_same_files_as_run_in_every_format() {
     let dir = TestDir::new();
     let run = dir.grader("run --suite steady,broken --count 3 --seed 1 --jobs 1");
     with_report_flags(run).assert().code(100);
@@ -48,7 +48,7 @@ fn a_session_goes_to_all_formats_and_an_old_report_does_too() {
 /// current code.
 #[test]
 #[ignore = "slow"]
-fn what_does_not_build_leaves_no_older_report() {
+fn failed_build_removes_outdated_report_files() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("mine"), "mine", &lib_source("good"));
     with_report_flags(grader(&dir, "run -S mine")).assert().success();
@@ -60,7 +60,7 @@ fn what_does_not_build_leaves_no_older_report() {
 }
 
 #[test]
-fn a_report_does_not_replace_the_settings() {
+fn run_refuses_to_overwrite_the_settings_file_with_a_report() {
     let dir = TestDir::new();
     fs::write(dir.path("own.toml"), "count = 2\n").expect("written");
     let run = dir.grader("run --config own.toml --json ./own.toml");
@@ -72,7 +72,7 @@ error: a report would overwrite the settings file `./own.toml`. Choose a differe
 }
 
 #[test]
-fn an_old_report_is_shown_or_read_from_a_pipe() {
+fn report_command_prints_a_saved_report_from_a_file_or_stdin() {
     let dir = TestDir::new();
     let run = dir.grader("run --suite steady --seed 1 --json report.json").assert().success();
     let shown = String::from_utf8_lossy(&run.get_output().stdout).into_owned();
@@ -85,7 +85,7 @@ fn an_old_report_is_shown_or_read_from_a_pipe() {
 }
 
 #[test]
-fn an_old_report_is_not_written_where_the_settings_put_new_ones() {
+fn report_command_ignores_output_paths_in_the_settings_file() {
     let dir = TestDir::new();
     dir.grader("run --suite steady --seed 1 --json old.json").assert().success();
     dir.write("grader.toml", "junit = 'junit.xml'\n");
@@ -96,7 +96,7 @@ fn an_old_report_is_not_written_where_the_settings_put_new_ones() {
 }
 
 #[test]
-fn what_cannot_be_read_or_written_is_named_before_anything_runs() {
+fn invalid_report_options_are_rejected_before_any_test_runs() {
     let dir = TestDir::new();
     dir.write("newer.json", r#"{"schema": "lab-report/2"}"#);
     let refused = |words: &str, code: i32, expected_stderr: snapbox::data::Inline| {
@@ -154,7 +154,7 @@ error: `--classroom50` needs a value for `submission`. Set `submission` in the `
 }
 
 #[test]
-fn classroom_50_is_told_whose_result_it_is() {
+fn classroom50_result_includes_the_owner_tag_and_commit() {
     let dir = TestDir::new();
     let toml = "[assignment]\nclassroom = 'cs350'\nassignment = 'raft'\nowner = 'ada'\n";
     dir.write("grader.toml", toml);
@@ -181,7 +181,7 @@ error: the submission's git tag is `7`, but `--classroom50` needs a tag that sta
 }
 
 #[test]
-fn github_has_annotations_and_a_summary() {
+fn github_flag_writes_annotations_and_a_step_summary() {
     let dir = TestDir::new();
     dir.write("summary.md", "before\n");
     let run = dir
@@ -199,7 +199,7 @@ fn github_has_annotations_and_a_summary() {
 }
 
 #[test]
-fn a_pattern_that_matches_nothing_is_told_and_gives_no_score() {
+fn run_writes_no_report_files_when_the_test_filter_matches_nothing() {
     let dir = TestDir::new();
     let files = "--gradescope g.json --junit j.xml --github";
     let run = dir.grader(&format!("run --test nothing {files}")).assert().code(4);
@@ -209,7 +209,7 @@ fn a_pattern_that_matches_nothing_is_told_and_gives_no_score() {
 }
 
 #[test]
-fn what_goes_wrong_after_the_runs_takes_no_points() {
+fn gradescope_result_is_written_even_if_another_output_fails() {
     let dir = TestDir::new();
     let words = "run --test first --seed 1 --gradescope g.json";
     let full_score = || {
@@ -231,7 +231,7 @@ fn what_goes_wrong_after_the_runs_takes_no_points() {
 /// With `/dev/stdout` as the report path, `grader` must append to the file that the shell opened,
 /// because other processes may write to that file too.
 #[test]
-fn a_file_behind_a_descriptor_is_not_replaced() {
+fn report_written_to_dev_stdout_appends_to_the_redirected_file() {
     let dir = TestDir::new();
     dir.write("all.csv", "before\n");
     let all = fs::File::options().append(true).open(dir.path("all.csv")).expect("opened");
@@ -244,7 +244,7 @@ fn a_file_behind_a_descriptor_is_not_replaced() {
 }
 
 #[test]
-fn when_students_see_a_test_is_a_setting() {
+fn settings_control_the_visibility_of_tests_on_gradescope() {
     let dir = TestDir::new();
     let toml = "hidden = ['first']\n[results]\noutput = 'md'\nleaderboard = true\nafter-due-date = \
                 ['second', 'first']\n";

@@ -22,7 +22,7 @@ fn run_for_stderr(command: snapbox::cmd::Command, code: i32) -> String {
 }
 
 #[test]
-fn a_submission_does_not_bring_its_own_toolkit() {
+fn settings_file_in_a_submission_cannot_set_toolkit_or_build_options() {
     let dir = dir_with_settings("toolkit = 'evil'\n[build]\nallow-unsafe = true\n");
     let here = |words: &str| grader(&dir, words).current_dir(dir.path("mine"));
     for words in ["run", "list", "run --count 2", "history"] {
@@ -47,7 +47,7 @@ fn a_submission_does_not_bring_its_own_toolkit() {
 
 #[test]
 #[ignore = "slow"]
-fn a_student_says_once_which_runs_are_made() {
+fn student_settings_apply_locally_but_not_in_grading_or_ci() {
     let dir = dir_with_settings("count = 3\n");
     let mine = |words: &str| grader(&dir, words).current_dir(dir.path("mine"));
     let planned = |file: &str| crate::read_json(&dir.path(file))["suites"][0]["tests"][0].clone();
@@ -74,7 +74,7 @@ fn a_student_says_once_which_runs_are_made() {
 /// An invalid `Cargo.toml` must not make the settings file beside it trusted. That file could
 /// select another package, and a toolkit that would be built outside the sandbox.
 #[test]
-fn a_broken_package_does_not_free_its_settings() {
+fn student_settings_stay_restricted_when_cargo_toml_is_invalid() {
     let dir = dir_with_settings("");
     dir.write("grader.toml", "submission = 'mine'\ntoolkit = 'evil'\n");
     let grader = |words: &str| grader(&dir, words).env_remove("GRADER_TOOLKIT");
@@ -90,7 +90,7 @@ fn a_broken_package_does_not_free_its_settings() {
 
 #[test]
 #[ignore = "slow"]
-fn settings_beside_a_submission_elsewhere_deserve_a_hint() {
+fn run_warns_about_an_unused_settings_file_in_the_submission() {
     let dir = dir_with_settings("count = 3\n");
     let hint = "mine/grader.toml` is not used, because `grader` searches only the current folder";
     let stderr = run_for_stderr(grader(&dir, "run -S mine"), 0);
@@ -102,7 +102,7 @@ fn settings_beside_a_submission_elsewhere_deserve_a_hint() {
 }
 
 #[test]
-fn a_settings_file_that_is_no_file_is_refused_at_once() {
+fn run_rejects_a_device_pipe_or_huge_file_as_the_settings_file() {
     let dir = TestDir::new();
     let pipe = dir.path("pipe");
     assert!(Command::new("mkfifo").arg(&pipe).status().expect("mkfifo").success());
@@ -128,7 +128,7 @@ fn a_settings_file_that_is_no_file_is_refused_at_once() {
 }
 
 #[test]
-fn cargo_obeys_no_file_of_the_folder_that_it_is_called_in() {
+fn build_never_runs_a_rustc_wrapper_configured_by_the_submission() {
     let dir = dir_with_settings("");
     let mine = dir.path("mine");
     let script = format!("#!/bin/sh\ntouch '{}'\nexec \"$@\"\n", dir.path("ran").display());
@@ -145,7 +145,7 @@ fn cargo_obeys_no_file_of_the_folder_that_it_is_called_in() {
 }
 
 #[test]
-fn a_class_takes_no_settings_from_those_who_are_graded() {
+fn class_grading_never_uses_settings_files_from_student_folders() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann/raft"), "raft", &lib_source("good"));
     fs::write(dir.path("class/ann/grader.toml"), "count = 1\n").expect("written");

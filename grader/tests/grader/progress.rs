@@ -33,7 +33,7 @@ fn interrupt_and_wait(mut grader: Child) {
 }
 
 #[test]
-fn lines_or_nothing() {
+fn progress_output_without_a_terminal_is_plain_text_unless_disabled() {
     let dir = TestDir::new();
     let progress_output = |words: &str| {
         let run = dir.grader(&format!("run --suite steady,broken --seed 1 {words}")).assert();
@@ -51,7 +51,7 @@ fn lines_or_nothing() {
 }
 
 #[test]
-fn the_signal_usr1_is_answered() {
+fn run_prints_the_current_status_on_sigusr1() {
     let dir = TestDir::new();
     let (grader, stderr) = spawn_stuck_session(&dir, &[]);
     dir.wait_for_runs(1);
@@ -83,7 +83,7 @@ fn spawn_in_terminal(dir: &TestDir) -> Child {
 }
 
 #[test]
-fn a_key_on_the_terminal_is_answered_and_the_terminal_is_given_back() {
+fn run_prints_the_current_status_on_a_key_press() {
     let dir = TestDir::new();
     let mut script = spawn_in_terminal(&dir);
     dir.wait_for_runs(1);
@@ -111,7 +111,7 @@ fn a_key_on_the_terminal_is_answered_and_the_terminal_is_given_back() {
 /// Ctrl-C discards unread terminal input. If `grader` was just about to read a typed key, it must
 /// not block waiting for more input.
 #[test]
-fn ctrl_c_right_after_a_key_ends_the_session() {
+fn ctrl_c_right_after_a_key_press_stops_the_run() {
     for pause in (0..8).map(|step| Duration::from_micros(40 * step)) {
         let dir = TestDir::new();
         let mut script = spawn_in_terminal(&dir);

@@ -35,7 +35,7 @@ fn run_for_stderr(dir: &TestDir, args: &str, code: i32) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_reference_that_fails_keeps_everybody_from_a_grade_until_its_test_is_excused() {
+fn class_grading_is_blocked_when_the_reference_solution_fails_a_test() {
     let dir = dir_with_course("half", "bad", "");
     grader(&dir, "class class --seed 1").assert().code(119).stderr_eq(str![[r#"
 building the test suites (may take up to [..]) …
@@ -60,7 +60,7 @@ error: no student can be graded until the course's setup is fixed: the reference
 
 #[test]
 #[ignore = "slow"]
-fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
+fn reference_solution_is_checked_with_the_same_limits_as_students() {
     let dir = dir_with_course("good", "bad", "");
     assert!(run_for_stderr(&dir, "class class --rpc-limit 5", 119).contains("it rpc-limits"));
     write_settings(&dir, "[suites.s]\nrpc-limit = 5");
@@ -74,7 +74,7 @@ fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
 }
 
 #[test]
-fn a_starter_must_build_and_lose_points() {
+fn course_check_rejects_starter_code_that_gets_full_points_or_cannot_build() {
     let dir = dir_with_course("good", "half", "[points.tests]\n's/one' = 0");
     assert!(
         run_for_stderr(&dir, "class class", 119)
@@ -89,7 +89,7 @@ fn a_starter_must_build_and_lose_points() {
 
 #[test]
 #[ignore = "slow"]
-fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
+fn successful_check_of_the_reference_solution_is_cached() {
     let dir = dir_with_course("good", "bad", "");
     let proves = |words: &str| {
         run_for_stderr(&dir, &format!("class class {words}"), 0)
@@ -106,7 +106,7 @@ fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
 
 #[test]
 #[ignore = "slow"]
-fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
+fn flaky_reference_solution_stays_rejected_with_a_different_seed() {
     let dir = dir_with_course("flaky", "bad", "");
     let passes = |seed: &u64| {
         let run = grader(&dir, &format!("run --reference --seed {seed}"));
@@ -127,7 +127,7 @@ fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
 
 #[test]
 #[ignore = "slow"]
-fn a_course_without_a_reference_is_told_in_every_grading_if_it_changes_something() {
+fn class_grading_warns_about_custom_limits_without_a_reference_solution() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "mine", &lib_source("good"));
     let unchanged = run_for_stderr(&dir, "class class --out plain", 0);

@@ -20,7 +20,7 @@ fn before_each_run(dir: &TestDir, script: &str) {
 }
 
 #[test]
-fn a_pass_costs_no_further_run_and_a_failing_test_one() {
+fn grading_adds_extra_runs_only_for_failing_tests() {
     // If a test fails, `grader` makes one extra run to record the timeline of the failure.
     for (words, runs) in [
         ("first --gradescope results.json", 10),
@@ -36,7 +36,7 @@ fn a_pass_costs_no_further_run_and_a_failing_test_one() {
 }
 
 #[test]
-fn a_killed_run_is_replaced_and_the_report_says_so_also_of_shards() {
+fn grading_retries_a_test_run_that_was_killed_by_sigkill() {
     let dir = TestDir::new();
     before_each_run(&dir, "! mkdir \"$0.killed\" 2>/dev/null || kill -KILL $$");
     let run = "run --test first --count 4 --seed 1";
@@ -59,14 +59,14 @@ fn a_killed_run_is_replaced_and_the_report_says_so_also_of_shards() {
 }
 
 #[test]
-fn a_submission_that_counts_its_runs_still_fails() {
+fn error_exit_counts_as_a_failure_even_if_later_runs_pass() {
     let dir = TestDir::new();
     before_each_run(&dir, "! mkdir \"$0.failed\" 2>/dev/null || exit 1");
     dir.report("run --test first --count 4 --seed 1 --gradescope results.json", 120);
 }
 
 #[test]
-fn printed_words_earn_no_second_run() {
+fn submission_cannot_avoid_a_failure_by_printing_fake_system_errors() {
     let dir = TestDir::new();
     let words = "Resource temporarily unavailable, Too many open files, out of memory (SIGKILL)";
     let fails = format!("{{ echo '{words}' >&2; exit 1; }}");
@@ -75,7 +75,7 @@ fn printed_words_earn_no_second_run() {
 }
 
 #[test]
-fn a_crash_counts_if_it_comes_back_among_many_runs() {
+fn segfault_fails_a_test_only_if_retries_also_crash() {
     let crash =
         "{ mkdir \"$0.crashed\" 2>/dev/null || [ $(($(wc -l <\"$0.runs\") % EVERY)) = 0 ]; }";
     for (every, code) in [("99", 0), ("4", 100)] {
@@ -88,7 +88,7 @@ fn a_crash_counts_if_it_comes_back_among_many_runs() {
 
 #[test]
 #[ignore = "slow"]
-fn a_stop_of_the_grader_is_no_part_of_the_session_time() {
+fn session_time_limit_excludes_time_while_grader_is_suspended() {
     let dir = TestDir::new();
     let wait = ": > \"$FAKE_PIDS/$$\"; until [ -e \"$0.go\" ]; do sleep 0.05; done";
     before_each_run(&dir, wait);

@@ -8,7 +8,7 @@ use snapbox::str;
 use crate::{TestDir, read};
 
 #[test]
-fn a_failure_of_a_report_is_reproduced() {
+fn replay_reproduces_a_failure_from_a_report() {
     let dir = TestDir::new();
     let report = dir.report("run --suite broken --count 4 --seed 1 --jobs 1", 100);
     dir.grader("replay report.json")
@@ -65,7 +65,7 @@ error: no submission in `[..]`: the folder contains no `Cargo.toml`, no `node.to
 }
 
 #[test]
-fn a_demand_that_failed_is_not_among_what_held() {
+fn replay_does_not_list_a_violated_property_as_satisfied() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_DEMAND", "yes");
     dir.grader("replay --test broken/fails --seed 1").assert().code(100).stdout_eq(str![[r#"
@@ -85,7 +85,7 @@ trace hash 0000000000000007
 }
 
 #[test]
-fn a_program_is_not_started_because_a_report_names_it() {
+fn replay_refuses_to_start_an_executable_named_only_in_the_report() {
     let dir = TestDir::new();
     dir.report("run --suite broken --seed 1", 100);
     let started = || crate::files(&dir.path("pids")).len();
@@ -101,7 +101,7 @@ error: the report (report.json) was created with the executable `[..]/fake-harne
 }
 
 #[test]
-fn what_a_look_at_the_sources_found_is_not_replayed() {
+fn replay_skips_failures_of_static_source_checks() {
     let dir = TestDir::new();
     dir.report("run --test broken/fails --seed 1", 100);
     let text = fs::read_to_string(dir.path("report.json")).expect("a report");
@@ -114,7 +114,7 @@ error: there is nothing to replay, because the report (report.json) contains no 
 }
 
 #[test]
-fn a_failure_that_does_not_come_again_is_not_reproduced() {
+fn replay_reports_when_the_result_differs_from_the_original_failure() {
     let dir = TestDir::new();
     dir.report("run --test broken/fails --seed 1", 100);
     let text = fs::read_to_string(dir.path("report.json")).expect("a report");
@@ -165,7 +165,7 @@ reproduced: the run failed in the same way as in the report. However, the report
 }
 
 #[test]
-fn a_run_that_is_named_by_hand_passes_or_fails() {
+fn replay_runs_a_given_test_and_seed_without_a_report() {
     let dir = TestDir::new();
     dir.grader("replay --test steady/first --seed 0xf")
         .assert()
@@ -187,7 +187,7 @@ command:
 }
 
 #[test]
-fn a_line_says_whether_its_run_is_still_the_one_that_failed() {
+fn pasted_replay_command_reports_whether_the_original_failure_recurs() {
     let dir = TestDir::new();
     let report = dir.report("run --test broken/flaky --count 20 --seed 1", 120);
     let test = &report["suites"][0]["tests"][0];
@@ -230,7 +230,7 @@ fn a_line_says_whether_its_run_is_still_the_one_that_failed() {
 }
 
 #[test]
-fn what_is_no_report_is_refused_in_one_line() {
+fn replay_rejects_a_file_that_is_not_a_valid_report() {
     let dir = TestDir::new();
     dir.write("cut.json", "{\"schema\": \"lab-rep");
     dir.write("foreign.json", "{\"tests\": []}");

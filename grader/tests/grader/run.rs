@@ -25,7 +25,7 @@ fn expect_string(value: &Value) -> String {
 }
 
 #[test]
-fn passes() {
+fn run_exits_with_0_when_all_tests_pass() {
     let dir = TestDir::new();
     let report = dir.report("run --suite steady --count 3 --seed 0x10", 0);
     assert_eq!(report["seed"], "16");
@@ -37,7 +37,7 @@ fn passes() {
 }
 
 #[test]
-fn a_test_that_always_fails_is_a_failure_and_one_that_sometimes_does_is_flaky() {
+fn run_distinguishes_flaky_tests_from_always_failing_tests() {
     let dir = TestDir::new();
     let report = dir.report("run --suite broken --count 8 --seed 1", 100);
     let expected = [("broken/fails", "fail"), ("broken/flaky", "flaky"), ("broken/exits", "fail")];
@@ -48,7 +48,7 @@ fn a_test_that_always_fails_is_a_failure_and_one_that_sometimes_does_is_flaky() 
 }
 
 #[test]
-fn a_test_that_only_hangs_is_given_up_and_that_is_said() {
+fn run_stops_repeating_a_test_that_always_hangs() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_HANGS", "yes");
     let report = dir.report("run --suite steady,stuck --count 20 --seed 1 --jobs 1", 100);
@@ -62,7 +62,7 @@ fn a_test_that_only_hangs_is_given_up_and_that_is_said() {
 
 #[test]
 #[ignore = "slow"]
-fn a_session_has_its_time_and_says_what_was_not_run() {
+fn run_lists_unfinished_tests_when_the_session_times_out() {
     let dir = TestDir::new();
     let words = "run --suite steady,stuck --seed 1 --jobs 1 --session-time 15s --json report.json";
     let shown = dir.grader(words).assert().code(122);
@@ -80,14 +80,14 @@ fn a_session_has_its_time_and_says_what_was_not_run() {
 }
 
 #[test]
-fn exit_status_0_is_not_a_pass() {
+fn test_process_that_exits_early_with_0_counts_as_failed() {
     let report = TestDir::new().report("run --test broken/exits", 100);
     let failure = &all_tests(&report).next().expect("a test")["failures"][0];
     assert_eq!(failure["kind"], "exit");
 }
 
 #[test]
-fn a_contract_that_is_left_out_fails_only_where_it_is_required() {
+fn unimplemented_suite_fails_only_when_explicitly_selected() {
     let dir = TestDir::new();
     let report = dir.report("run --test steady|absent", 0);
     assert_eq!(report["totals"]["absent"], 1);
@@ -100,7 +100,7 @@ error: the submission `fake` does not implement any of the labs that are tested.
 }
 
 #[test]
-fn the_same_base_seed_means_the_same_runs() {
+fn same_seed_gives_the_same_failures_regardless_of_parallelism() {
     let dir = TestDir::new();
     let seeds = |words: &str| {
         let report = dir.report(words, 120);
@@ -113,7 +113,7 @@ fn the_same_base_seed_means_the_same_runs() {
 }
 
 #[test]
-fn fail_fast_ends_everything_at_the_first_failure() {
+fn fail_fast_stops_all_workers_at_the_first_failure() {
     let dir = TestDir::new();
     // The run of the second worker hangs, so the session would hang too if `--failfast` did not
     // stop that run.
@@ -124,7 +124,7 @@ fn fail_fast_ends_everything_at_the_first_failure() {
 }
 
 #[test]
-fn json_on_standard_output_is_alone_there() {
+fn json_report_on_stdout_moves_other_output_to_stderr() {
     let dir = TestDir::new();
     let done = dir.grader("run --suite steady --seed 1 --json -").assert().success();
     let report: Value = serde_json::from_slice(&done.get_output().stdout).expect("only JSON");
@@ -134,7 +134,7 @@ fn json_on_standard_output_is_alone_there() {
 }
 
 #[test]
-fn the_seed_is_printed_first() {
+fn run_prints_the_seed_in_the_first_line() {
     let done = TestDir::new().grader("run --suite steady --seed 255 --jobs 3").assert().success();
     let text = String::from_utf8_lossy(&done.get_output().stdout);
     let heading = "fake: 2 tests, 1 run each, 3 at a time, simulated clock, seed 255";
@@ -142,7 +142,7 @@ fn the_seed_is_printed_first() {
 }
 
 #[test]
-fn logs_of_failing_runs_are_kept_where_the_report_says() {
+fn report_contains_the_path_of_a_failed_runs_log_file() {
     let dir = TestDir::new();
     let report = dir.report("run --test fails --count 3 --seed 1 --jobs 1 --logs logs", 100);
     assert_eq!(report["logs"].as_str(), dir.path("logs").to_str());
@@ -154,7 +154,7 @@ fn logs_of_failing_runs_are_kept_where_the_report_says() {
 }
 
 #[test]
-fn a_flag_wins_over_the_environment_and_that_over_the_file() {
+fn settings_precedence_is_flag_then_environment_then_file() {
     let dir = TestDir::new();
     let planned = |count_in_environment: Option<&str>, flags: &str| {
         let mut command = dir.grader("run --suite steady --json report.json");
@@ -173,7 +173,7 @@ fn a_flag_wins_over_the_environment_and_that_over_the_file() {
 }
 
 #[test]
-fn the_report_names_the_limits_in_force() {
+fn report_lists_the_effective_limits_of_each_test() {
     let dir = TestDir::new();
     dir.write(
         "grader.toml",
@@ -188,13 +188,13 @@ fn the_report_names_the_limits_in_force() {
 }
 
 #[test]
-fn a_run_over_a_limit_does_not_pass() {
+fn run_fails_when_a_test_exceeds_the_rpc_limit() {
     // The fake harness reports a pass with 20 RPCs, whatever the RPC limit is.
     TestDir::new().grader("run --suite steady --rpc-limit 10").assert().code(100);
 }
 
 #[test]
-fn an_iteration_over_its_suites_limit_does_not_pass() {
+fn run_fails_when_a_suite_exceeds_the_total_time_limit() {
     let dir = TestDir::new();
     // Each run of the fake harness reports 1.5 s, so an iteration of the two tests takes 3 s.
     let over = |report: &Value| {
@@ -221,7 +221,7 @@ fn an_iteration_over_its_suites_limit_does_not_pass() {
 }
 
 #[test]
-fn fail_fast_ends_everything_at_the_first_iteration_over_its_limit() {
+fn fail_fast_stops_when_a_suite_exceeds_the_total_time_limit() {
     let words = "run --suite steady --count 1000000 --jobs 1 --failfast --suite-time-limit 2";
     let report = TestDir::new().report(words, 100);
     assert_eq!(report["interrupted"], true);
@@ -231,7 +231,7 @@ fn fail_fast_ends_everything_at_the_first_iteration_over_its_limit() {
 }
 
 #[test]
-fn progress_lines_say_what_a_run_took_and_which_iteration_was_too_slow() {
+fn progress_output_shows_test_statistics_and_exceeded_time_limits() {
     let words = "run --suite steady --count 2 --jobs 1 --suite-time-limit 2";
     let done = TestDir::new().grader(words).assert().code(100);
     done.stderr_eq(str![[r#"
@@ -244,7 +244,7 @@ pass  steady/second 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 co
 }
 
 #[test]
-fn an_existing_report_survives_a_refusal() {
+fn usage_error_leaves_an_existing_report_file_unchanged() {
     let dir = TestDir::new();
     let report = dir.write("report.json", "precious");
     dir.grader("run --suite xyz --json report.json").assert().code(2);
@@ -252,7 +252,7 @@ fn an_existing_report_survives_a_refusal() {
 }
 
 #[test]
-fn list_shows_suites_names_and_steps() {
+fn list_command_prints_suites_tests_and_steps() {
     let dir = TestDir::new();
     dir.grader("list --suite steady --steps").assert().success().stdout_eq(str![[r#"
 steady  Tests that pass (Fixtures 101; budget 10 s, limit 600 s in total for Fixtures 101 Raft)
@@ -273,7 +273,7 @@ absent  A contract that is left out (Fixtures 102; budget 10 s; the submission d
 }
 
 #[test]
-fn colours_are_for_those_who_want_them() {
+fn piped_output_is_coloured_only_when_requested() {
     let dir = TestDir::new();
     let escapes = |command: snapbox::cmd::Command| {
         command.assert().success().get_output().stdout.contains(&b'\x1b')
@@ -286,7 +286,7 @@ fn colours_are_for_those_who_want_them() {
 
 #[test]
 #[ignore = "slow"]
-fn bench_shows_each_figure_and_what_to_reach() {
+fn bench_prints_measurements_next_to_performance_targets() {
     let dir = dir_with_suites("part1,part2,part3,part4,4a,4b");
     let catalogue = read(&dir.path("catalogue.json"));
     let renamed = dir.write("part2.json", &catalogue.replace("steady", "part2"));

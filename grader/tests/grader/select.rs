@@ -18,7 +18,7 @@ fn test_ids(report: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn by_name() {
+fn run_selects_tests_by_suite_test_or_lab_name() {
     let dir = TestDir::new();
     assert_eq!(test_ids(&dir.report("run steady", 0)), ["steady/first", "steady/second"]);
     assert_eq!(test_ids(&dir.report("run FIRST steady/sec", 0)), ["steady/first", "steady/second"]);
@@ -50,7 +50,7 @@ error: no suite or test has `stead*` in its name. To select tests with a regular
 }
 
 #[test]
-fn a_word_selects_among_the_tests_that_are_implemented() {
+fn name_filter_prefers_tests_that_the_submission_implements() {
     let dir = TestDir::new();
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     dir.write("catalogue.json", &catalogue.replace("absent/never", "absent/never-first"));
@@ -65,7 +65,7 @@ warning: the submission does not implement the API for 1 test that you selected
 }
 
 #[test]
-fn those_that_failed_last_time() {
+fn rerun_failed_selects_only_the_failed_tests() {
     let dir = TestDir::new();
     dir.grader("run --rerun-failed").assert().code(2).stderr_eq(str![[r#"
 error: cannot rerun the failed tests, because the history folder `[..]/history` contains no earlier session for `[..]/fake-harness`. Run the tests once without `--rerun-failed`
@@ -85,7 +85,7 @@ warning: no test failed in the latest session (`[..]`), so `--rerun-failed` is i
 }
 
 #[test]
-fn what_failed_is_run_again_as_it_was() {
+fn rerun_failed_reuses_the_options_of_the_previous_run() {
     let dir = TestDir::new();
     dir.report("run steady --rpc-limit 5 --policy fifo --seed 1", 100);
     let again = dir.report("run --rerun-failed", 100);
@@ -109,7 +109,7 @@ fn what_failed_is_run_again_as_it_was() {
 }
 
 #[test]
-fn in_short_at_length_and_hardly_at_all() {
+fn verbose_and_quiet_flags_change_the_amount_of_output() {
     let dir = TestDir::new();
     let shown = |words: &str| {
         let assert = dir.grader(words).assert().success();
@@ -123,7 +123,7 @@ fn in_short_at_length_and_hardly_at_all() {
 }
 
 #[test]
-fn again_after_each_change() {
+fn watch_reruns_tests_when_the_settings_file_changes() {
     let dir = TestDir::new();
     dir.write("grader.toml", "count = 1\n");
     let mut watch = dir
@@ -146,12 +146,12 @@ fn again_after_each_change() {
 }
 
 #[test]
-fn no_change_can_mend_a_name_that_no_test_has() {
+fn watch_exits_with_an_error_for_an_unknown_test_name() {
     TestDir::new().grader("watch steadi").assert().code(4);
 }
 
 #[test]
-fn at_home_in_a_shell() {
+fn grader_generates_shell_completions_and_man_pages() {
     let dir = TestDir::new();
     let script = dir.plain_grader("completions bash").assert().success();
     let script = String::from_utf8_lossy(&script.get_output().stdout).into_owned();

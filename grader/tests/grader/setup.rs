@@ -28,7 +28,7 @@ fn replace_in_file(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_package_gets_the_files_that_a_new_one_has() {
+fn setup_generates_the_same_ci_files_as_the_new_command() {
     let kinds = ["raft", "kv", "all", "bank", "kv --language go", "raft --language java"];
     let dir = TestDir::new();
     for kind in kinds {
@@ -49,7 +49,7 @@ fn a_package_gets_the_files_that_a_new_one_has() {
 
 #[test]
 #[ignore = "slow"]
-fn only_what_nobody_has_changed_is_replaced() {
+fn setup_does_not_overwrite_files_edited_by_the_user() {
     let dir = TestDir::new();
     run_for_output(&dir, "new raft lab --ci github,classroom50", 0);
     assert_eq!(run_for_output(&dir, "setup lab", 0), "all files are up to date\n");
@@ -89,7 +89,7 @@ updated  classroom50/grader.toml
 
 #[test]
 #[ignore = "slow"]
-fn the_folder_of_a_renamed_workflow_is_renewed() {
+fn setup_restores_ci_scripts_after_the_workflow_file_is_renamed() {
     let dir = TestDir::new();
     run_for_output(&dir, "new raft lab --ci gitlab", 0);
     fs::rename(dir.path("lab/.gitlab-ci.yml"), dir.path("lab/lab3.yml")).expect("renamed");
@@ -98,7 +98,7 @@ fn the_folder_of_a_renamed_workflow_is_renewed() {
 }
 
 #[test]
-fn a_workflow_runs_the_suites_that_the_course_grades() {
+fn generated_ci_workflow_runs_the_suites_from_the_course_settings() {
     let dir = TestDir::new();
     dir.write("grader.toml", "suite = ['part2', 'part1']");
     run_for_output(&dir, "new raft lab --ci gitlab", 0);
@@ -107,7 +107,7 @@ fn a_workflow_runs_the_suites_that_the_course_grades() {
 
 #[test]
 #[ignore = "slow"]
-fn an_autograder_gets_the_courses_starter() {
+fn setup_copies_the_starter_code_into_the_autograder() {
     let dir = TestDir::new();
     run_for_output(&dir, "new raft lab --language python", 0);
     dir.write("lab/util.py", "SEVEN = 7");
@@ -123,7 +123,7 @@ fn an_autograder_gets_the_courses_starter() {
 
 #[test]
 #[ignore = "slow"]
-fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
+fn generated_autograder_uses_course_settings_instead_of_student_settings() {
     let dir = dir_with_toolkit();
     run_for_output(&dir, "new raft lab", 0);
     let setup = |words: &str| dir.plain_grader(words).envs(toolkit_env(&dir));
@@ -146,7 +146,7 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
 
 #[test]
 #[ignore = "slow"]
-fn nothing_is_written_through_a_link() {
+fn setup_does_not_write_through_a_symlink() {
     let dir = TestDir::new();
     run_for_output(&dir, "new raft lab", 0);
     symlink(dir.write("shared.yml", "ours"), dir.path("lab/.gitlab-ci.yml")).expect("linked");
@@ -156,7 +156,7 @@ fn nothing_is_written_through_a_link() {
 
 #[test]
 #[ignore = "slow"]
-fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
+fn setup_detects_edited_files_by_comparing_with_old_templates() {
     let dir = TestDir::new();
     run_for_output(&dir, "new raft lab --language python", 0);
     fs::remove_dir_all(dir.path("lab/.devcontainer")).expect("removed");
@@ -197,7 +197,7 @@ updated  autograder.zip
 }
 
 #[test]
-fn a_course_in_go_gets_them_too() {
+fn setup_generates_ci_and_devcontainer_files_for_a_go_course() {
     let dir = TestDir::new();
     dir.write("course/src/go.mod", "module lab");
     dir.write("course/src/raft/raft_test.go", "package raft");
@@ -216,7 +216,7 @@ fn a_course_in_go_gets_them_too() {
 
 #[test]
 #[ignore = "slow"]
-fn what_cannot_be_right_is_refused_and_changes_nothing() {
+fn setup_rejects_invalid_settings_and_folders() {
     let dir = TestDir::new();
     let download = |url: &str, sum: &str| {
         dir.write("course.toml", &format!("[download.aarch64]\nurl = '{url}'\nsha256 = '{sum}'"));

@@ -28,7 +28,7 @@ pub(crate) fn without_times(mut report: Value) -> Value {
 }
 
 #[test]
-fn shards_give_together_what_one_machine_gives() {
+fn merged_shards_give_the_same_report_as_one_machine() {
     let dir = TestDir::new();
     let whole = dir.report("run steady broken --count 7 --seed 5", TESTS_FAILED);
     for shard in ["1/3", "2/3", "3/3"] {
@@ -47,7 +47,7 @@ fn shards_give_together_what_one_machine_gives() {
 }
 
 #[test]
-fn a_missing_shard_is_asked_for_by_its_number() {
+fn merge_error_lists_the_missing_shards() {
     let dir = TestDir::new();
     dir.grader("run steady --count 4 --seed 5 --shard 2/3 --part b.jsonl").assert().code(PASSED);
     dir.grader("merge b.jsonl").assert().code(SETUP).stderr_eq(
@@ -60,7 +60,7 @@ fn a_missing_shard_is_asked_for_by_its_number() {
 }
 
 #[test]
-fn a_part_that_lacks_a_run_is_damaged_and_an_empty_one_was_never_begun() {
+fn merge_rejects_a_damaged_or_empty_shard_file() {
     let dir = TestDir::new();
     for shard in ["1/2", "2/2"] {
         dir.grader(&format!("run steady --count 4 --seed 5 --shard {shard}")).assert().success();
@@ -105,14 +105,14 @@ error: some shards are missing or did not finish. Repeat the `grader run` comman
 }
 
 #[test]
-fn all_can_be_built_before_the_first_shard() {
+fn run_with_the_no_run_flag_starts_no_tests() {
     let dir = TestDir::new();
     dir.grader("run steady --no-run").assert().code(PASSED).stdout_eq("");
     assert!(dir.no_run_was_started());
 }
 
 #[test]
-fn what_cannot_be_a_shard_is_refused() {
+fn run_rejects_invalid_shard_options() {
     let dir = TestDir::new();
     let usage_error = |words: &str| {
         let stderr = dir.grader(words).assert().code(USAGE).get_output().stderr.clone();
@@ -139,7 +139,7 @@ fn read_findings(dir: &TestDir, file: &str) -> Value {
 }
 
 #[test]
-fn explored_shards_find_together_what_one_machine_finds() {
+fn merged_explore_shards_find_the_same_violations_as_one_machine() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_EXPLORE", "rare");
     let explore = |words: &str| {
@@ -168,7 +168,7 @@ fn explored_shards_find_together_what_one_machine_finds() {
 }
 
 #[test]
-fn findings_that_do_not_belong_together_are_refused() {
+fn explore_refuses_to_merge_mismatched_or_duplicate_shards() {
     let dir = TestDir::new();
     dir.grader("explore --runs 4 --seed 7 --shard 1/2").assert().code(PASSED);
     dir.grader("explore --runs 4 --seed 7 --json whole.json").assert().code(122);

@@ -63,12 +63,12 @@ fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&Test
 }
 
 #[test]
-fn ctrl_c() {
+fn run_exits_cleanly_on_ctrl_c() {
     assert_clean_exit(Signal::INT, 130, |_| ());
 }
 
 #[test]
-fn a_shard_that_was_stopped_is_to_be_made_again() {
+fn merge_rejects_a_shard_interrupted_by_sigterm() {
     let dir = TestDir::new();
     let words = "run steady,stuck --count 1000000000 --seed 5 --shard 1/1";
     let mut grader = spawn_grader(&dir, &words.split(' ').collect::<Vec<&str>>());
@@ -84,7 +84,7 @@ fn a_shard_that_was_stopped_is_to_be_made_again() {
 }
 
 #[test]
-fn ctrl_c_during_an_exploration() {
+fn explore_exits_cleanly_on_ctrl_c() {
     let dir = TestDir::new();
     let mut grader = spawn_grader(&dir, &["explore", "--runs", "1000000000", "--seed", "7"]);
     wait_for_finished_runs(&dir);
@@ -101,12 +101,12 @@ fn ctrl_c_during_an_exploration() {
 }
 
 #[test]
-fn sigterm() {
+fn run_exits_cleanly_on_sigterm() {
     assert_clean_exit(Signal::TERM, 143, |_| ());
 }
 
 #[test]
-fn a_container_that_is_stopped_fails_no_run() {
+fn sigterm_to_all_processes_is_not_reported_as_a_test_failure() {
     assert_clean_exit(Signal::TERM, 143, |dir| {
         for pid in files(&dir.path("pids")) {
             let pid = Pid::from_raw(pid.parse().expect("a process id")).expect("not 0");
@@ -118,7 +118,7 @@ fn a_container_that_is_stopped_fails_no_run() {
 
 #[test]
 #[ignore = "slow"]
-fn a_list_that_nobody_reads_to_its_end() {
+fn list_command_exits_cleanly_on_a_broken_pipe() {
     let dir = TestDir::new();
     let catalogue = read(&dir.path("catalogue.json"));
     // Make the test list larger than the buffer of a pipe.
@@ -168,7 +168,7 @@ fn reports_after_sigkill(dir: &TestDir, count: &str) -> (serde_json::Value, serd
 
 #[test]
 #[ignore = "slow"]
-fn whoever_is_killed_early_is_told_why_a_test_that_passed_gives_nothing() {
+fn results_after_sigkill_explain_why_an_unfinished_test_has_no_points() {
     let (results, _) = reports_after_sigkill(&TestDir::new(), "1000000000");
     let output = results["output"].as_str().expect("a text");
     let why =
@@ -177,7 +177,7 @@ fn whoever_is_killed_early_is_told_why_a_test_that_passed_gives_nothing() {
 }
 
 #[test]
-fn what_is_known_survives_sigkill() {
+fn partial_reports_survive_sigkill() {
     let dir = TestDir::new();
     let (results, report) = reports_after_sigkill(&dir, "1");
     assert_eq!((&report["interrupted"], &report["totals"]["not_run"]), (&true.into(), &1.into()));

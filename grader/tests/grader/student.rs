@@ -80,7 +80,7 @@ pub(crate) fn assert_finds_cause_time(output: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn why_finds_a_delay_long_before_its_symptom() {
+fn replay_diagnosis_finds_the_thread_delay_that_caused_a_later_failure() {
     let lab = StudentLab::new(RUST_RAFT_FOLDER);
     let race = "let now = labrt::world::elapsed; let start = now(); drop(self.state.lock());
         if now() - start > TICK && start.as_secs() < 1 { doom = Some(start.as_secs_f64()); }
@@ -113,7 +113,7 @@ fn why_finds_a_delay_long_before_its_symptom() {
 
 #[test]
 #[ignore = "slow"]
-fn why_gives_a_server_in_python_other_random_numbers() {
+fn replay_diagnosis_finds_a_failure_caused_by_python_random_numbers() {
     let lab = StudentLab::new("sdk/python");
     let coin = "        if name == 'election' and self.random.random() < 0.2: self.doom = self.now
         if name == 'heartbeat': assert not self.doom, f'doomed at {self.doom / 1e3} s'
@@ -128,7 +128,7 @@ fn why_gives_a_server_in_python_other_random_numbers() {
 
 #[test]
 #[ignore = "slow"]
-fn everyday_mistakes_are_named() {
+fn failure_messages_explain_common_student_mistakes() {
     let lab = StudentLab::new(RUST_RAFT_FOLDER);
     let expect = |test: &str, parts: &[&str]| {
         for isolation in ["full", "none"] {
@@ -173,7 +173,7 @@ fn everyday_mistakes_are_named() {
 
 #[test]
 #[ignore = "slow"]
-fn a_raft_that_saves_nothing_is_named_under_a_service() {
+fn kv_test_failure_explains_that_raft_persisted_no_state() {
     let lab = StudentLab::new("sdk/python");
     let head = "    def save_vote(self):\n";
     lab.edit("raft.py", &[[head, &format!("    def save(self, key, value): pass\n{head}")]]);
@@ -183,7 +183,7 @@ fn a_raft_that_saves_nothing_is_named_under_a_service() {
 
 #[test]
 #[ignore = "slow"]
-fn a_kept_scenario_is_a_test_of_the_students_alone() {
+fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
     let lab = StudentLab::new(RUST_RAFT_FOLDER);
     lab.edit("src/state.rs", &[["saved.is_empty()", "saved.len() < 999"]]);
     let student_settings =

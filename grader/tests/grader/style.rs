@@ -29,14 +29,14 @@ fn run_style_suite(dir: &TestDir, code: i32) -> (Vec<(String, String)>, Vec<Stri
 }
 
 #[test]
-fn clean_sources_pass_whatever_they_would_do_if_they_ran() {
+fn style_suite_passes_clean_code_even_if_the_code_fails_at_runtime() {
     let (verdicts, findings) = run_style_suite(&dir_with_submission(""), 0);
     assert_eq!(verdicts.len(), 6);
     assert!(verdicts.iter().all(|(_, verdict)| verdict == "pass"), "{verdicts:?} {findings:?}");
 }
 
 #[test]
-fn each_finding_has_its_file_and_line() {
+fn style_suite_reports_each_problem_with_file_and_line() {
     let more =
         "\n// TODO: more\n// let x = f(1);\npub fn f(x: u32) -> u32 {\n  return x;\n}\nfn g() {}\n";
     let dir = dir_with_submission(more);

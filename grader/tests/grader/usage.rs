@@ -7,7 +7,7 @@ use snapbox::str;
 use crate::{TestDir, fixture_path};
 
 #[test]
-fn help_of_every_command() {
+fn subcommand_help_pages_match_the_snapshots() {
     let dir = TestDir::new();
     let commands = [
         "run",
@@ -40,7 +40,7 @@ fn help_of_every_command() {
 }
 
 #[test]
-fn the_help_groups_the_commands() {
+fn main_help_page_lists_commands_in_groups() {
     let dir = TestDir::new();
     for word in ["--help", "help"] {
         let page = snapbox::Data::read_from(&fixture_path("help.txt"), None);
@@ -49,7 +49,7 @@ fn the_help_groups_the_commands() {
 }
 
 #[test]
-fn a_wrong_word_leads_to_the_command_that_was_meant() {
+fn unknown_command_or_flag_gives_an_error_with_a_suggestion() {
     let dir = TestDir::new();
     for (words, message) in [
         (
@@ -80,7 +80,7 @@ fn assert_refused(
 }
 
 #[test]
-fn a_sandbox_is_one_of_three() {
+fn run_rejects_an_unknown_sandbox_mode() {
     let dir = TestDir::new();
     assert_refused(
         &dir,
@@ -94,7 +94,7 @@ error: invalid value `maybe` for `--sandbox <MODE>`: expected one of require, au
 }
 
 #[test]
-fn unknown_names() {
+fn grader_rejects_unknown_suite_and_test_names() {
     let dir = TestDir::new();
     assert_refused(
         &dir,
@@ -153,7 +153,7 @@ error: there is no test `steady/frist` (did you mean `steady/first`?). Run `grad
 }
 
 #[test]
-fn bad_values() {
+fn run_rejects_invalid_option_values() {
     let dir = TestDir::new();
     assert_refused(
         &dir,
@@ -266,7 +266,7 @@ error: --submission and --harness cannot be used together, because both select t
 }
 
 #[test]
-fn bad_paths() {
+fn run_rejects_missing_or_unwritable_paths() {
     let dir = TestDir::new();
     dir.write("file", "");
     assert_refused(
@@ -335,7 +335,7 @@ error: the settings file `missing.toml` cannot be read: No such file or director
 }
 
 #[test]
-fn not_a_submission() {
+fn run_rejects_a_cargo_toml_that_is_not_a_valid_submission() {
     let dir = TestDir::new();
     dir.write("Cargo.toml", "[package]\nname = 'mine'\n[dependencies]\nserde = '1'\n");
     assert_refused(
@@ -370,7 +370,7 @@ error: no submission in `[..]`: Cargo.toml has an error on line 1: unclosed tabl
 }
 
 #[test]
-fn settings_file() {
+fn run_rejects_an_invalid_settings_file() {
     let dir = TestDir::new();
     dir.write("grader.toml", "count = 5\ncuont = 6\n");
     assert_refused(
@@ -405,7 +405,7 @@ error: `[..]/grader.toml` contains the table `[suites."stedy"]`, but none of the
 }
 
 #[test]
-fn a_session_is_not_compared_with_itself() {
+fn compare_requires_two_different_reports() {
     let dir = TestDir::new();
     assert_refused(
         &dir,
@@ -419,7 +419,7 @@ error: cannot compare the report `latest` with itself. Pass two different report
 }
 
 #[test]
-fn a_harness_that_cannot_list() {
+fn run_fails_when_the_harness_cannot_list_tests() {
     let dir = TestDir::new();
     assert_refused(
         &dir,
@@ -453,7 +453,7 @@ error: the test program `[..]/fake-harness` failed to list its tests: the progra
 }
 
 #[test]
-fn no_tests_may_be_no_failure() {
+fn run_can_be_configured_to_pass_when_no_test_matches() {
     let dir = TestDir::new();
     assert_refused(&dir, dir.grader("run --test xyz --no-tests pass"), 0, str![""]);
     assert_refused(

@@ -29,7 +29,7 @@ esac
 
 #[test]
 #[ignore = "slow"]
-fn pods_make_the_shards_and_merge_them() {
+fn sharded_kubernetes_job_gives_the_same_report_as_one_machine() {
     let dir = TestDir::new();
     let unsharded = dir.report("run steady broken --count 7 --seed 5", 100);
     let words = "run steady broken --count 7 --seed 5 --json merged.json";

@@ -163,7 +163,7 @@ fn restart_pending_shards(cluster: &SlurmCluster<'_>) {
 #[needs(slurm)]
 #[test]
 #[ignore = "slow"]
-fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
+fn slurm_job_loses_no_test_runs_when_tasks_are_preempted_or_killed() {
     let dir = TestDir::new();
     let cluster = SlurmCluster::start(&dir);
     let unsharded = dir.report(UNSHARDED_ARGS, 100);
