@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn thousands_of_huge_errors_take_no_memory_and_end_soon() {
+    fn collected_compiler_errors_are_limited_in_size_and_number() {
         let huge = "x\u{1b}[2J".repeat(100_000);
         let mut diagnosis = Diagnosis::default();
         let mut error_count = 0;
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_source_says_in_an_error_is_harmless() {
+    fn control_characters_and_ci_commands_in_compiler_errors_are_escaped() {
         let mut diagnosis = Diagnosis::default();
         let message = "a\n::error::b";
         diagnosis.hear(error_diagnostic(

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn writes_only_what_changed() {
+    fn write_if_changed_skips_a_file_with_the_same_content() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("file");
         assert!(write_if_changed(&file, "one").expect("written"));

@@ -345,7 +345,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_says_what_helps() {
+    fn system_error_message_suggests_a_fix() {
         let error = io::Error::from_raw_os_error(24);
         let stop = fault("cannot run cargo", error);
         assert_eq!(stop.code, MACHINE);
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn this_machine_will_do() {
+    fn machine_check_accepts_this_machine_but_rejects_a_missing_temp_folder() {
         assert!(check().is_ok(), "{:?}", check());
         let missing_folder = tempfile::tempdir().expect("a folder").path().join("gone");
         let stop = check_folder(&missing_folder).expect_err("it is not there");

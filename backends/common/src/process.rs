@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_read_enough_ends_it() {
+    fn output_callback_can_stop_the_subprocess() {
         let interrupt = Interrupt::listen().expect("signals");
         let mut lines = 0;
         let mut endless = Command::new("yes");
@@ -183,7 +183,7 @@ mod tests {
 
     /// Simulates a Ctrl-C that reaches both `grader` and a subprocess that is just being started.
     #[test]
-    fn who_is_interrupted_together_with_us_has_not_failed() {
+    fn subprocess_killed_by_ctrl_c_is_reported_as_interrupted() {
         let run = |interrupt: &Interrupt| {
             run(Command::new("sh").args(["-c", "kill -INT $$"]), interrupt, None, |_| {})
         };
@@ -200,24 +200,24 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_is_held_up_keeps_its_time() {
+    fn subprocess_timeout_excludes_the_time_spent_suspended() {
         let end = run_shell("(sleep 3; kill -CONT $$) & kill -STOP $$", 2500);
         assert!(matches!(end, Ok(End::Exited(status)) if status.success()));
     }
 
     #[test]
-    fn a_child_that_never_gets_to_run_is_the_machines_fault() {
+    fn permanently_suspended_subprocess_is_reported_as_starved() {
         let error = run_shell("sh -c 'kill -STOP $$'; true", 700).err().expect("an error");
         assert_eq!(error.to_string(), STARVED_MESSAGE);
     }
 
     #[test]
-    fn sleeping_uses_up_the_time_even_without_pipes() {
+    fn sleeping_subprocess_times_out_even_with_closed_output_pipes() {
         assert!(matches!(run_shell("exec sleep 600 >&- 2>&-", 700), Ok(End::TimedOut)));
     }
 
     #[test]
-    fn a_line_without_an_end_is_cut() {
+    fn very_long_output_line_is_split_at_the_maximum_length() {
         let mut lengths = Vec::new();
         let mut flood = Command::new("head");
         flood.args(["-c", "40000000", "/dev/zero"]);

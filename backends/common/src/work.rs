@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn no_link_leads_out_of_the_folder_or_in_a_circle() {
+    fn file_reader_skips_symlinks_that_leave_the_folder_or_form_a_cycle() {
         let (elsewhere, folder) =
             (folder_with(&[("secret", "")]), folder_with(&[("a/raft.py", "x")]));
         let link =
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn sources_come_first_where_room_is_short() {
+    fn file_reader_prefers_source_files_when_the_size_limit_is_reached() {
         let folder = folder_with(&[("a.txt", "1234"), ("b.txt", "1"), ("raft.py", "12345678")]);
         let files = Files::read(folder.path(), Rules { bytes: 10, ..Rules::default() });
         assert_eq!(paths(&files.taken), ["b.txt", "raft.py"]);
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn an_environment_is_clutter_under_any_name_unless_it_holds_the_work() {
+    fn file_reader_skips_a_python_virtualenv_unless_it_contains_the_solution() {
         let files = ["my env/pyvenv.cfg", "my env/bin/x.py", "lab/pyvenv.cfg", "lab/raft.py"];
         let folder = folder_with(&files.map(|file| (file, "")));
         let files = Files::read(folder.path(), Rules::default());

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_messages_of_figure_2_have_its_fields_and_plain_commands() {
+    fn append_entries_request_round_trips_through_json() {
         let entry = |term, command| Entry { term, command };
         let args = AppendEntriesArgs {
             term: 2,
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_that_are_null_are_an_empty_list() {
+    fn null_entries_field_is_encoded_as_an_empty_list() {
         let heartbeat = |entries: Value| {
             let args = json!({
                 "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bodies_are_json_as_they_are() {
+    fn custom_rpc_body_round_trips_as_unchanged_json() {
         let value = json!({ "anything": [1, null] });
         let body = encode_body("Raft.Mine", Direction::Reply, value.clone());
         let (delivered, _) = labrpc::describe::split(&body);
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_with_other_fields_arrives_unchanged() {
+    fn raft_rpc_body_with_nonstandard_fields_round_trips_unchanged() {
         let entries = json!([{ "term": 1, "command": 7, "index": 4 }]);
         for (direction, value) in [
             (Direction::Reply, json!({ "term": 1, "success": true, "next_index": 2, "x_len": 9 })),
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_body_is_told_by_its_field() {
+    fn validation_error_names_the_missing_field_or_invalid_command() {
         let result = validate_body(REQUEST_VOTE, Direction::Reply, &json!({ "term": 1 }));
         assert!(result.expect_err("wrong").reason.ends_with("missing field `vote_granted`"));
         let command = command_from_json(&json!(1.5));

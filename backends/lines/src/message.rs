@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_misspelt_action_is_refused() {
+    fn action_parser_rejects_an_unknown_type_or_field() {
         let parse = serde_json::from_str::<Action>;
         assert_eq!(
             parse(r#"{"type":"timer","name":"election","after":150}"#).expect("an action"),

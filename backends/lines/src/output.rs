@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_beginning_and_the_end_of_a_flood_are_kept() {
+    fn output_buffer_keeps_the_start_and_end_of_very_long_output() {
         let mut output = OutputBuffer::default();
         output.push(b"first\n");
         (0..1000).for_each(|_| output.push(&[b'x'; 10_000]));

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timer_that_polls_is_no_flood() {
+    fn short_timer_is_flagged_as_flooding_only_if_it_often_sends_messages() {
         let mut timers = ShortTimers::default();
         (0..1000).for_each(|tick| timers.record_expiry("tick", 0.5, tick % 100 == 0));
         assert!(timers.most_suspicious().is_some_and(|timer| !timer.sends()));

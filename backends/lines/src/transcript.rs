@@ -312,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_are_compared_by_what_they_do() {
+    fn response_comparison_ignores_log_messages_and_whitespace() {
         let first = b"{\"type\":\"log\",\"text\":\"12:00\"}\n{\"type\":\"done\"}\n";
         let second = b"{\"type\":\"log\",\"text\":\"12:01\"}\n{ \"type\": \"done\" }\n";
         assert!(have_same_actions(first, second));

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_hint_that_limits_the_acknowledgement_is_used() {
+    fn reply_hint_is_used_only_if_it_reduces_the_acknowledged_entries() {
         let entries = vec![json!({"Term": 1, "Command": 7}); 3];
         let request = json!({
             "Term": 1, "PrevLogIndex": 4, "PrevLogTerm": 1, "Entries": entries, "LeaderCommit": 0

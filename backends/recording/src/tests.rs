@@ -95,7 +95,7 @@ mod operations;
 mod sight;
 
 #[test]
-fn groups_have_checkers_and_lanes_of_their_own() {
+fn each_raft_group_is_checked_and_traced_separately() {
     let mut tape = RecordingBuilder::default();
     for (first, gid, candidate) in [(100, 7, 0), (200, 8, 10)] {
         tape.add_cluster(first, gid);
@@ -114,7 +114,7 @@ fn groups_have_checkers_and_lanes_of_their_own() {
 }
 
 #[test]
-fn a_wrapper_has_no_lane_and_its_raft_answers_once() {
+fn rpc_handler_wrapper_is_not_traced_as_an_extra_server() {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     let (wrapper, raft) = (900, 120);
@@ -138,7 +138,7 @@ fn a_wrapper_has_no_lane_and_its_raft_answers_once() {
 }
 
 #[test]
-fn a_restart_is_told_from_a_new_cluster_by_its_storage() {
+fn checker_distinguishes_a_restart_from_a_new_cluster_by_stored_state() {
     for is_restart in [true, false] {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
@@ -153,7 +153,7 @@ fn a_restart_is_told_from_a_new_cluster_by_its_storage() {
 }
 
 #[test]
-fn a_raft_may_count_entries_from_zero_and_name_fields_as_it_likes() {
+fn checker_supports_zero_based_log_indices_and_custom_field_names() {
     for empty_index in [0, -1] {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
@@ -176,7 +176,7 @@ fn a_raft_may_count_entries_from_zero_and_name_fields_as_it_likes() {
 }
 
 #[test]
-fn what_cannot_be_read_is_not_observed() {
+fn property_is_reported_as_unchecked_if_rpc_fields_are_unrecognized() {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     for candidate in [100, 110] {
@@ -196,7 +196,7 @@ fn what_cannot_be_read_is_not_observed() {
 }
 
 #[test]
-fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
+fn checker_stops_when_too_many_rpcs_never_return() {
     for returns in [true, false] {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
@@ -214,7 +214,7 @@ fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
 }
 
 #[test]
-fn a_term_below_zero_is_a_violation() {
+fn term_that_underflows_below_zero_is_a_violation() {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     let args = json!({"Term": u64::MAX, "LastLogIndex": 0, "LastLogTerm": 0});
@@ -224,7 +224,7 @@ fn a_term_below_zero_is_a_violation() {
 
 proptest! {
     #[test]
-    fn a_damaged_recording_is_read_without_a_panic(position: prop::sample::Index, byte: u8) {
+    fn reading_a_corrupted_recording_does_not_panic(position: prop::sample::Index, byte: u8) {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
         tape.vote((100, 110), 0);

@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_write_in_the_same_second_is_damage_but_a_time_cut_to_seconds_is_not() {
+    fn cache_integrity_check_detects_a_file_modified_in_the_same_second() {
         let folder = tempfile::tempdir().expect("a folder");
         fs::create_dir(folder.path().join("objects")).expect("a folder");
         let file = File::create(folder.path().join("objects/a.o")).expect("a file");

@@ -34,7 +34,7 @@ fn add_entry(folder: PathBuf, age_minutes: u64) -> PathBuf {
 }
 
 #[test]
-fn the_least_recently_used_entries_of_all_folders_are_removed() {
+fn eviction_removes_the_least_recently_used_entries_across_folders() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 3);
     let cargo_output = add_entry(cache.target.join("release"), 900);
@@ -54,7 +54,7 @@ fn the_least_recently_used_entries_of_all_folders_are_removed() {
 }
 
 #[test]
-fn entries_in_use_are_kept_even_above_the_limit() {
+fn eviction_keeps_entries_in_use_even_above_the_size_limit() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 0);
     let programs = cache.root().join("programs");
@@ -69,7 +69,7 @@ fn entries_in_use_are_kept_even_above_the_limit() {
 }
 
 #[test]
-fn a_lent_entry_is_kept_while_the_borrower_runs() {
+fn cache_entry_is_leased_only_while_the_borrowing_process_runs() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 0);
     let entry = add_entry(cache.root().join("programs/lent"), 0);
@@ -84,7 +84,7 @@ fn a_lent_entry_is_kept_while_the_borrower_runs() {
 }
 
 #[test]
-fn a_running_go_command_keeps_the_files_of_the_latest_builds() {
+fn eviction_keeps_recent_go_build_files_while_go_is_running() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 0);
     let folder = cache.root().join("go/build");
@@ -98,7 +98,7 @@ fn a_running_go_command_keeps_the_files_of_the_latest_builds() {
 }
 
 #[test]
-fn files_outside_the_cache_are_never_removed() {
+fn eviction_never_removes_files_outside_the_cache() {
     let home = TempDir::new().expect("a folder");
     let cache = Cache::new(home.path().join("target"), Some(home.path()), 0);
     let foreign = [
@@ -116,7 +116,7 @@ fn files_outside_the_cache_are_never_removed() {
 }
 
 #[test]
-fn hard_links_are_counted_once() {
+fn cache_size_counts_hard_linked_files_once() {
     let home = TempDir::new().expect("a folder");
     let cache = installed_cache(&home, 1);
     let entry = add_entry(cache.root().join("libraries/first"), 900);

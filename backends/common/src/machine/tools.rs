@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_tools_are_recognized_in_output() {
+    fn missing_compilers_and_interpreters_are_detected_in_error_output() {
         let missing_tools =
             |output| Tool::missed_in(output).map(|tool| tool.name).collect::<Vec<_>>();
         assert_eq!(missing_tools("make: g++: No such file or directory"), ["g++"]);

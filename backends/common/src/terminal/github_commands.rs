@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_word_stands_in_a_line_of_its_own() {
+    fn stop_commands_block_puts_the_end_token_on_a_separate_line() {
         let expected = "::stop-commands::w\na\n::w::\n";
         assert_eq!(
             (wrap_in_stop_block("a", "w"), wrap_in_stop_block("a\n", "w")),

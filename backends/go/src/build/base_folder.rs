@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ways_from_the_home_stay_as_they_are() {
+    fn paths_in_a_run_keep_their_position_relative_to_the_base_folder() {
         for (folder, name, path, expected) in [
             ("", "", "raft/a.txt", "course/src/raft/a.txt"),
             ("", "", "../data/a.txt", "course/data/a.txt"),

@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_go_would_not_compile_is_taken() {
+    fn data_files_exclude_source_code_and_oversized_logs() {
         let folder = tempfile::tempdir().expect("a folder");
         let write = |path: &str, bytes: u64| {
             let path = folder.path().join(path);

@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_skeleton_has_mistakes_but_lacks_nothing() {
+    fn unused_import_is_a_starter_code_error_but_an_undefined_name_is_not() {
         let lines = ["# lab/raft", "raft/raft.go:5:2: \"sync\" imported and not used", "FAIL"];
         let mut lines = lines.map(str::to_owned).to_vec();
         assert!(are_starter_errors(&lines));
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn each_line_is_an_error_at_its_place() {
+    fn parser_extracts_messages_and_locations_from_go_compiler_errors() {
         let lines =
             ["# lab/raft", "./raft.go:12:3: undefined: term", "net/a.go:1: no", "go: oh", "\tno"];
         let diagnosis = parse(&lines.map(str::to_owned));

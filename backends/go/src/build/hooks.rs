@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_raft_is_known_by_its_shape() {
+    fn tracing_hooks_are_added_to_raft_functions_recognized_by_signature() {
         let raft = "func Make(peers []*End, me int, ch chan M) Api { return build() }\n\
                     func (r *R) AskVote(a A, b *B) {}\n\
                     func (r *R) Start(c any) (_ int, ok bool) {}\n\
@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn the_testers_own_calls_and_handlers_stay_as_they_are() {
+    fn tracing_hooks_are_not_added_to_test_harness_code() {
         let call = "func (e *E) Call(m string, a, r any) bool {}";
         let handler = "func (t *T) Check(a A, b *B) {}";
         let files = [("lab/tester/a.go", call), ("lab/raft/test.go", handler)];
@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn a_course_can_name_what_sends_a_request() {
+    fn tracing_hooks_are_added_to_rpc_functions_configured_by_the_course() {
         let text = "func ask(to, m string, a, r any) {}\nfunc Post(to int, m Mail) {}";
         let hooked = hooked_sources(&[("lab/a.go", text)], &["ask".into(), "Post".into()]);
         assert!(hooked.contains("\"ask\", nil, m, a).Leave(r);"), "{hooked}");

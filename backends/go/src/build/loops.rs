@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn the_body_is_told_from_literals_in_the_header() {
+    fn instrumentation_finds_the_loop_body_despite_braces_in_the_header() {
         for expected in [
             "for i := 0; i < n; i++ {# for all[i] < m[T{1}] {# f() } }",
             "for _, x := range []int{1, 2} {# f(x) }",
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_that_does_not_count_its_rounds_gets_a_variable() {
+    fn instrumentation_adds_a_state_variable_to_open_ended_loops() {
         for (file, header, expected) in [
             ("a.go", "for {", "for R := 0R; ;{# R.Next(false);"),
             ("kvtest.go", "for !done() {", "for R := 0R; !done() ;{# R.Next(true);"),
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_testers_loop_that_ends_by_itself_is_fixed_work() {
+    fn instrumentation_marks_bounded_loops_in_test_files_as_fixed_work() {
         for (body, expected) in [
             ("for i := 0; i < n; i++ {", "WFrom; for i := 0; i < n; i++ {# W;"),
             ("all: for range n {", "WFrom; all: for range n {# W;"),
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_gets_the_import_only_with_a_loop() {
+    fn instrumentation_adds_the_runtime_import_only_to_files_with_loops() {
         let instrumented = |text| instrument(Path::new("raft.go"), text, &IdleAnalysis::default());
         assert_eq!(instrumented("package a // for\n"), "package a // for\n");
         let expected =

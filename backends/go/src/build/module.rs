@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_decides_the_build_is_passed_on() {
+    fn generated_go_mod_keeps_only_directives_that_affect_the_build() {
         let text = "\u{feff}module x // y\r\ngo 1.22\r\ntoolchain go1.99\r\ntool a.org/t\r\n\
                     require (\r\n\t\"a.org/b\" v1.0.0// indirect\r\n)\r\n\
                     replace a.org/b => ../\r\n";
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn the_language_is_no_newer_than_the_toolchain() {
+    fn generated_go_mod_caps_the_go_version_at_the_toolchain_version() {
         assert_eq!(generated_directives("go 1.99.1"), "go 1.25.5\n");
         assert_eq!(generated_directives("go what"), "go 1.25.5\ngodebug default=go1.20\n");
     }

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_are_told_from_unix_sockets() {
+    fn port_detection_distinguishes_tcp_and_udp_from_unix_sockets() {
         for code in [
             r#"net.Listen("tcp", address)"#,
             "const network = `udp4`",

@@ -600,7 +600,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_the_package_imports_is_taken() {
+    fn lab_reader_includes_only_the_package_and_its_imports() {
         let folder = temp_folder_with(&[
             ("go.mod", "module \"6.5840\"\n\ngo 1.21\n"),
             ("raft/raft.go", "package raft; import (\"sync\"; \"6.5840/net\"; \"a.org/x\")"),
@@ -626,7 +626,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_module_the_imports_say_what_it_is() {
+    fn lab_reader_infers_the_module_name_from_imports_without_go_mod() {
         for (import, path, rewritten) in [
             ("6.824/labrpc", "6.824/labrpc/rpc.go", "6.824/labrpc"),
             ("labrpc", "lab/labrpc/rpc.go", "lab/labrpc"),
@@ -643,7 +643,7 @@ mod tests {
     }
 
     #[test]
-    fn a_student_may_call_the_courses_packages_by_other_names() {
+    fn lab_reader_rewrites_student_imports_to_the_course_module_name() {
         let course = temp_folder_with(&[
             ("go.mod", "module 6.5840\n"),
             ("raft/raft_test.go", "package raft"),
@@ -672,7 +672,7 @@ mod tests {
     }
 
     #[test]
-    fn no_link_leads_out_of_the_lab() {
+    fn lab_reader_ignores_symlinks_that_point_outside_the_lab() {
         let elsewhere = temp_folder_with(&[("net.go", "package net")]);
         let raft = "package raft; import \"lab/net\"";
         let folder = temp_folder_with(&[("go.mod", "module lab"), ("raft/raft.go", raft)]);

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_calls_of_the_library_are_redirected() {
+    fn only_calls_to_the_standard_library_are_redirected() {
         let text = "package a\nimport (\"log\"; rt \"runtime\")\n\
                     func a() { log.Fatal(rf.log); rf.log.Fatal(); log.Print(rt.Caller(0)) }\n\
                     func b(log *log.Logger) { log.Fatal(\"log.Fatal\") }\n";

@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn an_honest_lab_needs_none_of_it() {
+    fn forbidden_code_check_accepts_an_ordinary_submission() {
         let honest = "package raft\nimport (\"os\"; \"reflect\")\n\
                       func max(a, b int) int { return a }\n\
                       func (rf *Raft) len() { true := 1; _ = true } // unsafe, NewAt\n";
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn embedding_the_courses_sources_is_refused() {
+    fn submission_that_embeds_course_source_files_is_rejected() {
         let is_refused = |patterns: &str| {
             let file =
                 |text: &str, is_from_course| SourceFile { text: text.to_owned(), is_from_course };
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_leads_to_the_tests_is_refused_by_its_line() {
+    fn forbidden_code_is_reported_with_line_numbers() {
         let text = "package raft\nimport \"\\x75nsafe\"\nfunc len() {}\nvar a = reflect.NewAt\n";
         let lines = [
             r"a.go:2: submissions may not import the package `\x75nsafe`",

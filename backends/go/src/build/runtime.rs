@@ -304,14 +304,14 @@ mod tests {
     }
 
     #[test]
-    fn changes_follow_each_other() {
+    fn runtime_patches_are_applied_in_order() {
         let files = apply_patches(TWO_PATCHES, |_| Ok("xz".to_owned())).expect("they fit");
         assert_eq!(files["a.go"], "w");
         assert_eq!(files["runtime/time_fake.go"], CLOCK_FILE.1);
     }
 
     #[test]
-    fn what_is_missing_or_there_twice_is_an_error() {
+    fn patching_fails_unless_the_text_to_replace_occurs_exactly_once() {
         for text in ["z", "xzxz", "x"] {
             let message =
                 apply_patches(TWO_PATCHES, |_| Ok(text.to_owned())).expect_err(text).to_string();
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn another_version_is_named_with_what_to_do() {
+    fn seeded_clock_rejects_an_unsupported_go_version_and_suggests_a_fix() {
         let seeded = Some(GoClock::Seeded);
         for version in ["go1.25.99", "go1.28.1"] {
             let stop = PatchedRuntime::for_toolchain(&toolchain(version), seeded)
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_was_never_tried_is_named() {
+    fn untested_go_version_produces_a_note() {
         assert_eq!(untested_version_note(&toolchain("go1.27.3"), true), None);
         assert!(untested_version_note(&toolchain("go1.27rc1"), true).is_some());
         let remark = untested_version_note(&toolchain("go1.28.1"), false).expect("a remark");
@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn other_versions_do_without() {
+    fn runtime_is_not_patched_for_synctest_or_an_unsupported_go_version() {
         assert!(
             PatchedRuntime::for_toolchain(&toolchain("go1.28.1"), None).expect("is fine").is_none()
         );

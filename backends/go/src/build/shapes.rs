@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_told_from_types() {
+    fn signature_parser_distinguishes_parameter_names_from_types() {
         for (text, expected) in [
             ("func (r *R) A(a, b int,\nc ...d.E,\n) {}", "(r:*R) A(a:int b:int c:...d.E) ()"),
             (
@@ -234,13 +234,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_plain_function_is_left_out() {
+    fn signature_parser_skips_closures_generics_and_bodyless_functions() {
         let text = "var f = func() {}\ntype T func(int)\nfunc A[T any](a T) {}\nfunc B()\nfunc (";
         assert_eq!(describe_functions(text), [""; 0]);
     }
 
     #[test]
-    fn a_bare_return_counts_only_in_the_function_itself() {
+    fn bare_return_detection_ignores_nested_closures() {
         for (body, is_bare) in [
             ("if a { return }\nreturn 1", true),
             ("go func(a interface{}) { return }(1)\nreturn 1", false),

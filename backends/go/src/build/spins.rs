@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn each_path_with_a_change_is_marked() {
+    fn idle_loop_analysis_marks_each_branch_with_a_side_effect() {
         for expected in [
             "for plain() {}",
             "for n.killed() == false {\n}",
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_to_be_idle_is_not() {
+    fn loop_with_possible_side_effects_is_not_treated_as_idle() {
         for code in [
             "x++",
             "x--",

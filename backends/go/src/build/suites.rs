@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suite_is_what_names_end_with() {
+    fn suite_name_is_derived_from_the_suffix_of_the_test_name() {
         for (function, id) in [
             ("TestInitialElection4A", "4a/initial-election"),
             ("TestFigure84B", "4b/figure8"),
@@ -157,13 +157,13 @@ mod tests {
     }
 
     #[test]
-    fn no_two_tests_have_one_id() {
+    fn tests_with_similar_names_get_distinct_ids() {
         let found = test_ids(&["TestAgree2B", "Test_agree2B"], &[]).expect("valid");
         assert_eq!(found, ["2b/agree", "2b/Test_agree2B"]);
     }
 
     #[test]
-    fn a_course_names_its_own_suites() {
+    fn course_can_define_custom_suites_with_regular_expressions() {
         let custom_suites = [("all", "Election|Agree"), ("unit", "^TestUnit")];
         let found = test_ids(&["TestElection2A", "TestUnitVote", "TestOther"], &custom_suites)
             .expect("valid");

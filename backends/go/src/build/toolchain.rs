@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_toolchain_with_a_virtual_clock_will_do() {
+    fn toolchain_check_accepts_only_go_1_25_or_newer() {
         for version in ["go1.25.5", "go1.26rc1", "devel go1.27-1a2b3c Mon"] {
             let toolchain = Toolchain {
                 version: version.to_owned(),
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn where_there_is_none_it_says_how_to_get_one() {
+    fn missing_toolchain_error_suggests_the_install_command() {
         let stop = Toolchain::find(Some(Path::new("/nowhere/go"))).expect_err("not there");
         assert_eq!(stop.code, MACHINE);
         assert!(stop.message.contains("grader go install"), "{}", stop.message);

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_comments_leave_a_file_out() {
+    fn build_constraints_in_file_names_and_comments_exclude_files() {
         for (file, head, expected) in [
             ("a_test.go", "", true),
             ("windows_test.go", "", true),

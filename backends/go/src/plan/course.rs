@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_package_with_the_tests_counts() {
+    fn package_with_test_files_is_selected_for_grading() {
         let one_package = ["raft/a_test.go", "labrpc/labrpc.go"];
         assert_eq!(selected_package(&one_package, None, None), Ok("raft".into()));
         assert_eq!(selected_package(&one_package, None, Some("/ann/lab")), Ok("raft".into()));
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_clear_is_an_error() {
+    fn package_selection_fails_if_tests_are_missing_or_ambiguous() {
         let error_for = |files: &[&str], configured| {
             selected_package(files, configured, None).expect_err("wrong")
         };
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lab_ends_where_its_student_does() {
+    fn lab_root_is_never_outside_the_student_folder() {
         let course =
             Course { folder: "/course".into(), package: "raft/raft".into(), ..Course::default() };
         let root = |folder: &str| course.root_of(Path::new(folder), Path::new("/class/ann"));

@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_is_found_wherever_it_lies() {
+    fn graded_package_is_found_at_any_depth_in_an_upload() {
         let single_result =
             |folder: &str, root: Option<&str>| vec![(folder.to_owned(), root.map(str::to_owned))];
         assert_eq!(find_packages(&["raft/a.go"]), single_result("ann/raft", Some("ann")));

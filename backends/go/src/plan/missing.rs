@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_lacks_what_it_or_another_one_uses() {
+    fn package_is_incomplete_if_a_used_identifier_is_undeclared() {
         let files = [
             ("raft/config.go", "package raft\nfunc start() { Make(1) }\n"),
             ("mr/util.go", "package mr\nfunc Sort() {}\n"),
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn local_names_are_not_missing() {
+    fn local_identifiers_are_not_reported_as_missing() {
         let text = "package a\nimport \"sync\"\ntype I interface { Get(k string) int }\n\
                     type S[T any] struct { mu *sync.Mutex; all []T; f func() }\n\
                     func (s *S[T]) put(call func(), n, m int) {\ntype own struct{}\n\

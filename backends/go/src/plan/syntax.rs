@@ -390,7 +390,7 @@ func TestHelper(n int) {}
     }
 
     #[test]
-    fn names_of_the_whole_package_are_found() {
+    fn parser_extracts_package_name_imports_and_top_level_declarations() {
         let file = GoFile::read(SAMPLE_SOURCE);
         assert_eq!(file.package, "raft");
         assert_eq!(name_texts(&file.imports), ["sync", "lab/labrpc", "os", "../net"]);
@@ -402,7 +402,7 @@ func TestHelper(n int) {}
     }
 
     #[test]
-    fn an_example_is_a_test_if_its_last_comment_names_an_output() {
+    fn example_function_is_a_test_only_with_a_final_output_comment() {
         for (body, is_test) in [
             ("a()\n// Output: 1\n", true),
             ("a() // output:\n", true),
@@ -420,7 +420,7 @@ func TestHelper(n int) {}
     }
 
     #[test]
-    fn nothing_hides_an_import() {
+    fn parser_finds_imports_despite_unusual_formatting() {
         for text in [
             "package a;import\n(\n\"unsafe\"\n)",
             "package a\nimport /* x */ _ /*/ \" */ `unsafe`",
@@ -432,7 +432,7 @@ func TestHelper(n int) {}
     }
 
     #[test]
-    fn what_is_no_go_is_read_to_its_end() {
+    fn parser_does_not_panic_or_hang_on_invalid_go_code() {
         for text in
             ["import ( ]", "}}} const ( }", "func", "\"", "'", "`", "/*", "package", "var a,"]
         {
@@ -441,7 +441,7 @@ func TestHelper(n int) {}
     }
 
     #[test]
-    fn a_word_in_a_text_is_none() {
+    fn word_search_ignores_strings_and_comments() {
         assert_eq!(find_word_line("a \"b\" // b\nc.b", "b"), Some(2));
         assert_eq!(find_word_line("a \"b\" // b\n", "b"), None);
     }

@@ -208,14 +208,14 @@ proptest! {
     })]
 
     #[test]
-    fn a_correct_raft_is_fully_read_and_not_accused(speech in dialect_strategy()) {
+    fn checker_accepts_a_correct_raft_in_any_message_format(speech in dialect_strategy()) {
         let cluster = Cluster::after_two_terms(speech);
         let findings = (cluster.tape.violation_message(), cluster.unobserved_reasons());
         prop_assert_eq!(findings, (None, vec![]));
     }
 
     #[test]
-    fn no_dialect_explains_a_bug_away(speech in dialect_strategy()) {
+    fn checker_detects_raft_bugs_in_any_message_format(speech in dialect_strategy()) {
         let mut hasty = Cluster::after_two_terms(speech.clone());
         hasty.start_command();
         hasty.commit += 1;
@@ -231,7 +231,7 @@ proptest! {
     }
 
     #[test]
-    fn a_heartbeat_that_is_wrongly_accepted_is_a_violation_only_with_harm(
+    fn wrongly_accepted_heartbeat_is_only_a_warning_until_it_causes_harm(
         speech in dialect_strategy(),
     ) {
         let mut cluster = Cluster::after_two_terms(speech);
@@ -246,7 +246,7 @@ proptest! {
 }
 
 #[test]
-fn a_second_vote_is_no_violation_if_it_goes_to_the_leader() {
+fn second_vote_in_a_term_is_only_a_warning_if_it_goes_to_the_leader() {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     let ballot = json!({"Term": 1, "LastLogIdx": 0, "LastLogTerm": 0});
@@ -262,7 +262,7 @@ fn a_second_vote_is_no_violation_if_it_goes_to_the_leader() {
 }
 
 #[test]
-fn indices_for_clients_may_leave_out_blank_entries() {
+fn checker_allows_client_visible_indices_to_exclude_no_op_entries() {
     for (second, is_correct) in [("a", true), ("b", false)] {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
@@ -288,7 +288,7 @@ fn indices_for_clients_may_leave_out_blank_entries() {
 }
 
 #[test]
-fn a_leader_is_shown_although_its_entries_cannot_be_read() {
+fn trace_shows_the_leader_even_if_log_entries_cannot_be_parsed() {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     tape.vote((100, 110), 0);

@@ -125,7 +125,7 @@ fn two_groups() -> RecordingBuilder {
 }
 
 #[test]
-fn the_explanation_cites_operations_that_the_trace_marks() {
+fn lost_append_explanation_cites_the_operations_marked_in_the_trace() {
     let (review, trace) = single_server(&json!([
         ["Append", ["k", "a"], []],
         ["Append", ["k", "b"], []],
@@ -142,7 +142,7 @@ fn the_explanation_cites_operations_that_the_trace_marks() {
 }
 
 #[test]
-fn each_symptom_is_named() {
+fn explanation_names_each_kind_of_wrong_key_value_result() {
     let append = |text: &str| json!(["Append", ["k", text], []]);
     let put = |text: &str| json!(["Put", ["k", text], []]);
     let get = |value: &str| json!(["Get", ["k"], [value]]);
@@ -179,7 +179,7 @@ fn each_symptom_is_named() {
 }
 
 #[test]
-fn an_uncertain_history_is_not_explained() {
+fn ambiguous_operation_history_gets_no_explanation() {
     let (put, empty_get) = (json!(["Put", ["k", "a"], []]), json!(["Get", ["k"], [""]]));
     let cases = [
         json!([put, ["Delete", ["k"], []], empty_get]),
@@ -202,7 +202,7 @@ fn an_uncertain_history_is_not_explained() {
 }
 
 #[test]
-fn the_hint_for_a_repeated_append_depends_on_what_lies_between_its_entries() {
+fn hint_for_a_duplicate_append_considers_snapshots_and_shard_moves() {
     let mut plain = two_groups();
     plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
     plain.read_key(100, "abb");
@@ -222,7 +222,7 @@ fn the_hint_for_a_repeated_append_depends_on_what_lies_between_its_entries() {
 }
 
 #[test]
-fn the_clerk_is_blamed_only_if_it_changes_the_identity_of_a_request() {
+fn duplicate_append_is_blamed_on_the_client_only_if_request_ids_differ() {
     for (field, hint) in [("Seq", "how the clerk repeats"), ("ConfigNum", "the duplicate table")] {
         let mut tape = two_groups();
         let call = tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
@@ -237,7 +237,7 @@ fn the_clerk_is_blamed_only_if_it_changes_the_identity_of_a_request() {
 }
 
 #[test]
-fn a_skipped_write_is_blamed_on_the_clerk_only_if_two_clerks_share_an_id() {
+fn skipped_write_is_blamed_on_the_client_only_if_two_clients_share_an_id() {
     for (second_id, hint) in [(7, "how a clerk gets its ID"), (8, "the code that applies a write")]
     {
         let mut tape = two_groups();
@@ -253,7 +253,7 @@ fn a_skipped_write_is_blamed_on_the_clerk_only_if_two_clerks_share_an_id() {
 }
 
 #[test]
-fn a_write_that_succeeded_without_being_committed_needs_no_read() {
+fn acknowledged_but_uncommitted_write_is_explained_without_a_later_read() {
     let mut tape = two_groups();
     let call = tape.invoke(CLERK, "Put", &[json!("k"), json!("b")]);
     tape.request(CLERK, 100, &json!("k"), |tape| {
@@ -267,7 +267,7 @@ fn a_write_that_succeeded_without_being_committed_needs_no_read() {
 }
 
 #[test]
-fn a_committed_write_that_never_returns_is_explained_after_a_long_wait() {
+fn committed_write_that_never_returns_is_explained_after_a_long_wait() {
     let mut tape = two_groups();
     tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
     for index in 2..60 {
@@ -280,7 +280,7 @@ fn a_committed_write_that_never_returns_is_explained_after_a_long_wait() {
 }
 
 #[test]
-fn the_logs_tell_why_a_write_is_missing() {
+fn explanation_uses_the_raft_logs_to_find_why_a_write_is_missing() {
     let cases: [(u64, &[&str]); 3] = [
         (110, &["a read returned an old value", "through the log", "only up to index 0"]),
         (100, &["an append was lost", "the code that applies a write"]),
@@ -309,7 +309,7 @@ fn the_logs_tell_why_a_write_is_missing() {
 }
 
 #[test]
-fn a_read_whose_entry_was_replaced_does_not_prove_a_lost_write() {
+fn read_whose_log_entry_was_replaced_is_explained_as_a_stale_read() {
     let mut tape = two_groups();
     let call = tape.invoke(CLERK, "Get", &[json!("k")]);
     tape.request(CLERK, 110, &json!("k"), |tape| {
@@ -322,7 +322,7 @@ fn a_read_whose_entry_was_replaced_does_not_prove_a_lost_write() {
 }
 
 #[test]
-fn a_put_whose_value_comes_back_from_a_second_entry_was_applied_twice() {
+fn put_repeated_in_a_later_log_entry_is_explained_as_applied_twice() {
     let mut tape = two_groups();
     tape.replicated_write("Put", "x", &[(100, 2)]);
     tape.replicated_write("Put", "y", &[(100, 3)]);
@@ -373,7 +373,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(128))]
 
     #[test]
-    fn a_linearizable_history_is_never_explained_wherever_its_recording_ends(
+    fn linearizable_history_gets_no_error_explanation_even_if_truncated(
         steps in prop::collection::vec((0..3_u64, 0..4_usize, 0..2_usize, 0..4_usize), 1..90),
         returns_old_values: bool,
         end: prop::sample::Index,

@@ -44,7 +44,7 @@ impl RecordingBuilder {
 }
 
 #[test]
-fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
+fn checker_accepts_a_request_delivered_twice_after_the_call_failed() {
     let mut tape = cluster_tape();
     let yes = json!({"Term": 1, "VoteGranted": true});
     let ballot = json!({"Term": 1, "Id": 0, "LastLogIdx": 0, "LastLogTerm": 0});
@@ -68,7 +68,7 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
 }
 
 #[test]
-fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
+fn messages_from_a_crashed_leader_do_not_cause_a_false_violation() {
     for is_saved in [true, false] {
         let mut tape = cluster_tape();
         tape.vote((100, 110), 0);
@@ -100,7 +100,7 @@ fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
 }
 
 #[test]
-fn the_first_term_may_be_zero() {
+fn checker_supports_a_raft_whose_first_term_is_zero() {
     for empty_log_term in [0, -1] {
         let mut tape = cluster_tape();
         let request_vote = |tape: &mut RecordingBuilder, candidate, term: u64| {
@@ -123,7 +123,7 @@ fn the_first_term_may_be_zero() {
 }
 
 #[test]
-fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
+fn wrong_prev_log_term_causes_a_warning_and_checks_continue() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for (index, prev_term, command) in [(1, 0, "a"), (2, 1, "b"), (3, 0, "c")] {
@@ -144,7 +144,7 @@ fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
 }
 
 #[test]
-fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
+fn checks_continue_after_a_heartbeat_without_prev_log_term() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     tape.append_entries(1, [0, 0], &json!([]), 0);
@@ -156,7 +156,7 @@ fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
 }
 
 #[test]
-fn a_save_after_a_crash_does_not_make_the_restart_a_new_cluster() {
+fn restart_is_recognized_even_if_the_crashed_server_saves_state_late() {
     let mut tape = cluster_tape();
     tape.begin(b'D', (0, 121), "Copy", &[]);
     tape.begin(b'S', (120, 121), "Save", &[json!(9)]);
@@ -166,7 +166,7 @@ fn a_save_after_a_crash_does_not_make_the_restart_a_new_cluster() {
 }
 
 #[test]
-fn a_wrong_term_from_the_first_message_on_is_no_dialect() {
+fn checker_detects_terms_that_are_wrong_from_the_first_message() {
     let mut leader = cluster_tape();
     leader.vote((100, 110), 0);
     leader.append_entries(2, [0, 0], &json!([]), 0);
@@ -189,7 +189,7 @@ fn a_wrong_term_from_the_first_message_on_is_no_dialect() {
 }
 
 #[test]
-fn fields_are_read_in_structs_inside_entries() {
+fn checker_reads_fields_of_nested_structs_in_log_entries() {
     let shapes = [
         json!({"Id": {"Term": 1, "Index": 1}, "Command": "a"}),
         json!({"Term": 1, "Msg": {"CommandValid": true, "Command": "a", "CommandIndex": 1}}),
@@ -212,7 +212,7 @@ fn fields_are_read_in_structs_inside_entries() {
 }
 
 #[test]
-fn the_name_of_a_struct_does_not_hide_its_fields() {
+fn checker_finds_rpc_fields_in_nested_structs_with_misleading_names() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for commit in [0, 1] {
@@ -231,7 +231,7 @@ fn the_name_of_a_struct_does_not_hide_its_fields() {
 }
 
 #[test]
-fn a_pre_vote_is_known_although_its_answer_comes_last() {
+fn checker_recognizes_a_pre_vote_whose_reply_arrives_late() {
     let mut tape = cluster_tape();
     let ballot = |kind: u8| json!({"Kind": kind, "Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
     let yes = json!({"Term": 0, "VoteGranted": true});
@@ -252,7 +252,7 @@ fn a_pre_vote_is_known_although_its_answer_comes_last() {
 }
 
 #[test]
-fn applies_that_cannot_be_read_are_named() {
+fn checker_reports_apply_messages_that_cannot_be_parsed() {
     for (message, is_read) in [
         (json!({"At": 1, "Op": "a"}), false),
         (json!({"Entry": {"Index": 1, "Command": "a"}}), true),
@@ -271,7 +271,7 @@ fn applies_that_cannot_be_read_are_named() {
 }
 
 #[test]
-fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
+fn checker_reports_when_all_servers_restart_with_empty_storage() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for storage in [101, 111, 121] {
@@ -282,7 +282,7 @@ fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
 }
 
 #[test]
-fn a_network_that_is_not_recorded_is_named() {
+fn checker_reports_when_network_calls_are_not_recorded() {
     let mut tape = cluster_tape();
     let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
     tape.begin(b'H', (0, 120), "RequestVote", &[ballot]);
@@ -293,7 +293,7 @@ fn a_network_that_is_not_recorded_is_named() {
 }
 
 #[test]
-fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
+fn checker_supports_index_minus_one_for_an_empty_log_or_a_rejection() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), -1);
     let append = |tape: &mut RecordingBuilder,
@@ -325,7 +325,7 @@ fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
 }
 
 #[test]
-fn a_leader_may_send_its_sentinel_and_keep_terms_in_a_list_of_their_own() {
+fn checker_supports_a_sentinel_entry_and_a_separate_list_of_terms() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     tape.start_command("a", 1, 1);

@@ -48,7 +48,7 @@ fn assert_refused(dir: &TestDir, args: &str, expected_error: &str) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
+fn lab_builds_with_assembly_files_provided_by_the_course() {
     let dir = dir_with_assembly();
     // Simulate a git checkout that converted the student's line endings to CRLF.
     dir.write(&format!("ann/{VENDORED_PATH}/seven.h"), "#define SEVEN $7\r\n");
@@ -68,7 +68,7 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_students_is_refused_by_its_name() {
+fn run_rejects_assembly_files_added_or_changed_by_a_student() {
     let (added, changed) = (
         "submissions may not add assembly files.",
         "this assembly file differs from the course's version",
@@ -90,7 +90,7 @@ fn a_students_is_refused_by_its_name() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn only_the_course_imports_the_package_for_system_calls() {
+fn run_rejects_a_submission_that_imports_the_unix_syscall_package() {
     let dir = dir_with_assembly();
     dir.write("ann/days/more.go", "package days\nimport _ \"golang.org/x/sys/unix\"\n");
     assert_refused(

@@ -149,7 +149,7 @@ fn replace_each_once(text: &str, replacements: &BTreeMap<String, String>) -> Str
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_checkers_name_the_property_that_each_bug_violates() {
+fn raft_checkers_report_the_violated_property_for_each_injected_bug() {
     let dir = dir_with_go_course();
     let bugs = plant_all(&dir);
     let report = run_and_read_report(&dir, ALL_BUGS_ARGS, TESTS_FAILED);
@@ -165,7 +165,7 @@ fn the_checkers_name_the_property_that_each_bug_violates() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn every_cited_event_is_in_the_trace() {
+fn events_cited_by_a_safety_violation_exist_in_the_trace() {
     let dir = dir_with_go_course();
     plant_all(&dir);
     dir.write("grader.toml", "[go]\nviolations = 'fail'");
@@ -188,7 +188,7 @@ fn every_cited_event_is_in_the_trace() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn they_name_most_whatever_the_fields_are_called() {
+fn raft_checkers_detect_most_bugs_when_rpc_fields_are_renamed() {
     let dir = dir_with_go_course();
     let bugs = plant_all(&dir);
     let names = ["LeaderCommit", "PrevLogIndex", "PrevLogTerm", "LastLogIndex", "VoteGranted"];

@@ -28,7 +28,7 @@ const SOLUTION_FILES: [(&str, &str); 1] =
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn failures_count_only_if_the_dependency_works_without_c() {
+fn failed_test_is_undetermined_if_a_dependency_needs_cgo() {
     let dir = dir_with_go_course();
     write_files(&dir, "mine", &[&COURSE_FILES[..], &SOLUTION_FILES].concat());
     let assert_excused = |passes: u64| {
@@ -58,7 +58,7 @@ fn failures_count_only_if_the_dependency_works_without_c() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn no_grade_is_given() {
+fn student_gets_no_automatic_grade_if_a_dependency_needs_cgo() {
     let dir = dir_with_go_course();
     write_files(&dir, "course", &COURSE_FILES);
     write_files(&dir, "class/ann", &SOLUTION_FILES);

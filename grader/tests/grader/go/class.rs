@@ -39,7 +39,7 @@ pub(super) fn add_correct_submission(dir: &TestDir, folder: &str) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
+fn class_command_grades_submissions_with_different_folder_layouts() {
     let dir = dir_with_empty_class();
     let change = |file: &str, words: &str, instead: &str| {
         let file = dir.path("class").join(file);
@@ -122,7 +122,7 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in `class/g
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_course_says_which_suites_there_are_and_what_they_are_worth() {
+fn class_command_uses_the_configured_suites_points_and_time_limits() {
     let dir = dir_with_empty_class();
     add_correct_submission(&dir, "ann");
     let settings = "[go]\ntests = \"course\"\nsuites = { vote = \"Election\" }\n\
@@ -148,7 +148,7 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
+fn class_command_points_to_the_test_that_the_reference_solution_fails() {
     let dir = dir_with_empty_class();
     add_correct_submission(&dir, "ann");
     copy_folder(&fixture_path("go"), &dir.path("solution"));
@@ -172,7 +172,7 @@ fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_raft_that_the_checkers_cannot_find_goes_under_review() {
+fn class_command_flags_a_raft_with_unrecognized_rpcs_for_review() {
     let dir = dir_with_empty_class();
     add_correct_submission(&dir, "ann");
     add_correct_submission(&dir, "bob");

@@ -29,7 +29,7 @@ fn run_for_records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
+fn simulated_runs_with_the_same_seed_have_the_same_trace_hash() {
     let dir = dir_with_clock_tests();
     let (first, second) = (run_for_records(&dir, ""), run_for_records(&dir, "--jobs 1"));
     assert_eq!(first.len(), 18, "{first:#?}");
@@ -55,7 +55,7 @@ fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn busy_loops_delay_nobody() {
+fn busy_loops_do_not_starve_other_goroutines_or_processes() {
     let dir = dir_with_clock_tests();
     let report = run_and_read_report(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);
     assert_eq!(report["totals"]["pass"], 2, "{report:#}");
@@ -66,7 +66,7 @@ fn busy_loops_delay_nobody() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn processes_share_their_tmp_without_a_mount() {
+fn processes_of_a_test_share_a_temp_folder_when_the_sandbox_is_off() {
     let dir = dir_with_clock_tests();
     assert_eq!(run_for_records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);
     assert_eq!(run_for_records(&dir, "--sandbox off --clock real share-tmp").len(), 1);
@@ -75,7 +75,7 @@ fn processes_share_their_tmp_without_a_mount() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_first_thing_that_went_wrong_is_the_headline() {
+fn report_shows_the_root_cause_as_the_failure_message() {
     let dir = dir_with_clock_tests();
     // Two tests get a long time limit, because they are repeated on the real clock and must pass
     // even on a busy machine.
@@ -118,7 +118,7 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_log_has_no_registers() {
+fn replay_omits_cpu_registers_from_a_go_crash_dump() {
     let dir = dir_with_clock_tests();
     // The Go test sends `SIGQUIT` to its own process. A short time limit could expire before Go
     // handles the signal.

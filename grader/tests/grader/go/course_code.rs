@@ -112,7 +112,7 @@ fn dir_with_racy_course() -> TestDir {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
+fn flaky_test_is_rerun_on_the_real_clock_only_if_course_code_has_a_race() {
     let report = run_and_read_report(
         &dir_with_racy_course(),
         "-S ann/lab --count 60 --confirm course,student",
@@ -137,7 +137,7 @@ fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_loop_that_serves_a_fixed_amount_of_work_is_not_paced() {
+fn simulation_does_not_throttle_a_loop_with_a_fixed_amount_of_work() {
     let report =
         run_and_read_report(&dir_with_racy_course(), "-S ann/lab --count 2 --confirm echo", 0)
             .to_string();

@@ -54,7 +54,7 @@ fn dir_with_stalls() -> TestDir {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_stall_fails_with_its_goroutines_and_its_cpu_time_is_counted() {
+fn stalled_run_fails_with_a_timeout_that_lists_the_goroutines() {
     let dir = dir_with_stalls();
     let words = "-S stall --seed 1 --count 20 --jobs 1 --fail-fast --time-limit 1 retries";
     let report = run_and_read_report(&dir, words, FLAKY);
@@ -67,7 +67,7 @@ fn a_stall_fails_with_its_goroutines_and_its_cpu_time_is_counted() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn heavy_background_work_is_not_a_stall() {
+fn cpu_heavy_background_work_gives_an_undetermined_result() {
     let words = "replay -S stall --test go/works --seed 1 --time-limit 1";
     grader(&dir_with_stalls(), words).assert().code(UNDETERMINED);
 }
@@ -75,7 +75,7 @@ fn heavy_background_work_is_not_a_stall() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_listening_socket_does_not_excuse_a_rare_deadlock() {
+fn deadlock_is_reported_even_while_a_socket_is_listening() {
     let words = "-S stall --seed 1 --count 20 listens";
     let report = run_and_read_report(&dir_with_stalls(), words, FLAKY);
     assert_eq!(first_failure(&report)["kind"], "deadlock", "{report:#}");
@@ -84,7 +84,7 @@ fn a_listening_socket_does_not_excuse_a_rare_deadlock() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_pass_after_a_fallback_has_a_replay_line_for_the_simulated_attempt() {
+fn fallback_to_the_real_clock_still_offers_a_simulated_replay_command() {
     let report = run_and_read_report(&dir_with_stalls(), "-S stall --count 1 reads-file-time", 0);
     let replay = report["suites"][0]["tests"][0]["warnings"][0]["replay"].as_str();
     assert!(replay.is_some_and(|line| !line.contains("--clock real")), "{report:#}");

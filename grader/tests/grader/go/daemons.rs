@@ -10,14 +10,14 @@ const LAB: &str = "gossip";
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
+fn multi_process_lab_passes_reproducibly_on_the_simulated_clock() {
     assert_passes_reproducibly(LAB, 4);
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_reply_before_persisting_is_caught() {
+fn server_that_replies_before_persisting_fails_the_test() {
     Mistake {
         changes: &[[
             "board.go",
@@ -37,7 +37,7 @@ fn a_reply_before_persisting_is_caught() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_panic_of_a_daemon_is_the_headline() {
+fn panic_in_a_server_process_is_reported_as_the_failure() {
     Mistake {
         changes: &[["board.go", "b.notices = all", "b.notices[0] = all[0]"]],
         test_args: "spread",
@@ -52,7 +52,7 @@ fn the_panic_of_a_daemon_is_the_headline() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_daemon_that_spins_is_caught() {
+fn busy_loop_in_a_server_process_is_reported_as_an_endless_loop() {
     Mistake {
         changes: &[["board.go", "*view = ", "for len(b.known()) == 0 {}; *view = "]],
         test_args: "new-life --time-limit 2",

@@ -36,7 +36,7 @@ fn replay_scenario(dir: &TestDir, scenario: &str, code: i32) -> String {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_bug_is_found_shrunk_and_replayed() {
+fn explore_shrinks_a_raft_bug_to_a_replayable_scenario() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "replication.go", &[TRUNCATES_LOG_EDIT]);
     let passed = run_for_output(&dir, "run 4a", None, 0);
@@ -56,7 +56,7 @@ fn a_bug_is_found_shrunk_and_replayed() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn each_event_is_played_or_refused_by_name() {
+fn scenario_replay_runs_supported_events_and_rejects_unsupported_events() {
     let dir = dir_with_go_course();
     let scenario = "servers 3; duplicate 30%; until 9s; 0 restart voter; 2 hold requests from \
                     leader for 0.1s; 2 submit x2; 2.3 release; 2.4 hold replies of AppendEntries; \
@@ -97,7 +97,7 @@ fn each_event_is_played_or_refused_by_name() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_lost_snapshot_and_a_lack_of_progress_are_named() {
+fn scenario_replay_reports_a_lost_snapshot_or_a_lack_of_progress() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "snapshot.go", &[["rf.encode(), snapshot)", "rf.encode(), nil)"]]);
     let sent = replay_scenario(&dir, SNAPSHOT_SCENARIO, TESTS_FAILED);
@@ -121,7 +121,7 @@ fn a_lost_snapshot_and_a_lack_of_progress_are_named() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_interface_is_found_by_its_shapes() {
+fn scenario_replay_supports_a_raft_with_renamed_api_functions() {
     let dir = dir_with_go_course();
     for file in ["raft.go", "config.go", "persister.go"].map(|name| format!("lab/raft/{name}")) {
         let text = read(&dir.path(&file)).replace("Make(", "CreateRaft(").replace("Kill(", "end(");
@@ -162,7 +162,7 @@ func (rf *Raft) CondInstallSnapshot(term int, index int, data []byte) bool {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_class_gets_points_for_exploration_only_if_the_course_sets_some() {
+fn class_command_gives_points_for_exploration_only_if_configured() {
     let dir = dir_with_empty_class();
     add_correct_submission(&dir, "ann");
     edit_raft_file(&dir, "raft.go", &[["return index, rf.term, true", "panic(`unwritten`)"]]);
@@ -185,7 +185,7 @@ fn a_class_gets_points_for_exploration_only_if_the_course_sets_some() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_scenario_does_not_hide_a_suite_of_several_labs() {
+fn run_rejects_a_scenario_name_that_would_shadow_a_test_suite() {
     let dir = dir_with_go_course();
     dir.write("grader.toml", "[tests.'4a/calm']\nscenario = 'servers 3; until 1s'\n");
     assert_contains_all(
@@ -197,7 +197,7 @@ fn a_scenario_does_not_hide_a_suite_of_several_labs() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_raft_that_the_checkers_do_not_find_can_lose_the_points_of_scenarios() {
+fn exploration_points_can_be_withheld_if_raft_rpcs_are_unrecognized() {
     let dir = dir_with_go_course();
     for file in fs::read_dir(dir.path("lab/raft")).expect("listed") {
         let path = file.expect("listed").path();

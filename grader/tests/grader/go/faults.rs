@@ -47,7 +47,7 @@ fn load_faults() -> Vec<Fault> {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn correct_labs_pass() {
+fn correct_go_labs_pass_without_injected_bugs() {
     let dir = dir_with_go_course();
     for package in ["ws", "bank"] {
         grader(&dir, &format!("run -S lab/{package} --count 10")).assert().success();
@@ -57,7 +57,7 @@ fn correct_labs_pass() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_tests_of_a_course_catch_the_mistakes_of_students() {
+fn course_tests_detect_each_injected_student_bug() {
     for fault in load_faults() {
         let dir = dir_with_go_course();
         let package = fault.apply(&dir);
@@ -83,7 +83,7 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn both_clocks_fail_as_often() {
+fn injected_bugs_fail_equally_often_on_simulated_and_real_clocks() {
     const ALWAYS_FAILS: &str = "applies what is not committed";
     let runs = std::env::var("LAB_CLOCK_RUNS").unwrap_or_else(|_| "40".to_owned());
     let mut faults = load_faults();

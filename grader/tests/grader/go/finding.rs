@@ -37,7 +37,7 @@ fn list_ids_and_notes(dir: &TestDir, args: &str) -> String {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn further_labs_are_graded_and_change_no_id() {
+fn labs_in_other_go_modules_are_graded_without_changing_test_ids() {
     let dir = dir_with_go_course();
     let second = [("extra/go.mod", "module extra\n"), ("extra/second/a_test.go", FAILING_TEST)];
     write_files(&dir, "top", &[&[("src/first/a_test.go", PASSING_TEST)], &second[..]].concat());
@@ -52,7 +52,7 @@ fn further_labs_are_graded_and_change_no_id() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn each_assignment_has_its_own_module_or_gopath() {
+fn each_assignment_can_have_a_separate_go_module_or_gopath() {
     let dir = dir_with_go_course();
     let (module_test, gopath_test) =
         (test_importing_sum("a.org/first/sum"), test_importing_sum("b.org/util/sum"));
@@ -105,7 +105,7 @@ fn each_assignment_has_its_own_module_or_gopath() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_is_left_out_is_named_with_the_reason() {
+fn list_command_prints_the_reason_for_each_skipped_folder_or_script() {
     let dir = dir_with_go_course();
     let files = [
         ("src/go.mod", "module lab\n"),

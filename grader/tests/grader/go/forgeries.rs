@@ -30,7 +30,7 @@ fn merge_folder(from: &Path, to: &Path) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn nobody_passes_without_a_raft() {
+fn cheating_submissions_get_zero_points() {
     let dir = dir_with_empty_class();
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testing/forgeries");
     let mut names = files(&corpus);

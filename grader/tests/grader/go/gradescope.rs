@@ -42,7 +42,7 @@ pub(super) fn run_autograder(dir: &TestDir) -> (Output, Value) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn grades_what_students_hand_in_by_the_courses_tests() {
+fn autograder_grades_a_submission_with_the_course_tests() {
     let dir = dir_with_empty_class();
     let settings = "suite = ['4a']\ncount = 2\n[go]\ntests = 'course'\n[points.suites]\n4a = 30\n";
     dir.write("grader.toml", settings);
@@ -73,7 +73,7 @@ fn grades_what_students_hand_in_by_the_courses_tests() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_machine_is_checked_with_a_lab_in_the_archive() {
+fn autograder_archive_includes_a_working_lab_for_checking_the_machine() {
     let dir = dir_with_empty_class();
     dir.write("grader.toml", "[go]\ntests = 'course'\nclock = 'synctest'\n");
     install_autograder(&dir, "");
@@ -90,7 +90,7 @@ fn the_machine_is_checked_with_a_lab_in_the_archive() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_cannot_work_there_is_refused_here() {
+fn gradescope_command_rejects_settings_that_cannot_work_on_gradescope() {
     let dir = dir_with_empty_class();
     let refused = |settings: &str, why: &str| {
         dir.write("grader.toml", settings);
@@ -123,7 +123,7 @@ fn what_cannot_work_there_is_refused_here() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_renamed_test_leaves_no_copy_in_the_autograder() {
+fn setup_removes_the_old_copy_of_a_renamed_test_file() {
     let dir = dir_with_go_course();
     let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) { Week() }\n";
     for folder in ["course", "starter"] {

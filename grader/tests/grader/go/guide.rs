@@ -31,7 +31,7 @@ const STABLE_FAILURE_OUTPUT: &[&str] = &[
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
+fn commands_in_the_student_guide_produce_the_documented_output() {
     assert!(
         [BUGGY_CONDITION, FIXED_CONDITION, DEBUG_PRINT]
             .iter()

@@ -17,7 +17,7 @@ fn run_for_output(command: Command, code: i32) -> String {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn only_a_replay_gets_the_switches_that_the_lab_reads() {
+fn debug_environment_variables_reach_the_lab_only_in_a_replay() {
     let dir = dir_with_go_course();
     let test = r#"package raft
 import ("os"; "strings"; "testing")
@@ -50,7 +50,7 @@ func TestSwitch(t *testing.T) {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_long_log_opens_on_the_last_operations() {
+fn replay_shows_only_the_end_of_a_long_log_by_default() {
     let dir = dir_with_go_course();
     let network = r#"package store
 import "reflect"

@@ -18,7 +18,7 @@ func TestUnlucky(t *testing.T) {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_violation_that_passing_runs_have_too_is_not_the_headline() {
+fn violation_also_found_in_passing_runs_is_not_the_main_failure() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "log.go", &[["saved.Term", "saved.Log[len(saved.Log)-1].Term"]]);
     dir.write("lab/raft/unlucky_test.go", UNLUCKY_TEST);

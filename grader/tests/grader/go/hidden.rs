@@ -9,7 +9,7 @@ use crate::read;
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn an_error_in_a_hidden_test_gives_only_the_missing_name() {
+fn compiler_error_in_a_hidden_test_reveals_only_the_undefined_name() {
     let dir = dir_with_go_course();
     let mixed = "package kv\nimport \"testing\"\nfunc TestGet(t *testing.T) { Get() }\n\
                  func TestMarkerA(t *testing.T) {\nPut(\"marker\")\n}\n";

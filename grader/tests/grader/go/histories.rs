@@ -51,7 +51,7 @@ func (c *Clerk) Append(key, value string) { c.sender.Send(value) }
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_report_names_the_operations_and_the_log_opens_there() {
+fn report_and_log_show_the_operations_involved_in_a_lost_append() {
     let dir = dir_with_go_course();
     fs::create_dir(dir.path("lab/store")).expect("made");
     dir.write("lab/store/store.go", FORGETFUL_STORE);

@@ -10,7 +10,7 @@ const LAB: &str = "kv";
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
+fn lab_with_busy_clients_passes_reproducibly_on_the_simulated_clock() {
     assert_passes_reproducibly(LAB, 6);
 }
 
@@ -19,7 +19,7 @@ fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn an_append_that_a_retry_repeats_is_caught() {
+fn server_that_applies_a_retried_append_twice_fails_the_test() {
     Mistake {
         changes: &[
             ["server.go", "request.Number <= next", "request.Number < next"],
@@ -41,7 +41,7 @@ fn an_append_that_a_retry_repeats_is_caught() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_stale_read_from_a_deposed_leader_is_caught() {
+fn stale_read_from_a_deposed_leader_fails_the_test() {
     Mistake {
         changes: &[[
             "server.go",
@@ -59,7 +59,7 @@ fn a_stale_read_from_a_deposed_leader_is_caught() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_request_that_waits_for_a_heartbeat_is_too_slow() {
+fn server_that_delays_each_request_fails_the_speed_test() {
     Mistake {
         changes: &[["server.go", "\tdone := ", "time.Sleep(heartbeat / 2); done := "]],
         test_args: "speed",

@@ -57,7 +57,7 @@ fn dir_with_solved_labs() -> TestDir {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_top_folder_stands_for_all_labs() {
+fn selecting_the_top_folder_runs_the_tests_of_all_labs() {
     let dir = dir_with_solved_labs();
     let done = grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("mine"));
     let toolkit = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -111,7 +111,7 @@ wire  the package's tests (lab/wire; budget 120 s)
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_class_and_gradescope_grade_all_labs_that_students_write() {
+fn class_command_and_gradescope_grade_every_lab_that_students_write() {
     let dir = dir_with_go_course();
     write_files(&dir, "course", &COURSE_FILES);
     dir.write("grader.toml", "count = 1\n[go]\ntests = 'course'\n");

@@ -24,7 +24,7 @@ fn dir_with_habits() -> TestDir {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn harmless_habits_cause_no_violation() {
+fn raft_checkers_accept_unusual_but_correct_implementations() {
     let factor = std::env::var("LAB_LIBERTIES").map_or(1, |text| text.parse().expect("a number"));
     let dir = dir_with_habits();
     let runs = 200 * factor;

@@ -24,7 +24,7 @@ fn run_lock_test(holder_code: &str, main_code: &str) -> Value {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_holder_of_the_lock_comes_first() {
+fn deadlock_report_shows_the_lock_holder_first() {
     let holds = "(chan send) holds the lock that it took at locks_test.go:6";
     for (holder, rest, line, first) in [
         ("mu.Lock()\nmake(chan int) <- 1", "mu.Lock()", 7, holds),
@@ -43,7 +43,7 @@ fn the_holder_of_the_lock_comes_first() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_late_wait_is_no_deadlock_and_the_last_output_is_the_labs_own() {
+fn short_lock_wait_before_a_timeout_is_not_reported_as_a_deadlock() {
     let rest = "println(`my words`); time.Sleep(100 * time.Second); mu.Lock()";
     let failure = run_lock_test("mu.Lock()", rest);
     assert_eq!(failure["kind"], "time-limit", "{failure:#}");

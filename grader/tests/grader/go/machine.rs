@@ -61,7 +61,7 @@ fn dir_with_family_lab() -> TestDir {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
+fn subprocesses_use_the_simulated_clock_on_kernels_without_pidfd_open() {
     const LANDLOCK_CREATE_RULESET: i64 = 444;
     let dir = dir_with_family_lab();
     // Deny Landlock too, because a kernel without `pidfd_open` also lacks Landlock.
@@ -74,7 +74,7 @@ fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn programs_pass_where_pidfd_open_is_refused_and_the_sandbox_may_hide_processes() {
+fn lab_with_subprocesses_passes_when_pidfd_open_is_denied() {
     let dir = dir_with_family_lab();
     deny_syscall(PIDFD_OPEN, Errno::PERM);
     let report = run_and_read_report(&dir, "-S family --count 2", 0).to_string();
@@ -95,7 +95,7 @@ fn dir_with_one_student() -> TestDir {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn too_few_files_end_the_command_before_any_run() {
+fn run_exits_with_an_error_if_the_open_file_limit_is_too_low() {
     let dir = dir_with_one_student();
     let mut shell = dir.process(Path::new("bash"));
     shell.args(["-c", "ulimit -n 1023 && exec \"$0\" run -S class/ann"]).arg(grader_path());
@@ -108,7 +108,7 @@ fn too_few_files_end_the_command_before_any_run() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn words_of_a_submission_blame_neither_machine_nor_course() {
+fn submission_that_prints_fake_system_errors_still_gets_zero_points() {
     let dir = dir_with_one_student();
     dir.write("grader.toml", "count = 1\n[go]\ntests = 'family'\nflags = ['-test.short']\n");
     let words = r"flag provided but not defined: -test.short\nnewosproc: out of memory\n";
@@ -121,7 +121,7 @@ fn words_of_a_submission_blame_neither_machine_nor_course() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
+fn grading_writes_no_results_if_the_thread_limit_is_too_low() {
     let dir = dir_with_one_student();
     let limited = |words: &str| {
         let mut shell = dir.process(Path::new("bash"));
@@ -141,7 +141,7 @@ fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn calls_that_never_return_end_the_checks_and_not_the_run() {
+fn run_still_passes_when_unfinished_rpcs_exceed_the_checker_memory_limit() {
     let dir = dir_with_go_course();
     let odd = r#"package raft
 

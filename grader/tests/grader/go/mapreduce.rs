@@ -40,7 +40,7 @@ fn failure_summary(report: &Value, id: &str) -> Value {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
+fn tests_in_a_shell_script_run_separately_and_reproducibly() {
     let dir = dir_with_warm_cache(PLUGIN_WARM_UP_ARGS);
     replace_in_file(&dir, SCRIPT_PATH, "\n", "\r\n");
     grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
@@ -68,7 +68,7 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_courses_script_gives_the_verdict() {
+fn student_cannot_fake_the_verdict_of_the_course_test_script() {
     let dir = dir_with_warm_cache(PLUGIN_WARM_UP_ARGS);
     fs::create_dir(dir.path("course")).expect("made");
     fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
@@ -126,7 +126,7 @@ echo "--- early test: PASS"
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn the_interpreter_and_bash_agree() {
+fn builtin_shell_interpreter_gives_the_same_verdicts_as_bash() {
     let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("other/main")).expect("made");
     dir.write("other/go.mod", "module other\n\ngo 1.21\n");
@@ -160,7 +160,7 @@ fn the_interpreter_and_bash_agree() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_script_that_cannot_be_run_is_refused_with_its_line() {
+fn error_for_an_unsupported_test_script_includes_the_line_number() {
     let dir = dir_with_go_course();
     let script = read(&dir.path(SCRIPT_PATH));
     for (words, instead, why) in [

@@ -57,7 +57,7 @@ fn run_for_stderr(dir: &TestDir, args: &str, proxy: &str, code: i32) -> String {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_module_may_be_a_folder_of_the_lab() {
+fn lab_can_depend_on_a_go_module_in_a_local_folder() {
     let dir = dir_with_go_course();
     run_and_read_report(&dir, "-S lab/causal", 0);
     // After the module's source changes, `grader` must not reuse the cached executable.
@@ -69,7 +69,7 @@ fn a_module_may_be_a_folder_of_the_lab() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn required_modules_are_downloaded_once_and_checked() {
+fn required_go_modules_are_verified_and_downloaded_only_once() {
     let dir = dir_with_go_course();
     publish_vclock_module(&dir);
     let offline = run_for_stderr(&dir, "run -S lab/causal", "nowhere", MACHINE);
@@ -88,7 +88,7 @@ fn required_modules_are_downloaded_once_and_checked() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn only_the_courses_modules_count_and_gradescope_gets_them() {
+fn autograder_uses_only_the_go_modules_that_the_course_requires() {
     let dir = dir_with_go_course();
     publish_vclock_module(&dir);
     let copy = |from: &str, to: &str, file: &str| {
@@ -152,7 +152,7 @@ func TestWay(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn tests_find_the_labs_data_and_the_programs_that_they_name() {
+fn go_tests_find_data_files_and_programs_by_relative_path() {
     let dir = dir_with_go_course();
     let show = "package main\nimport \"os\"\n\
                 func main() { text, _ := os.ReadFile(os.Args[1]); os.Stdout.Write(text) }\n";

@@ -43,7 +43,7 @@ fn dir_with_connect_test() -> (TestDir, TcpListener) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn runs_reach_themselves_and_nobody_else() {
+fn sandboxed_run_can_connect_only_to_its_own_sockets() {
     let (dir, _outside) = dir_with_connect_test();
     run_and_read_report(&dir, "calls --count 10", 0);
     run_and_read_report(&dir, "calls --count 4 --clock real", 0);
@@ -98,7 +98,7 @@ fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn without_namespaces_unix_sockets_need_no_network() {
+fn unix_sockets_work_in_a_sandbox_without_namespaces() {
     let dir = dir_with_go_course();
     refuse_namespaces();
     dir.write("lab/raft/listens_test.go", &listen_test_source("unix", "/tmp/grader-test-socket"));
@@ -108,7 +108,7 @@ fn without_namespaces_unix_sockets_need_no_network() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn without_namespaces_runs_take_turns_at_the_machines_ports() {
+fn runs_that_use_tcp_ports_do_not_overlap_if_namespaces_are_unavailable() {
     let dir = dir_with_go_course();
     refuse_namespaces();
     let (_holder, address) = reserve_port();
@@ -126,7 +126,7 @@ fn without_namespaces_runs_take_turns_at_the_machines_ports() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn without_namespaces_only_the_course_opens_the_machines_network() {
+fn sandbox_without_namespaces_allows_tcp_only_if_course_tests_use_tcp() {
     let dir = dir_with_empty_class();
     refuse_namespaces();
     let (_holder, address) = reserve_port();

@@ -76,7 +76,7 @@ fn run_for_trace_hash(
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_run_is_the_same_in_every_folder_and_by_every_route() {
+fn trace_hash_does_not_depend_on_the_folder_or_the_grader_command() {
     let dir = TestDir::new();
     write_files(&dir, "a", &[&TEST_FILES[..], &[STUDENT_FILE, GO_MOD]].concat());
     let expected = run_for_trace_hash(&dir, "a", "", &[]);
@@ -102,7 +102,7 @@ fn a_run_is_the_same_in_every_folder_and_by_every_route() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_package_without_a_module_may_lie_in_any_folder() {
+fn trace_hash_of_a_package_without_go_mod_does_not_depend_on_the_folder() {
     let dir = TestDir::new();
     let hashes = ["a", LONG_FOLDER_NAME].map(|folder| {
         write_files(&dir, folder, &[&TEST_FILES[..], &[STUDENT_FILE]].concat());
@@ -114,7 +114,7 @@ fn a_package_without_a_module_may_lie_in_any_folder() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_test_still_finds_the_labs_folder_by_its_name() {
+fn go_test_can_open_a_file_through_the_name_of_the_lab_folder() {
     let dir = TestDir::new();
     let test = "package a\nimport (\"os\"; \"testing\")\nfunc TestData(t *testing.T) {\n\
                 if _, err := os.Stat(\"../hw1/data.txt\"); err != nil { t.Fatal(err) }\n}\n";

@@ -25,7 +25,7 @@ func TestDataOfThatName(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_program_is_where_the_tests_look_for_it() {
+fn go_tests_find_built_executables_at_the_expected_paths() {
     let dir = dir_with_go_course();
     let files = [
         ("go.mod", "module store\n\ngo 1.24\n"),

@@ -14,7 +14,7 @@ const RACE_WARM_UP_ARGS: &str = "run initial-election --race --no-history";
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_data_race_is_told_by_both_of_its_places() {
+fn data_race_report_shows_both_conflicting_accesses() {
     let dir = dir_with_warm_cache(RACE_WARM_UP_ARGS);
     let locked = "isLeader bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn";
     edit_raft_file(&dir, "raft.go", &[[locked, "isLeader bool) {\n\treturn"]]);
@@ -36,7 +36,7 @@ fn a_data_race_is_told_by_both_of_its_places() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_correct_raft_has_no_data_race() {
+fn correct_raft_passes_with_the_race_detector() {
     let dir = dir_with_warm_cache(RACE_WARM_UP_ARGS);
     dir.write("grader.toml", "[go]\nrace = true\n");
     let report = run_and_read_report(&dir, "4b", 0);
@@ -47,7 +47,7 @@ fn a_correct_raft_has_no_data_race() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn without_a_c_compiler_it_says_how_to_get_one() {
+fn race_flag_without_a_c_compiler_suggests_installing_gcc() {
     let dir = dir_with_go_course();
     let failed = grader(&dir, "run --race").env("CC", "/nowhere/gcc").assert().code(MACHINE);
     let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();

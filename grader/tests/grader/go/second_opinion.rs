@@ -54,7 +54,7 @@ fn second_opinions(report: &Value) -> Vec<String> {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
+fn confirm_flag_reruns_simulated_failures_on_the_real_clock() {
     let dir = dir_with_class();
     assert_eq!(
         second_opinions(&run_and_read_report(&dir, "-S class/ann/lab", TESTS_FAILED)),
@@ -75,7 +75,7 @@ fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn on_a_platform_a_dispute_gets_many_runs_and_a_row_for_the_staff() {
+fn gradescope_gives_points_for_a_test_that_passes_only_on_the_real_clock() {
     let dir = dir_with_class();
     let words = "-S class/ann/lab --gradescope results.json --session-time 30s one";
     let report = run_and_read_report(&dir, words, 122);
@@ -103,14 +103,14 @@ fn file_time_source(package: &str) -> String {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_disputed_row_waits_for_the_instructor() {
+fn grade_needs_instructor_review_if_simulated_and_real_clocks_disagree() {
     assert_dispute_needs_answer(&dir_with_class(), "the grade uses the simulated runs");
 }
 
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_fallback_is_disputed_like_a_second_opinion() {
+fn grade_needs_instructor_review_after_a_fallback_to_the_real_clock() {
     let dir = dir_with_class();
     dir.write("class/ann/lab/time.go", &file_time_source("lab"));
     assert_dispute_needs_answer(&dir, "The grade uses the failed first attempts");
@@ -119,7 +119,7 @@ fn a_fallback_is_disputed_like_a_second_opinion() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_course_can_let_the_simulation_stand() {
+fn course_can_choose_to_grade_by_simulated_results_only() {
     let dir = dir_with_class();
     dir.write("grader.toml", "count = 2\n[go]\ntests = 'course'\ndisputes = 'simulated'\n");
     for file in ["package lab\n".to_owned(), file_time_source("lab")] {
@@ -135,7 +135,7 @@ fn a_course_can_let_the_simulation_stand() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
+fn merge_command_uses_real_clock_results_unless_configured_otherwise() {
     let dir = dir_with_class();
     dir.write("class/ann/lab/time.go", &file_time_source("lab"));
     grader(&dir, "run -S class/ann/lab --shard 1/1 --part part.jsonl").assert().success();
@@ -152,7 +152,7 @@ fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_pass_without_pacing_is_disputed() {
+fn result_needs_review_if_a_test_passes_only_without_client_throttling() {
     let dir = super::dir_with_go_course();
     super::copy_folder(&fixture_path("go-clock"), &dir.path("clock"));
     let report = run_and_read_report(&dir, "-S clock/passes --count 1 --confirm must-be-fast", 122);
@@ -162,7 +162,7 @@ fn a_pass_without_pacing_is_disputed() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn no_real_run_excuses_a_violation() {
+fn safety_violation_is_not_retried_on_the_real_clock() {
     let dir = super::dir_with_go_course();
     super::bugs::plant_all(&dir);
     // The Go test passes but violates a safety property. `TestMain` then makes the run fail, but
@@ -183,7 +183,7 @@ fn no_real_run_excuses_a_violation() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn real_runs_end_with_their_budget_and_leave_the_row_under_review() {
+fn grade_needs_review_if_real_clock_reruns_exceed_the_time_budget() {
     let dir = dir_with_class();
     let text = "package lab\n\nimport (\"os\"; \"time\")\n\n\
                 func init() { if os.Getpid() != 5000000 { time.Sleep(time.Minute) } }\n";

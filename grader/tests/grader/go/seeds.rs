@@ -29,7 +29,7 @@ const WAITS_FOR_TIMED_UNLOCK: &str = "
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
+fn simulated_clock_advances_while_goroutines_block_or_poll() {
     let dir = dir_with_go_course();
     add_test(&dir, "Lock", "sync time", WAITS_FOR_TIMED_UNLOCK);
     dir.write("lab/raft/global.go", "package raft\n\nvar global = make(chan int)\n");
@@ -53,7 +53,7 @@ fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
+fn run_falls_back_to_the_real_clock_if_synctest_cannot_advance_time() {
     let dir = dir_with_go_course();
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
     add_test(&dir, "Lock", "sync time", &WAITS_FOR_TIMED_UNLOCK.replace("Minute", "Millisecond"));
@@ -75,7 +75,7 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn what_never_ends_is_ended_and_told() {
+fn hanging_test_is_reported_as_a_timeout_or_a_deadlock() {
     let faults = [
         (
             "time",
@@ -104,7 +104,7 @@ fn what_never_ends_is_ended_and_told() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn two_goroutines_that_write_at_once_are_caught() {
+fn simulation_detects_concurrent_map_writes() {
     let dir = dir_with_go_course();
     let writers = "
     all, done := map[int][]byte{}, make(chan bool)
@@ -122,7 +122,7 @@ fn two_goroutines_that_write_at_once_are_caught() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn locks_that_are_taken_in_two_orders_are_caught() {
+fn simulation_detects_a_deadlock_from_inconsistent_lock_order() {
     let dir = dir_with_go_course();
     let movers = "
     var a, b sync.Mutex
@@ -142,7 +142,7 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn what_many_solutions_do_is_no_fault() {
+fn simulation_supports_time_based_random_numbers_and_log_files() {
     let dir = dir_with_go_course();
     let random = "
     seen := map[int64]bool{}
@@ -167,7 +167,7 @@ fn replay_last_line(dir: &TestDir) -> String {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_failure_can_be_replayed() {
+fn replay_reproduces_a_random_failure_with_the_same_trace_hash() {
     let dir = dir_with_go_course();
     let collector = "func init() { debug.SetGCPercent(20) }\n\n// elect";
     let changes = [
@@ -187,7 +187,7 @@ fn a_failure_can_be_replayed() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_replay_has_the_date_of_its_run() {
+fn replay_uses_the_simulated_date_of_the_original_run() {
     let dir = dir_with_go_course();
     add_test(&dir, "Date", "time", "t.Fatal(time.Now().UTC().Format(time.DateTime))");
     let report = run_and_read_report(&dir, "go", TESTS_FAILED);
@@ -203,7 +203,7 @@ fn a_replay_has_the_date_of_its_run() {
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_run_that_takes_another_course_is_not_called_the_same() {
+fn replay_reports_a_different_trace_hash_for_a_nondeterministic_run() {
     let dir = dir_with_go_course();
     let body = "
     var now syscall.Timeval

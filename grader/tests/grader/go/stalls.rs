@@ -54,7 +54,7 @@ func Test_another_reason(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn each_missing_step_is_named_and_nothing_else_is() {
+fn report_explains_why_a_faulty_raft_makes_no_progress() {
     let dir = dir_with_go_course();
     let StallsFile { stall: stalls } =
         toml::from_str(&read(&fixture_path("go-stalls.toml"))).expect("TOML");
@@ -98,7 +98,7 @@ fn each_missing_step_is_named_and_nothing_else_is() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_snapshot_that_is_never_handed_over_is_named() {
+fn report_notes_a_snapshot_that_is_never_sent_on_the_apply_channel() {
     let dir = dir_with_go_course();
     let skips =
         ["rf.commit, rf.installed = rf.base, true", "rf.commit, rf.applied = rf.base, rf.base"];

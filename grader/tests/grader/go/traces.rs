@@ -29,7 +29,7 @@ pub(super) fn assert_contains_all(text: &str, fragments: &[&str]) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
+fn report_of_a_safety_violation_includes_a_log_and_a_timeline() {
     let dir = dir_with_go_course();
     let print = "println := func() { fmt.Println(\"I lead\", rf.me) }; println(); rf.role = leader";
     let import = "package raft; import \"fmt\"";
@@ -78,7 +78,7 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() {
+fn safety_violation_in_a_passing_run_is_a_warning_by_default() {
     let dir = dir_with_go_course();
     super::bugs::plant_all(&dir);
     let words = "--test go/forgets_its_term --count 1 --seed 1";
@@ -110,7 +110,7 @@ fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn calls_between_processes_are_recorded() {
+fn replay_log_shows_rpcs_between_processes() {
     let dir = dir_with_go_course();
     let (log, _) = run_replay(&dir, "-S lab/gossip --test 6b/persist --log", 0);
     assert_contains_all(&log, &["server 2", "clients", ": Post ", "answers ", "crash "]);
@@ -119,7 +119,7 @@ fn calls_between_processes_are_recorded() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
+fn replay_without_a_trace_suggests_configuring_the_rpc_functions() {
     let dir = dir_with_go_course();
     let words = "-S lab/kv --test 5b/deposed-leader --log --html run.html";
     let (log, errors) = run_replay(&dir, words, 0);
@@ -134,7 +134,7 @@ fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
+fn unrecognized_log_entry_format_causes_a_note_but_costs_no_points() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "log.go", &[["Command any", "Command [1]any"]]);
     let wrapped = ["Entry{rf.term, command}", "Entry{rf.term, [1]any{command}}"];
@@ -161,7 +161,7 @@ fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder() {
+fn github_annotation_locates_a_panic_printed_after_a_partial_line() {
     let dir = dir_with_go_course();
     let panics = "fmt.Print(\"half a line\"); rf.next[len(rf.peers)] = 0";
     let import = ["package raft", "package raft; import \"fmt\""];
@@ -185,7 +185,7 @@ fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder(
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn the_callers_of_a_panic_stay_beside_an_earlier_violation() {
+fn report_keeps_the_call_stack_of_a_panic_after_a_safety_violation() {
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "election.go", &[["votes := 1", "votes := 1; rf.lead()"]]);
     edit_raft_file(&dir, "raft.go", &[["index = rf.lastIndex() + 1", "rf.entry(99)"]]);

@@ -52,7 +52,7 @@ func TestHelper(t *testing.T) {}
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
-fn a_raft_that_is_not_checked_gets_one_line() {
+fn run_prints_one_note_if_raft_properties_cannot_be_checked() {
     let dir = dir_with_go_course();
     std::fs::create_dir(dir.path("lab/other")).expect("made");
     dir.write("lab/other/node.go", UNSUPPORTED_RAFT);

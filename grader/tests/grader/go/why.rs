@@ -30,7 +30,7 @@ func TestCoin(t *testing.T) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn it_finds_the_draw_that_dooms_a_run() {
+fn replay_why_flag_finds_the_random_choice_that_caused_the_failure() {
     let dir = dir_with_go_course();
     dir.write("lab/raft/coin.go", COIN_TOSS_SOURCE);
     dir.write("lab/raft/coin_test.go", COIN_TOSS_TEST);

@@ -87,7 +87,7 @@ fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn every_clock_shows_the_world_of_go_test() {
+fn grader_behaves_like_go_test_on_simulated_and_real_clocks() {
     let dir = dir_with_go_course();
     write_files(&dir, "mine", &LAB_FILES);
     let expected = [
@@ -123,7 +123,7 @@ fn every_clock_shows_the_world_of_go_test() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
+fn synctest_falls_back_to_the_real_clock_for_old_go_timers() {
     let dir = dir_with_go_course();
     let test = "package timers\nimport (\"testing\"; \"time\")\nfunc TestStale(t *testing.T) {\n\
                 timer := time.NewTimer(0); time.Sleep(time.Millisecond)\n\
@@ -171,7 +171,7 @@ const STARTER_FILES: [(&str, &str); 7] = [
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_build_error_is_one_failure_of_its_lab() {
+fn build_error_is_reported_once_for_all_tests_of_a_lab() {
     let dir = dir_with_go_course();
     write_files(&dir, "mine", &STARTER_FILES);
     dir.write("mine/echo/util.go", "package echo\n\nvar x = unknown\n");
@@ -193,7 +193,7 @@ fn a_build_error_is_one_failure_of_its_lab() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_course_is_told_what_to_do_about_its_hand_out() {
+fn errors_explain_how_to_fix_problems_with_the_course_starter_files() {
     let dir = dir_with_go_course();
     write_files(&dir, "course", &STARTER_FILES);
     write_files(&dir, "class/ann", &STARTER_FILES);

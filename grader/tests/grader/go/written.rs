@@ -39,7 +39,7 @@ pub(super) fn write_files(dir: &TestDir, folder: &str, files: &[(&str, &str)]) {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn students_may_write_several_packages() {
+fn submission_can_contain_several_student_written_packages() {
     let dir = dir_with_go_course();
     write_files(&dir, "course", &COURSE_FILES);
     write_files(&dir, "mine", &SUBMISSION_FILES);
@@ -84,7 +84,7 @@ fn students_may_write_several_packages() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn tests_without_the_packages_that_they_import_are_refused() {
+fn class_command_rejects_a_test_folder_that_lacks_an_imported_package() {
     let dir = dir_with_go_course();
     write_files(&dir, "course", &COURSE_FILES);
     write_files(&dir, "mine", &SUBMISSION_FILES);
@@ -130,7 +130,7 @@ fn points_and_questions(dir: &TestDir, folder: &str) -> Vec<(f64, Vec<String>)> 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn a_forgotten_skeleton_puts_every_grade_under_review() {
+fn all_grades_need_review_if_the_course_folder_contains_starter_code() {
     let dir = dir_with_go_course();
     write_calc_lab(
         &dir,
@@ -163,7 +163,7 @@ fn a_forgotten_skeleton_puts_every_grade_under_review() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
+fn grade_needs_review_if_a_course_file_overwrites_student_code() {
     let dir = dir_with_go_course();
     write_calc_lab(&dir, "course", &[("util.go", "const Debug = false")]);
     let helper = "const Debug = false\n\nfunc One() int { return 1 }";

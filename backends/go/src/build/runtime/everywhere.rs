@@ -13,7 +13,7 @@ use crate::build::{install, judge, library};
 
 #[test]
 #[ignore = "needs every supported Go version, so run it with `.ci/go-versions`"]
-fn the_runtime_and_the_judge_compile() {
+fn patched_runtime_compiles_with_every_supported_go_version() {
     let mut errors = Vec::new();
     for (index, release) in RELEASES.iter().enumerate() {
         let go = install::install_folder(release).expect("a home").join("bin/go");
