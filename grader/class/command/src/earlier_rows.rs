@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn no_row_is_matched_to_two_students() {
+    fn result_from_an_earlier_lab_is_never_matched_to_two_students() {
         for (members, earlier, expected, is_doubtful) in [
             ("b,Ann Lee;a,Ann Lee", "a,Ann Lee", &[None, Some(0)][..], false),
             ("b,Ann Lee", "a,Lee Ann", &[Some(0)], false),

@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_id_has_a_folder_of_its_own() {
+    fn every_student_id_gets_a_unique_and_safe_folder_name() {
         assert_eq!(folder_name("ann"), "ann");
         assert_eq!(folder_name("Bob Smith"), "Bob Smith");
         let long = "𐐀".repeat(60);
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_folder_of_its_own_is_ever_removed() {
+    fn remove_subfolder_deletes_only_the_named_subfolder() {
         let parent = tempfile::tempdir().expect("a folder");
         let reports = parent.path().join("reports");
         fs::create_dir_all(reports.join("ann")).expect("made");

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partner_sees_the_time_of_an_upload_but_not_its_name() {
+    fn report_for_a_teammate_shows_the_upload_time_but_not_the_file_name() {
         let course = tempfile::tempdir().expect("a folder");
         let settings = "[late]\ndue = '2026-03-01 23:59'\ntime-zone = 'UTC'\n\
                         [class]\nfile-names = '{login}+%Y-%m-%d %H.%M+{file}'\n";
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn the_line_follows_a_new_upload_of_the_same_files() {
+    fn report_shows_the_new_upload_name_when_identical_files_are_resubmitted() {
         let course = tempfile::tempdir().expect("a folder");
         for (folder, file) in [("owls_501_9001_raft", "raft"), ("owls_501_9002_final", "final")] {
             grade_class(course.path(), &[folder], "id,name\n501,Ann Lee\n", "");

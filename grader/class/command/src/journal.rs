@@ -518,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_done_last_is_found_again() {
+    fn reopened_journal_returns_the_latest_entry_for_each_student() {
         let folder = tempfile::tempdir().expect("a folder");
         open(folder.path()).add(sample_entry("ann", "1")).expect("written");
         open(folder.path()).add(sample_entry("bob", "1")).expect("written");
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_line_is_cut_off_wherever_the_machine_died() {
+    fn journal_discards_an_incomplete_last_line_after_a_crash() {
         let folder = tempfile::tempdir().expect("a folder");
         open(folder.path()).add(sample_entry("ann", "1")).expect("written");
         let path = folder.path().join(JOURNAL_FILE);
@@ -552,7 +552,7 @@ mod tests {
     }
 
     #[test]
-    fn other_terms_and_damage_are_named() {
+    fn opening_the_journal_reports_changed_settings_and_damaged_lines() {
         let folder = tempfile::tempdir().expect("a folder");
         open(folder.path()).add(sample_entry("ann", "1")).expect("written");
         let error_message = |params: &mut GradingParams, seed_given| {
@@ -582,7 +582,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_journal_is_named_as_such_and_stays_as_it_is() {
+    fn journal_in_a_newer_format_is_rejected_and_left_unchanged() {
         let folder = tempfile::tempdir().expect("a folder");
         let text = "{\"schema\":\"lab-class-journal/3\",\"seed\":1,\"settings\":{}}\n{}\n";
         std::fs::write(folder.path().join(JOURNAL_FILE), text).expect("written");
@@ -593,7 +593,7 @@ mod tests {
     }
 
     #[test]
-    fn shards_of_another_grader_are_merged_only_with_each_other() {
+    fn shards_graded_with_different_compilers_cannot_be_merged() {
         let with_compiler =
             |compiler: &str| GradingParams::new(1, [("compiler".into(), compiler.into())].into());
         let shard = |compiler| {
@@ -618,7 +618,7 @@ mod tests {
     }
 
     #[test]
-    fn terms_bind_once_something_is_graded() {
+    fn grading_settings_cannot_change_after_the_first_journal_entry() {
         let folder = tempfile::tempdir().expect("a folder");
         open(folder.path());
         Journal::open(folder.path(), &mut sample_params(2, "50"), true).expect("other terms");
@@ -628,7 +628,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_journal_keeps_nobody_waiting() {
+    fn opening_the_journal_rejects_a_named_pipe_without_blocking() {
         let folder = tempfile::tempdir().expect("a folder");
         crate::create_fifo(&folder.path().join(JOURNAL_FILE));
         let error =

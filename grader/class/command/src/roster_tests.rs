@@ -63,7 +63,7 @@ fn ids_and_errors(folder: &Path) -> Vec<(String, Option<String>)> {
 }
 
 #[test]
-fn every_submission_is_found_and_every_folder_without_one() {
+fn roster_lists_all_submissions_and_reports_folders_without_code() {
     let class = create_class(&[
         ("ann/Cargo.toml", SUBMISSION_MANIFEST),
         ("ann/target/x/Cargo.toml", SUBMISSION_MANIFEST),
@@ -87,7 +87,7 @@ fn every_submission_is_found_and_every_folder_without_one() {
 }
 
 #[test]
-fn where_only_rust_counts_a_command_for_servers_does_not() {
+fn rust_only_lab_ignores_the_server_command_in_node_toml() {
     let class = create_class(&[
         ("ann/Cargo.toml", SUBMISSION_MANIFEST),
         ("ann/node.toml", "command = 'cheat'"),
@@ -103,7 +103,7 @@ fn where_only_rust_counts_a_command_for_servers_does_not() {
 }
 
 #[test]
-fn odd_names_are_shown_plainly_and_links_out_are_refused() {
+fn roster_escapes_unprintable_names_and_rejects_external_symlinks() {
     let elsewhere = create_class(&[("raft/Cargo.toml", SUBMISSION_MANIFEST)]);
     let class = create_class(&[
         ("new\nline/Cargo.toml", SUBMISSION_MANIFEST),
@@ -124,7 +124,7 @@ fn odd_names_are_shown_plainly_and_links_out_are_refused() {
 }
 
 #[test]
-fn whose_link_leads_nowhere_has_a_row() {
+fn roster_lists_a_broken_symlink_as_a_submission_with_an_error() {
     let class = create_class(&[("ann/Cargo.toml", SUBMISSION_MANIFEST), ("notes.txt", "")]);
     let path = |name: &str| class.path().join(name);
     symlink("/nowhere/bob", path("bob")).expect("linked");
@@ -139,7 +139,7 @@ fn whose_link_leads_nowhere_has_a_row() {
 }
 
 #[test]
-fn two_that_print_alike_are_told_apart() {
+fn folders_with_the_same_escaped_name_get_different_ids() {
     let class = create_class(&[
         ("b\\xffd/Cargo.toml", SUBMISSION_MANIFEST),
         ("ann/Cargo.toml", SUBMISSION_MANIFEST),
@@ -157,7 +157,7 @@ fn two_that_print_alike_are_told_apart() {
 
 #[test]
 #[ignore = "slow"]
-fn nothing_in_a_folder_keeps_a_class_waiting() {
+fn roster_reader_does_not_hang_on_pipes_devices_or_huge_files() {
     let class = create_class(&[
         ("pipe/x", ""),
         ("endless/x", ""),
@@ -193,7 +193,7 @@ fn nothing_in_a_folder_keeps_a_class_waiting() {
 }
 
 #[test]
-fn a_list_names_its_submissions_and_whose_they_are() {
+fn roster_reads_submission_paths_and_student_names_from_a_csv_file() {
     let class = create_class(&[
         ("a/Cargo.toml", SUBMISSION_MANIFEST),
         ("list.csv", "name,path,email\n\"Ann, A.\",a,ann@x\nBob,b,bob@x\n"),
@@ -217,7 +217,7 @@ fn a_list_names_its_submissions_and_whose_they_are() {
 }
 
 #[test]
-fn who_has_no_id_in_the_list_is_called_like_the_folder() {
+fn student_without_an_id_gets_the_folder_name_as_id() {
     let class = create_class(&[("list.csv", "path,id\nann,17\ndee,\n")]);
     let entries =
         read_with_list(&class.path().join("list.csv"), class.path(), &SubmissionKind::Any)
@@ -226,7 +226,7 @@ fn who_has_no_id_in_the_list_is_called_like_the_folder() {
 }
 
 #[test]
-fn who_looks_like_another_has_a_name_of_its_own_and_reports_have_none() {
+fn folder_names_that_differ_only_in_invisible_characters_get_an_id_suffix() {
     let class = create_class(&[
         ("ann/Cargo.toml", SUBMISSION_MANIFEST),
         ("ann /Cargo.toml", SUBMISSION_MANIFEST),
@@ -247,7 +247,7 @@ fn who_looks_like_another_has_a_name_of_its_own_and_reports_have_none() {
 }
 
 #[test]
-fn a_folder_that_is_no_class_is_refused() {
+fn roster_reader_rejects_a_folder_that_does_not_contain_a_class() {
     let submission = create_class(&[("Cargo.toml", SUBMISSION_MANIFEST)]);
     assert!(
         read_folder(submission.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)

@@ -358,7 +358,7 @@ const JOURNAL_CASES: &[Case] = &[
 ];
 
 #[test]
-fn stored_keys_never_change() {
+fn question_ids_and_journal_hashes_match_the_recorded_values() {
     let mut lines = Vec::new();
     for (name, find_keys) in [ROSTER_CASES, UPLOAD_CASES, GRADING_CASES, JOURNAL_CASES].concat() {
         let course = Course(tempfile::tempdir().expect("a folder"));

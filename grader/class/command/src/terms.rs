@@ -25,9 +25,11 @@ use crate::histories::{run_in_subprocesses, worker_seeds};
 
 #[test]
 #[ignore = "slow"]
-fn downloads_and_clones_give_the_grades_of_the_story() {
+fn class_command_gives_the_expected_grades_in_random_semesters() {
     let Some(seeds) = worker_seeds(testkit::campaign::sample_or_full(40, 120), 1) else {
-        return run_in_subprocesses("terms::downloads_and_clones_give_the_grades_of_the_story");
+        return run_in_subprocesses(
+            "terms::class_command_gives_the_expected_grades_in_random_semesters",
+        );
     };
     for seed in seeds {
         let term = Term::draw(seed);

@@ -479,7 +479,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nearest_exception_counts() {
+    fn exception_lookup_prefers_the_most_specific_submission_id() {
         let exceptions = exceptions(&["ann", "ann/b", "'@bob"]);
         let reason = |id: &str| of(&exceptions, id).and_then(|found| found.reason.as_deref());
         assert_eq!(reason("ann/a"), Some("ann"));
@@ -489,7 +489,7 @@ mod tests {
     }
 
     #[test]
-    fn extra_grace_days_are_read_in_several_spellings() {
+    fn parser_accepts_several_spellings_of_the_extra_grace_days_column() {
         for (heading, cell, expected) in [
             ("extra-grace-days", "2", Ok(Some(2))),
             ("Extra grace days", "+2 days", Ok(Some(2))),
@@ -512,7 +512,7 @@ mod tests {
     }
 
     #[test]
-    fn no_exception_is_forgotten() {
+    fn error_lists_students_who_were_removed_from_the_exceptions_table() {
         let current = exceptions(&["ann"]);
         let before = ["ann", "bob", "cy"].map(str::to_owned);
         check_kept(&current, &before[..1]).expect("it is there");

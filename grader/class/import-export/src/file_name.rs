@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_has_the_name_of_its_original() {
+    fn removing_the_copy_number_restores_the_original_file_name() {
         for (name, with_dash, original, number) in [
             ("lab3a-handin.tar-2.gz", true, "lab3a-handin.tar.gz", 2),
             ("lib-3f1c2a9e-7b4d-4c1a-9e55-000000000123-1.rs", true, "lib.rs", 1),

@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_means_what_is_called_so_and_what_lies_in_it() {
+    fn student_name_matches_the_student_folder_and_all_subfolders() {
         for (name, id) in [("ann", "ann"), ("ann", "ann/lab"), ("'@bob", "@bob"), ("'a", "'a")] {
             assert!(means(name, id), "{name} {id}");
         }
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_overlap_with_themselves_and_with_folders_around_them() {
+    fn submission_ids_overlap_if_equal_or_if_one_folder_contains_the_other() {
         let ids: Ids<'_> = ["ann", "bob/lab", "bob-2"].into_iter().collect();
         for (id, is_covered, overlaps) in [
             ("ann", true, true),
@@ -140,7 +140,7 @@ mod tests {
     const DECOMPOSED: &str = "Jose\u{301}";
 
     #[test]
-    fn accents_are_the_same_however_they_are_stored() {
+    fn names_with_composed_and_decomposed_unicode_accents_are_equal() {
         assert_ne!(COMPOSED, DECOMPOSED);
         assert_eq!(plain(DECOMPOSED), COMPOSED);
         assert_eq!(of_path(DECOMPOSED.as_ref()), COMPOSED);
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_may_have_other_capitals_and_backslashes() {
+    fn folder_lookup_accepts_backslashes_and_different_letter_case() {
         let class = tempfile::tempdir().expect("a folder");
         let path = |name: &str| class.path().join(name);
         for name in ["ann/lab", "Bob", "bob"] {

@@ -40,7 +40,7 @@ fn find_choice(text: &str, description: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn one_question_has_all_branches_with_their_grades_and_dates() {
+fn grader_shows_the_points_of_each_branch_when_asking_which_to_grade() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     for (student, way) in [("full", "good"), ("many", "bad"), ("worse", "half")] {
@@ -92,7 +92,7 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
 
 #[test]
 #[ignore = "slow"]
-fn a_chosen_branch_counts_until_other_work_gives_more() {
+fn grader_asks_again_which_branch_to_grade_when_better_work_is_committed() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T08:00", "bad")]);
@@ -134,7 +134,7 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
 }
 
 #[test]
-fn work_that_was_merged_in_any_way_is_no_candidate() {
+fn grader_does_not_ask_about_merged_squashed_or_cherry_picked_branches() {
     let dir = dir_with_toolkit();
     let ways = ["cherry-pick work", "merge -q --no-edit work", "merge -q --squash work"];
     for (student, words) in ["picked", "merged", "squashed"].into_iter().zip(ways) {
@@ -150,7 +150,7 @@ fn work_that_was_merged_in_any_way_is_no_candidate() {
 
 #[test]
 #[ignore = "slow"]
-fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
+fn grader_tests_all_uploaded_versions_before_asking_which_to_grade() {
     let dir = dir_with_toolkit();
     let plot = "fn main() {\n    let log = std::io::stdin();\n    draw(log);\n}\n";
     write_files(
@@ -215,7 +215,7 @@ fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
 
 #[test]
 #[ignore = "slow"]
-fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
+fn grader_tests_at_most_ten_alternative_versions_of_a_submission() {
     let dir = dir_with_toolkit();
     write_files(&dir, &[package_files("class/ann/", "half")]);
     for copy in 0..11 {
@@ -233,7 +233,7 @@ fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
 
 #[test]
 #[ignore = "slow"]
-fn all_answers_that_were_shown_go_into_one_command() {
+fn grader_accepts_answers_to_several_questions_in_one_command() {
     let dir = dir_with_toolkit();
     let copy = file("src/lib_final.rs", lib_source("good"));
     write_files(
@@ -268,7 +268,7 @@ fn all_answers_that_were_shown_go_into_one_command() {
 
 #[test]
 #[ignore = "slow"]
-fn a_commit_that_is_too_late_leaves_an_exception_alone() {
+fn manual_grade_stays_valid_after_a_commit_that_is_too_late() {
     let dir = dir_with_toolkit();
     add_commits(&dir, "ann", &[("01T08:00", "bad")]);
     write_files(&dir, &[file("grader.toml", LATE_SETTINGS), file("ex.csv", "id,points\nann,2\n")]);
@@ -285,7 +285,7 @@ fn a_commit_that_is_too_late_leaves_an_exception_alone() {
 }
 
 #[test]
-fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
+fn deleting_a_branch_after_a_late_squash_merge_adds_no_late_penalty() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T08:00", "bad")]);
@@ -299,7 +299,7 @@ fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
 
 #[test]
 #[ignore = "slow"]
-fn an_upload_that_is_too_late_does_not_replace_a_grade() {
+fn upload_that_is_too_late_does_not_replace_the_earlier_grade() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     let call = |way, day: u8, more: &str, code| {
@@ -323,7 +323,7 @@ fn an_upload_that_is_too_late_does_not_replace_a_grade() {
 
 #[test]
 #[ignore = "slow"]
-fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
+fn grader_applies_a_branch_choice_saved_by_version_1_1() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T10:00", "bad")]);
@@ -341,7 +341,7 @@ fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
 
 #[test]
 #[ignore = "slow"]
-fn a_tag_on_an_earlier_commit_is_a_candidate() {
+fn grader_offers_to_grade_a_tag_on_an_earlier_commit() {
     let dir = dir_with_toolkit();
     for (student, tagged, last) in [("ann", "good", "bad"), ("bob", "bad", "half")] {
         add_commits(&dir, student, &[("01T08:00", tagged)]);
@@ -356,7 +356,7 @@ fn a_tag_on_an_earlier_commit_is_a_candidate() {
 
 #[test]
 #[ignore = "slow"]
-fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
+fn separately_uploaded_source_file_can_replace_a_file_in_the_package() {
     let dir = dir_with_toolkit();
     let way = |way: &str| format!("pub const WAY: &str = \"{way}\";\n");
     let modular_lib = lib_source("good").replace("\"good\"", "way::WAY") + "mod way;\n";
@@ -388,7 +388,7 @@ fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
 
 #[test]
 #[ignore = "slow"]
-fn files_that_were_chosen_count_when_they_are_committed_too_late() {
+fn grade_for_uncommitted_files_stays_when_the_files_are_committed_late() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T08:00", "bad")]);
@@ -408,7 +408,7 @@ fn files_that_were_chosen_count_when_they_are_committed_too_late() {
 
 #[test]
 #[ignore = "slow"]
-fn a_detached_head_hides_no_work_that_is_on_time() {
+fn grader_finds_newer_on_time_commits_when_git_head_is_detached() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     for (student, time) in [("ann", "01T09:00"), ("bob", "02T09:00")] {
@@ -420,7 +420,7 @@ fn a_detached_head_hides_no_work_that_is_on_time() {
 }
 
 #[test]
-fn a_late_squash_of_worse_work_hides_nothing() {
+fn late_squash_merge_of_worse_code_does_not_lower_the_grade() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T08:00", "good")]);

@@ -38,7 +38,7 @@ fn zip_with_declared_size(size: u32) -> Vec<u8> {
 
 #[test]
 #[ignore = "slow"]
-fn a_bad_archive_holds_only_its_own_row() {
+fn damaged_or_malicious_archive_does_not_affect_other_students() {
     let dir = dir_with_toolkit();
     let empty = |name| raw_tar_header(name, EntryType::Regular, 0);
     let outside = dir.path("escaped").display().to_string();

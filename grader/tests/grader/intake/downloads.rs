@@ -11,7 +11,7 @@ use crate::read;
 use crate::toolkit::{dir_with_toolkit, lib_source};
 
 #[test]
-fn gradescope_names_partners_times_and_attempts() {
+fn grader_reads_partners_and_submission_times_from_a_gradescope_export() {
     let dir = dir_with_toolkit();
     let submission = |number: u32, time: &str, people: &[&str]| {
         let person =
@@ -78,7 +78,7 @@ dee@example.edu|dee Lee|0.0?|the folder `submission_4` is missing from the Grade
 
 #[test]
 #[ignore = "slow"]
-fn a_folder_may_mix_all_that_students_hand_in() {
+fn grader_accepts_a_mix_of_archives_folders_and_source_files() {
     let dir = dir_with_toolkit();
     let nested = zip(&[file("a/in.tar.gz", tar_gz(&[package_files("./lab/raft/", "good")], 1))]);
     let module = lib_source("good").replace("\"good\"", "way::NAME") + "mod way;\n";
@@ -165,7 +165,7 @@ lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is not a zip or tar.gz archive; pack
 }
 
 #[test]
-fn students_pages_have_name_and_points_and_no_path_of_this_machine() {
+fn student_report_shows_name_and_points_but_no_local_paths() {
     let dir = dir_with_toolkit();
     let broken = [
         file("Cargo.toml", MANIFEST),
@@ -192,7 +192,7 @@ fn students_pages_have_name_and_points_and_no_path_of_this_machine() {
 }
 
 #[test]
-fn a_download_that_would_give_everybody_nothing_is_refused() {
+fn grader_rejects_a_download_that_would_give_all_students_zero_points() {
     let dir = dir_with_toolkit();
     write_files(
         &dir,

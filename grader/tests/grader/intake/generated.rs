@@ -378,12 +378,12 @@ macro_rules! shapes {
 }
 
 shapes! {
-    canvas_gets_true_grades_or_none: S::Canvas,
-    moodle_gets_true_grades_or_none: S::Moodle,
-    gradescope_gives_true_grades_or_none: S::Gradescope,
-    blackboard_gives_true_grades_or_none: S::Blackboard,
-    brightspace_gives_true_grades_or_none: S::Brightspace,
-    autolab_gives_true_grades_or_none: S::Autolab,
-    folders_give_true_grades_or_none: S::Folders,
-    repositories_give_true_grades_or_none: S::Repositories,
+    exported_grades_are_correct_for_random_canvas_downloads: S::Canvas,
+    exported_grades_are_correct_for_random_moodle_downloads: S::Moodle,
+    exported_grades_are_correct_for_random_gradescope_downloads: S::Gradescope,
+    exported_grades_are_correct_for_random_blackboard_downloads: S::Blackboard,
+    exported_grades_are_correct_for_random_brightspace_downloads: S::Brightspace,
+    exported_grades_are_correct_for_random_autolab_downloads: S::Autolab,
+    exported_grades_are_correct_for_random_submission_folders: S::Folders,
+    exported_grades_are_correct_for_random_git_repositories: S::Repositories,
 }

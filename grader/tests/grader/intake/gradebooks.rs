@@ -58,7 +58,7 @@ pub(super) fn read_moodle_export(dir: &TestDir, max_grade: f64) -> BTreeMap<u64,
 }
 
 #[test]
-fn from_canvas_back_to_canvas() {
+fn grader_reads_a_canvas_download_and_exports_grades_for_canvas() {
     let dir = dir_with_toolkit();
     let download = zip(&[
         file("leeann_501_9001_raft.zip", zip(&[package_files("", "bad")])),
@@ -142,7 +142,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 
 #[test]
 #[ignore = "slow"]
-fn from_moodle_back_to_moodle() {
+fn grader_reads_a_moodle_download_and_exports_grades_for_moodle() {
     let dir = dir_with_toolkit();
     let download = zip(&[
         file("Ann Lee_11_assignsubmission_file_/raft.zip", zip(&[package_files("raft/", "good")])),
@@ -200,7 +200,7 @@ the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the 
 }
 
 #[test]
-fn a_group_on_moodle_may_have_a_participants_number() {
+fn grader_distinguishes_a_moodle_group_from_a_student_with_the_same_id() {
     let dir = dir_with_toolkit();
     let worksheet = "Identifier,Full name,Group,Grade,Maximum grade\n\
                      Participant 11,Ann Lee,,,4\nParticipant 12,Bob Oh,Team A,,4\n";
@@ -223,7 +223,7 @@ fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
 
 #[test]
 #[ignore = "slow"]
-fn an_export_replaces_only_its_own_grades() {
+fn export_asks_before_overwriting_a_manually_entered_grade() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
     write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
@@ -259,7 +259,7 @@ fn an_export_replaces_only_its_own_grades() {
 
 #[test]
 #[ignore = "slow"]
-fn a_slip_that_costs_most_of_the_class_everything_is_one_question() {
+fn grader_asks_for_confirmation_when_most_students_would_get_zero_points() {
     let dir = dir_with_toolkit();
     write_gradebook(&dir, ["", "", ""]);
     let command = "class class --list list.csv --export canvas";

@@ -38,7 +38,7 @@ fn write_legacy_answers(dir: &TestDir, ids: &[&str]) {
 }
 
 #[test]
-fn a_shared_question_is_asked_again_only_about_new_rows() {
+fn grader_repeats_an_answered_question_only_for_new_submissions() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     write_gradebook(&dir, &["ann", "bob", "cy", "dee", "eve", "fay", "gus"].map(|name| (name, "")));
@@ -64,7 +64,7 @@ fn a_shared_question_is_asked_again_only_about_new_rows() {
 
 #[test]
 #[ignore = "slow"]
-fn a_leaver_stops_nothing_and_a_typo_still_does() {
+fn grader_ignores_students_who_left_but_rejects_unknown_student_ids() {
     let dir = dir_with_toolkit();
     let uploads = ["ann_501", "bob_502", "team7_503", "tutor_599"];
     write_files(
@@ -100,7 +100,7 @@ fn a_leaver_stops_nothing_and_a_typo_still_does() {
 
 #[test]
 #[ignore = "slow"]
-fn a_student_whom_the_list_calls_differently_has_not_left() {
+fn grader_does_not_assume_that_a_renamed_student_left_the_course() {
     let dir = dir_with_toolkit();
     write_files(
         &dir,
@@ -117,7 +117,7 @@ fn a_student_whom_the_list_calls_differently_has_not_left() {
 
 #[test]
 #[ignore = "slow"]
-fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
+fn export_reports_which_previously_exported_grades_will_be_lowered() {
     let dir = dir_with_toolkit();
     write_files(&dir, &["ann", "bob"].map(|name| package_files(&format!("class/{name}/"), "good")));
     let call = |points: u8, platform_grade: &str, more: &str, code| {
@@ -147,7 +147,7 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
 
 #[test]
 #[ignore = "slow"]
-fn accepting_the_column_replaces_no_grade_unseen() {
+fn export_needs_a_separate_confirmation_to_overwrite_manual_grades() {
     let dir = dir_with_toolkit();
     let hand_in = |way| {
         let files = ["ann", "bob"].map(|name| package_files(&format!("class/{name}/"), way));
@@ -193,7 +193,7 @@ const SUBMITTED_STATUS: &str = "Submitted for grading";
 
 #[test]
 #[ignore = "slow"]
-fn a_reopened_attempt_is_no_zero() {
+fn grader_asks_before_giving_zero_points_to_a_reopened_moodle_submission() {
     let dir = dir_with_toolkit();
     write_moodle_class(
         &dir,
@@ -219,7 +219,7 @@ fn a_reopened_attempt_is_no_zero() {
 }
 
 #[test]
-fn nothing_is_asked_about_times_that_cost_nothing() {
+fn grader_asks_about_submission_times_only_if_a_penalty_is_possible() {
     let dir = dir_with_toolkit();
     let statuses = ["Grace period used", "2 hours late"]
         .map(|remark| format!("{SUBMITTED_STATUS} - {remark}"));
@@ -238,7 +238,7 @@ fn nothing_is_asked_about_times_that_cost_nothing() {
 /// Earlier `grader` versions used a hash of a question's text as the question's ID. If this test
 /// fails after you reword a question, keep the old text for computing the old ID.
 #[test]
-fn the_answers_and_lines_of_earlier_versions_count() {
+fn grader_accepts_answers_with_question_ids_from_older_versions() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     let statuses = ["Grace period used", "2 hours late"]

@@ -13,7 +13,7 @@ use crate::{TestDir, read};
 
 #[test]
 #[ignore = "slow"]
-fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
+fn grader_uses_the_latest_or_best_team_upload_as_configured() {
     let dir = dir_with_toolkit();
     let uploads = [
         ("ann+2026-12-01 10.00", "good"),
@@ -102,7 +102,7 @@ bob||4.0|3 uploads from the team were found, and the best is graded
 
 #[test]
 #[ignore = "slow"]
-fn the_named_branch_counts_and_so_does_a_commit_of_the_staff() {
+fn grader_uses_the_configured_branch_including_late_commits_by_staff() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
         add_commits(&dir, student, &[("01T08:00", "half")]);
@@ -132,7 +132,7 @@ bob||4.0|commit c3b0e08a52; the graded commit is from the branch `lab3`
 
 #[test]
 #[ignore = "slow"]
-fn the_late_work_of_a_team_stays_late_whoever_commits_it() {
+fn late_penalty_applies_when_staff_or_a_teammate_commits_the_late_work() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
         add_commits(&dir, student, &[("01T07:00", "bad"), ("01T08:00", "half")]);
@@ -154,7 +154,7 @@ fn the_late_work_of_a_team_stays_late_whoever_commits_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
+fn grader_asks_only_about_uncertain_submission_times_from_moodle() {
     let dir = dir_with_toolkit();
     let upload = |name: &str| format!("class/{name}_assignsubmission_file/");
     let names = ["Ann Lee_11", "Bob Ohm_12", "Cy Ray_13", "Dee Fox_14"];
@@ -201,7 +201,7 @@ fn row_points(dir: &TestDir) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn grace_days_last_for_a_term_and_no_later_grade_changes_in_silence() {
+fn unused_grace_days_carry_over_to_the_next_lab() {
     let dir = dir_with_toolkit();
     for lab in ["lab1", "class"] {
         write_files(
@@ -255,7 +255,7 @@ error: cannot use a folder that was passed with `--earlier`: the class summary `
 
 #[test]
 #[ignore = "slow"]
-fn a_late_squash_is_asked_about_unless_its_commits_were_seen() {
+fn late_squash_merge_needs_review_if_the_original_commits_are_unknown() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
         add_commits(&dir, student, &[("01T08:00", "bad")]);
@@ -279,7 +279,7 @@ fn a_late_squash_is_asked_about_unless_its_commits_were_seen() {
 }
 
 #[test]
-fn a_call_that_finds_the_folder_locked_writes_nothing() {
+fn grader_writes_nothing_if_the_grades_folder_is_locked() {
     let dir = dir_with_toolkit();
     write_files(&dir, &[package_files("class/ann/", "good")]);
     fs::create_dir(dir.path("class-grades")).expect("a folder");

@@ -29,7 +29,7 @@ fn overwrite_lib(dir: &TestDir, folder: &str, outcome: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_repair_counts_until_the_student_hands_in_again_or_it_is_deleted() {
+fn upload_repaired_by_staff_is_graded_until_the_student_resubmits() {
     let dir = dir_with_toolkit();
     let mut uploads = [
         zipped_package("ann_501_9001_lab.zip", "bad"),
@@ -109,7 +109,7 @@ To undo a repair, delete its folder.
 
 #[test]
 #[ignore = "slow"]
-fn the_repair_of_a_commit_keeps_its_penalty_and_survives_a_push_that_is_too_late() {
+fn commit_repaired_by_staff_keeps_the_original_late_penalty() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     add_commits(&dir, "ann", &[("01T10:00", "bad"), ("02T09:00", "half")]);
@@ -128,7 +128,7 @@ fn the_repair_of_a_commit_keeps_its_penalty_and_survives_a_push_that_is_too_late
 
 #[test]
 #[ignore = "slow"]
-fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
+fn grader_saves_edits_that_staff_made_to_unpacked_uploads() {
     let dir = dir_with_toolkit();
     let folder = |name: &str, way| package_files(&format!("{name}_assignsubmission_file/"), way);
     let mut uploads = [
@@ -182,7 +182,7 @@ fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
 }
 
 #[test]
-fn an_edit_is_found_by_its_time_in_a_folder_without_an_inventory() {
+fn grader_detects_edits_to_unpacked_uploads_from_file_timestamps() {
     let dir = dir_with_toolkit();
     let starter = [package_files("starter/", "bad"), file("starter/src/more.rs", "")];
     let single = file("bob_502_9002_lib.rs", lib_source("half"));
@@ -205,7 +205,7 @@ fn an_edit_is_found_by_its_time_in_a_folder_without_an_inventory() {
 
 #[test]
 #[ignore = "slow"]
-fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
+fn merging_a_shard_imports_a_repaired_group_submission_only_once() {
     let dir = dir_with_toolkit();
     let list = file("list.csv", "id,group\nann,red\nbob,red\ncy,\n");
     write_files(
@@ -231,7 +231,7 @@ fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
 
 #[test]
 #[ignore = "slow"]
-fn a_regrading_takes_over_answers_repairs_and_exports() {
+fn regrading_in_a_new_folder_keeps_earlier_answers_and_staff_repairs() {
     let dir = dir_with_toolkit();
     let list =
         |ann: &str| format!("{GRADEBOOK_HEADER}Ann,1,ann,A,{ann}\nBob,2,bob,A,\nCy,3,cy,A,\n");

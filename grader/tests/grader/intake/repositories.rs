@@ -37,7 +37,7 @@ pub(super) fn add_commits(dir: &TestDir, student: &str, commits: &[(&str, &str)]
 
 #[test]
 #[ignore = "slow"]
-fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
+fn grader_uses_the_last_on_time_commit_unless_a_late_commit_scores_higher() {
     let dir = dir_with_toolkit();
     add_commits(
         &dir,
@@ -110,7 +110,7 @@ raft-cy||2.7|submitted 1 day late, so the late penalty is 10 % (submitted 2026-1
 
 #[test]
 #[ignore = "slow"]
-fn the_names_and_the_number_of_branches_are_bounded() {
+fn output_stays_short_for_thousands_of_branches_with_long_names() {
     let dir = dir_with_toolkit();
     add_commits(&dir, "ann", &[("01T09:00", "bad")]);
     run_git(&dir, "ann", "branch start", "01T09:00");

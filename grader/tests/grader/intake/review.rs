@@ -42,7 +42,7 @@ pub(super) fn unwrap_lines(text: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn answers_settle_rows_and_last_until_the_files_change() {
+fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,SIS Login ID,Section,Lab (72)\nPoints Possible,,,,200\n\
                      Ann,1,ann,A,\nBob,2,bob,A,\nCy,3,cy,A,EX\nDee,4,dee,A,\nEve,5,eve,A,\n";
@@ -128,7 +128,7 @@ eve|Eve|0.0|no submission in `class/eve`: the folder contains no Rust, Go, Pytho
 
 #[test]
 #[ignore = "slow"]
-fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
+fn grader_ignores_an_obsolete_answer_and_applies_the_other_answers() {
     let dir = dir_with_toolkit();
     let cut_off = |student: &str| file(&format!("class/{student}.zip"), "PK\x03\x04");
     write_files(&dir, &[cut_off("ann"), cut_off("bob"), package_files("class/cy/", "good")]);
@@ -151,7 +151,7 @@ fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
 }
 
 #[test]
-fn an_export_rounds_once() {
+fn export_rounds_a_grade_only_after_scaling() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,200\nAnn,1,A,\n";
     write_files(&dir, &[package_files("class/1/", "bad"), file("list.csv", gradebook)]);
@@ -162,7 +162,7 @@ fn an_export_rounds_once() {
 
 #[test]
 #[ignore = "slow"]
-fn the_worksheet_is_a_second_witness() {
+fn conflicts_between_the_moodle_worksheet_and_the_uploads_need_review() {
     let dir = dir_with_toolkit();
     let mut sheet =
         "Identifier,Full name,Status,Grade,Maximum grade,Last modified (submission)\n".to_owned();
@@ -228,7 +228,7 @@ fn the_worksheet_is_a_second_witness() {
 
 #[test]
 #[ignore = "slow"]
-fn a_clone_with_work_elsewhere_or_without_history_is_held() {
+fn shallow_clone_or_better_unmerged_branch_needs_instructor_review() {
     let dir = dir_with_toolkit();
     add_commits(&dir, "ann", &[("01T10:00", "bad")]);
     run_git(&dir, "ann", "checkout -q -b lab3", "01T11:00");
@@ -268,7 +268,7 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
 
 #[test]
 #[ignore = "slow"]
-fn a_pattern_describes_another_platform() {
+fn grader_parses_upload_file_names_with_a_custom_pattern() {
     let dir = dir_with_toolkit();
     let work = |way| zip(&[package_files("", way)]);
     write_files(
@@ -313,7 +313,7 @@ fn ids_with_questions(dir: &TestDir, args: &str) -> String {
 }
 
 #[test]
-fn an_upload_under_another_name_and_a_running_extension_are_asked_about() {
+fn grader_asks_about_misnamed_uploads_and_unexpired_deadline_extensions() {
     let dir = dir_with_toolkit();
     write_files(
         &dir,
@@ -335,7 +335,7 @@ fn an_upload_under_another_name_and_a_running_extension_are_asked_about() {
 
 #[test]
 #[ignore = "slow"]
-fn later_attempts_add_to_earlier_ones_on_some_platforms() {
+fn grader_combines_files_from_several_upload_attempts_on_brightspace() {
     let dir = dir_with_toolkit();
     let name = |id: u8, day: u8, file_name: &str| {
         format!("class/{id}-7 - A B - Dec {day}, 2026 900 AM/{file_name}")
@@ -378,7 +378,7 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
 
 #[test]
 #[ignore = "slow"]
-fn a_corrected_answer_takes_the_grade_back() {
+fn correcting_the_owners_of_an_upload_moves_the_grade_to_the_right_student() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n\
                      \"Lee, Ann\",501,A,\n\"Kim, Bo\",502,A,\n\"Wu, Cy\",503,A,\n";
@@ -397,7 +397,7 @@ fn a_corrected_answer_takes_the_grade_back() {
 
 #[test]
 #[ignore = "slow"]
-fn a_late_squash_counts_as_a_merge_and_a_late_rebase_is_asked_about() {
+fn late_rebase_needs_review_but_late_squash_merge_does_not() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob", "cy"] {
         add_commits(&dir, student, &[("01T08:00", "bad")]);
@@ -418,7 +418,7 @@ fn a_late_squash_counts_as_a_merge_and_a_late_rebase_is_asked_about() {
 
 #[test]
 #[ignore = "slow"]
-fn a_time_and_the_files_that_it_came_with_change_together() {
+fn upload_needs_review_if_only_the_files_or_only_the_timestamp_changed() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE_SETTINGS);
     let call = |way, hour: u8, code| {

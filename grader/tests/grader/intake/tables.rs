@@ -42,7 +42,7 @@ fn excel_workbook(rows: &[[&str; 3]]) -> Vec<u8> {
 
 #[test]
 #[ignore = "slow"]
-fn tables_are_read_as_they_are_meant_or_refused_by_name() {
+fn grader_reads_student_spreadsheets_and_reports_invalid_cells() {
     let dir = dir_with_toolkit();
     let late = "[late]\ndue = '2026-12-01 23:59'\npenalty = 25\n";
     let list = excel_workbook(&[
@@ -144,7 +144,7 @@ error: this command would remove the late penalties of these students: lab3-bob.
 
 #[test]
 #[ignore = "slow"]
-fn a_line_names_one_student_or_is_refused() {
+fn grader_rejects_a_csv_line_that_matches_several_students() {
     let dir = dir_with_toolkit();
     let class = ["ann", "Ann", "bob"].map(|name| package_files(&format!("class/{name}/"), "half"));
     let list = "login,sid,name\nann,7,Ann Lee\nAnn,007,Lee Ann\nbob,8,Bob Kim\n";

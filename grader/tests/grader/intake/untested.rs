@@ -17,7 +17,7 @@ pub(super) fn ids_under_review(dir: &TestDir) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
+fn submission_with_untested_code_needs_review_if_points_were_lost() {
     let dir = dir_with_toolkit();
     let (good, whole) = (lib_source("good"), zip(&[package_files("", "good")]));
     let report = format!("# Design\nIt begins so:\n```\n{good}```\n");
@@ -60,7 +60,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
 
 #[test]
 #[ignore = "slow"]
-fn a_repository_is_judged_by_all_its_references() {
+fn grader_finds_untested_code_in_git_branches_and_tags() {
     let dir = dir_with_toolkit();
     for student in ["archive", "old", "plain", "tag", "top"] {
         add_commits(&dir, student, &[("01T08:00", "half")]);
@@ -92,7 +92,7 @@ fn a_repository_is_judged_by_all_its_references() {
 
 #[test]
 #[ignore = "slow"]
-fn a_lone_document_implies_more_only_on_canvas() {
+fn upload_with_only_a_pdf_needs_review_on_canvas_but_not_on_blackboard() {
     let dir = dir_with_toolkit();
     let work = zip(&[package_files("", "good")]);
     write_files(
@@ -122,7 +122,7 @@ fn a_lone_document_implies_more_only_on_canvas() {
 }
 
 #[test]
-fn the_members_of_a_group_make_attempts_of_one_upload() {
+fn uploads_by_group_members_are_treated_as_attempts_of_one_submission() {
     let dir = dir_with_toolkit();
     write_files(
         &dir,
@@ -142,7 +142,7 @@ fn the_members_of_a_group_make_attempts_of_one_upload() {
 }
 
 #[test]
-fn names_from_an_unknown_platform_point_to_the_setting() {
+fn grader_suggests_the_file_names_setting_for_an_unknown_naming_pattern() {
     let dir = dir_with_toolkit();
     for (who, day) in [("ann", 1), ("bob", 2)] {
         write_files(&dir, &[package_files(&format!("class/L{day}+{who}+2026-03-0{day}/"), "good")]);

@@ -95,11 +95,13 @@ struct History {
 
 #[test]
 #[ignore = "slow"]
-fn every_exported_grade_is_true_after_any_history() {
+fn every_exported_grade_is_correct_after_random_course_events() {
     let Some(seeds) =
         worker_seeds(campaign::sample_or_full(100, 2000), FORKS_PER_STEP.iter().product())
     else {
-        return run_in_subprocesses("histories::every_exported_grade_is_true_after_any_history");
+        return run_in_subprocesses(
+            "histories::every_exported_grade_is_correct_after_random_course_events",
+        );
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     // Require a minimum number of exported grades. Without this check, the test would pass if the

@@ -50,10 +50,10 @@ type RowsByStudent = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
 #[ignore = "slow"]
-fn each_question_matters_and_no_work_is_passed_over() {
+fn grader_finds_the_best_submitted_version_in_random_git_histories() {
     let Some(seeds) = worker_seeds(campaign::sample_or_full(8, 24), 1) else {
         return run_in_subprocesses(
-            "histories::work::each_question_matters_and_no_work_is_passed_over",
+            "histories::work::grader_finds_the_best_submitted_version_in_random_git_histories",
         );
     };
     let questions: usize = seeds.iter().map(|seed| History::check(*seed)).sum();

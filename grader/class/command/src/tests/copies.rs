@@ -67,7 +67,7 @@ fn assert_bob_is_not_graded(class: &TestClass) {
 /// Each example has the files of an upload, and a file that the copy must contain. A text that
 /// starts with `->` is the target of a symlink.
 #[test]
-fn an_intact_copy_is_tested_and_has_all_files_that_the_tests_need() {
+fn stored_copy_of_an_upload_contains_all_files_needed_for_grading() {
     let rust = [("Cargo.toml", MANIFEST), ("src/lib.rs", "mod target;")];
     let python = [("node.toml", "command = 'python3 raft.py'"), ("raft.py", "import extra\n")];
     let go = [("go.mod", "module lab\n"), ("raft/raft.go", "package raft\n//go:embed a.png\n")];
@@ -122,7 +122,7 @@ fn an_intact_copy_is_tested_and_has_all_files_that_the_tests_need() {
 }
 
 #[test]
-fn a_damaged_or_wrong_copy_is_not_tested_until_the_upload_returns() {
+fn damaged_copy_of_an_upload_is_not_graded_until_downloaded_again() {
     let damages: [fn(&TestClass); 4] = [
         |class| fs::write(stored_file(class, &library_source(2, 1)), "").expect("written"),
         |class| fs::remove_file(stored_file(class, &library_source(2, 1))).expect("removed"),
@@ -152,7 +152,7 @@ fn a_damaged_or_wrong_copy_is_not_tested_until_the_upload_returns() {
 }
 
 #[test]
-fn an_edit_of_the_restored_folder_is_not_tested() {
+fn regrading_discards_edits_to_the_restored_copy_of_an_upload() {
     let class = class_with_stored_upload();
     class.run("--out @/grades");
     let folder = format!("grades/ledger/work/{}", copy_name(&class, "02-28"));
@@ -167,7 +167,7 @@ fn an_edit_of_the_restored_folder_is_not_tested() {
 }
 
 #[test]
-fn a_counter_that_cannot_grow_is_damage() {
+fn download_counter_at_u64_max_is_reported_as_damaged() {
     let class = class_with_stored_upload();
     let counter = format!("\"download\":{}", u64::MAX);
     let ledger = class.read("grades/ledger.json").replace("\"download\":1", &counter);
@@ -197,7 +197,7 @@ fn assert_stored_upload_is_tested(class: &TestClass, from: &str) {
 }
 
 #[test]
-fn a_class_of_version_1_3_is_converted() {
+fn grades_folder_from_version_1_3_is_converted_to_the_current_format() {
     for (args, out) in [("", "grades"), ("--merge @/grades", "merged")] {
         let class = TestClass::from_version_1_3();
         let args = format!("--out @/{out} {args}");
@@ -212,14 +212,14 @@ fn a_class_of_version_1_3_is_converted() {
 }
 
 #[test]
-fn the_recorded_class_needs_its_answer() {
+fn grades_folder_from_version_1_3_needs_review_if_answers_file_is_deleted() {
     let class = TestClass::from_version_1_3();
     fs::remove_file(class.path("grades/answers.json")).expect("removed");
     assert_eq!(class.run("--out @/grades").0, CLASS_UNFINISHED);
 }
 
 #[test]
-fn a_class_of_version_1_3_is_taken_over_and_stays_unchanged() {
+fn importing_a_version_1_3_grades_folder_leaves_the_original_unchanged() {
     let class = TestClass::from_version_1_3();
     let state = || (class.read("grades/ledger.json"), class.list("grades/ledger/files"));
     let before = state();
@@ -230,7 +230,7 @@ fn a_class_of_version_1_3_is_taken_over_and_stays_unchanged() {
 }
 
 #[test]
-fn a_conversion_is_finished_after_a_crash() {
+fn conversion_of_an_old_grades_folder_resumes_after_a_crash() {
     for was_ledger_saved in [false, true] {
         let (class, before) = (TestClass::from_version_1_3(), TestClass::from_version_1_3());
         class.run("--out @/grades");
@@ -246,7 +246,7 @@ fn a_conversion_is_finished_after_a_crash() {
 }
 
 #[test]
-fn a_damaged_copy_of_version_1_3_is_converted_after_it_is_put_right() {
+fn damaged_upload_stored_by_version_1_3_is_converted_after_being_fixed() {
     let class = TestClass::from_version_1_3();
     let file = stored_file(&class, "# bob 2026-02-28");
     let backup = fs::read(&file).expect("read");
@@ -261,7 +261,7 @@ fn a_damaged_copy_of_version_1_3_is_converted_after_it_is_put_right() {
 /// After a collision, a copy of version 1.3 has other content than the upload, although every file
 /// matches its name. The test creates that state by letting the copy refer to Ann's file.
 #[test]
-fn a_collision_in_a_copy_of_version_1_3_is_caught() {
+fn grader_detects_a_hash_collision_in_an_upload_stored_by_version_1_3() {
     let class = TestClass::from_version_1_3();
     let name_of =
         |text| stored_file(&class, text).file_name().expect("a name").display().to_string();

@@ -119,7 +119,7 @@ fn assert_contains(text: &str, part: &str) {
 const BOTH_LABS: &str = "are counted: `1/grades`, `2/grades`\n";
 
 #[test]
-fn the_previous_lab_brings_all_earlier_labs() {
+fn passing_the_previous_lab_includes_grace_days_from_all_earlier_labs() {
     let course = Course::with_two_labs();
     for (earlier, expected) in [
         ("@/t/2/grades", BOTH_LABS),
@@ -145,7 +145,7 @@ fn the_previous_lab_brings_all_earlier_labs() {
 }
 
 #[test]
-fn a_term_can_be_moved_or_copied() {
+fn earlier_labs_are_still_found_after_the_semester_folder_is_moved() {
     let course = Course::with_two_labs();
     course.grade("t/3", "--earlier @/t/2/grades");
     course.copy("t", "copy");
@@ -162,7 +162,7 @@ fn a_term_can_be_moved_or_copied() {
 }
 
 #[test]
-fn ledgers_with_absolute_paths_are_followed() {
+fn earlier_labs_are_found_through_absolute_paths_saved_by_version_1_3() {
     let all_labs = &["t/1", "t/2", "t/3"][..];
     for lists in [[&[], &all_labs[..1]], [all_labs; 2]] {
         let course = Course::with_two_labs();
@@ -179,7 +179,7 @@ fn ledgers_with_absolute_paths_are_followed() {
 }
 
 #[test]
-fn no_lab_counts_twice() {
+fn grace_days_of_a_copied_or_regraded_lab_are_not_counted_twice() {
     let course = Course::with_two_labs();
     course.copy("t/1/grades", "t/1/copy");
     course.grade("t/1", "--out @/t/1/regraded --take-over @/t/1/grades");
@@ -199,7 +199,7 @@ fn no_lab_counts_twice() {
 }
 
 #[test]
-fn a_lab_can_limit_the_days() {
+fn lab_setting_limits_how_many_grace_days_a_student_can_use() {
     let course = Course::new();
     course.hand_in("1", 2, "");
     for (limit, expected) in
@@ -214,7 +214,7 @@ fn a_lab_can_limit_the_days() {
 }
 
 #[test]
-fn the_latest_extra_days_hold() {
+fn latest_grant_of_extra_grace_days_replaces_earlier_grants() {
     let course = Course::new();
     let mut earlier = "none".to_owned();
     for (lab, days_late, extra_days, expected) in [
@@ -236,7 +236,7 @@ fn the_latest_extra_days_hold() {
 }
 
 #[test]
-fn a_change_in_an_earlier_lab_is_noticed() {
+fn grader_warns_when_grace_days_used_in_an_earlier_lab_change() {
     let course = Course::with_two_labs();
     let summary = || Class::read(&course.path("t/1/grades")).expect("a summary");
     let old_summary = summary();
@@ -254,7 +254,7 @@ fn a_change_in_an_earlier_lab_is_noticed() {
 }
 
 #[test]
-fn a_namesake_does_not_pay_for_the_days_of_another_student() {
+fn students_with_the_same_name_do_not_share_grace_days() {
     let course = Course::new();
     course.hand_in("1", 3, "");
     course.write("1/list.csv", "login,name\nann,Ann Lee\n");
@@ -272,7 +272,7 @@ fn a_namesake_does_not_pay_for_the_days_of_another_student() {
 }
 
 #[test]
-fn using_grace_days_without_naming_the_earlier_labs_gives_a_warning() {
+fn grader_warns_when_grace_days_are_used_without_specifying_earlier_labs() {
     let course = Course::with_two_labs();
     let warning = |lab: &str| {
         let class = LoadedClass::load(course.plan(lab, "").expect("a plan"), false).expect("read");

@@ -51,7 +51,7 @@ fn assert_reports_match_rows(class: &TestClass, out: &str) {
 }
 
 #[test]
-fn a_late_upload_leaves_no_report_that_says_no_submission() {
+fn new_upload_removes_the_outdated_report_about_a_missing_submission() {
     let class = TestClass::new("");
     write_list(&class, "ab");
     let ids_of_b = [&[(1, "a")][..], &[(1, "a"), (2, "b")]].map(|uploads| {
@@ -64,7 +64,7 @@ fn a_late_upload_leaves_no_report_that_says_no_submission() {
 }
 
 #[test]
-fn rows_that_return_get_all_their_reports_back_without_a_test() {
+fn students_added_back_to_the_list_get_their_reports_without_retesting() {
     // The students `b` and `c` are a team, and `d` has no upload.
     for wrong_list in ["ae", "abe", "acde"] {
         let class = TestClass::new("");
@@ -94,7 +94,7 @@ fn rows_that_return_get_all_their_reports_back_without_a_test() {
 }
 
 #[test]
-fn students_who_join_up_share_one_test_result() {
+fn upload_of_a_newly_formed_team_is_tested_only_once() {
     for (alone, team) in [(&[(1, "a"), (2, "b")][..], "ab"), (&[(1, "ab"), (2, "c")], "abc")] {
         let class = TestClass::new("");
         write_list(&class, team);
@@ -108,7 +108,7 @@ fn students_who_join_up_share_one_test_result() {
 }
 
 #[test]
-fn each_row_whose_points_differ_from_the_other_version_is_named() {
+fn warning_lists_students_whose_points_changed_after_a_grader_upgrade() {
     let class = TestClass::from_version_1_3();
     let read_grades = || journal::read_grades(&class.path("grades")).expect("a journal");
     let warning = || {

@@ -76,7 +76,7 @@ const RIGHT: &[(usize, usize)] = &[(9001, 2), (9002, 1)];
 const WRONG: &[(usize, usize)] = &[(9501, 1), (9502, 2)];
 
 #[test]
-fn a_preview_records_nothing() {
+fn preview_with_the_no_run_flag_does_not_change_the_stored_state() {
     let course = Course::new();
     course.download(RIGHT);
     assert_eq!(course.points(""), [2.0, 1.0]);
@@ -92,7 +92,7 @@ fn a_preview_records_nothing() {
 }
 
 #[test]
-fn a_wrong_download_is_held_and_can_be_ignored() {
+fn instructor_can_ignore_a_download_of_the_wrong_assignment() {
     let course = Course::new();
     course.download(RIGHT);
     course.points("");
@@ -108,7 +108,7 @@ fn a_wrong_download_is_held_and_can_be_ignored() {
 }
 
 #[test]
-fn a_first_download_of_other_students_can_be_ignored() {
+fn instructor_can_ignore_a_first_download_from_the_wrong_class() {
     let course = Course::new();
     course.write_package("foxdee_601_1_raft", 1, 1);
     course.points("");
@@ -118,7 +118,7 @@ fn a_first_download_of_other_students_can_be_ignored() {
 }
 
 #[test]
-fn a_choice_is_reported_remembered_and_can_be_withdrawn() {
+fn upload_chosen_by_the_instructor_is_graded_until_the_choice_is_withdrawn() {
     let course = Course::new();
     course.download(RIGHT);
     course.points("");
@@ -138,7 +138,7 @@ fn a_choice_is_reported_remembered_and_can_be_withdrawn() {
 }
 
 #[test]
-fn an_invalid_ruling_is_refused() {
+fn flags_that_choose_or_ignore_uploads_reject_invalid_arguments() {
     let course = Course::new();
     course.download(RIGHT);
     course.points("");
@@ -159,7 +159,7 @@ fn an_invalid_ruling_is_refused() {
 }
 
 #[test]
-fn any_commit_can_be_chosen() {
+fn instructor_can_choose_an_older_commit_for_grading() {
     let course = Course::new();
     course.write("grader.toml", "[late]\ndue = '2026-03-01'\ntime-zone = 'UTC'\npenalty = 10");
     let git = |args: &str| {
@@ -185,7 +185,7 @@ fn any_commit_can_be_chosen() {
 }
 
 #[test]
-fn a_partner_keeps_the_upload_of_a_student_who_leaves() {
+fn teammate_keeps_the_grade_when_the_uploader_leaves_the_course() {
     let course = Course::new();
     let others = "502,Bob Ohm,Pair 2\n503,Cyd Wulf,Pair 1\n504,Dee Fox,Pair 3\n";
     course.write("list.csv", &format!("id,name,group\n501,Ann Lee,Pair 1\n{others}"));

@@ -55,7 +55,7 @@ mod tests {
     use crate::platform::{ListHints, NamedItem};
 
     #[test]
-    fn a_name_says_whose_file_it_is() {
+    fn parser_extracts_the_student_from_canvas_and_moodle_file_names() {
         for (name, expected) in [
             ("leeann_501_9001_lab_3_1_a.zip", "Canvas leeann 501 false 9001 lab_3_1_a.zip"),
             ("müllerjo_LATE_502_9002_lib-1.rs", "Canvas müllerjo 502 true 9002 lib-1.rs"),

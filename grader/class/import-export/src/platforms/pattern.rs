@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn presets_and_patterns_say_whose_a_file_is() {
+    fn file_name_patterns_extract_the_student_and_the_submission_time() {
         let at = "attempt_2026-03-01-20-11-05";
         assert_eq!(
             read(
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn the_title_is_what_all_names_share() {
+    fn file_name_parser_separates_the_assignment_title_from_the_login() {
         let users = |pattern, names: &[&str]| -> Vec<String> {
             let user = |facts: String| facts.split('|').next().unwrap_or_default().to_owned();
             read(pattern, names).into_iter().map(user).collect()
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_pattern_is_refused() {
+    fn parser_rejects_an_invalid_file_name_pattern() {
         for (pattern, why) in [
             ("sakai", "expected `blackboard`"),
             ("{login}_{try}", "the pattern has an unknown field at the start of `{try}`"),

@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_the_same_however_it_was_saved() {
+    fn parser_reads_the_same_table_from_different_csv_dialects_and_encodings() {
         let wanted = vec![vec!["path", "name"], vec!["a", "Ann, Ø."], vec!["b", "Bob; B."]];
         let plain = "path,name\na,\"Ann, Ø.\"\nb,Bob; B.\n";
         for text in [
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_named_by_its_line() {
+    fn table_parser_reports_errors_with_line_numbers() {
         for (text, why) in [
             ("", "no column identifies the students"),
             ("room;desk\n", "no column identifies the students"),
@@ -345,7 +345,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_a_spreadsheet_writes_reads_back(
+        fn table_parser_reads_back_random_cells_written_as_csv(
             cells in prop::collection::vec(prop::collection::vec("x[a-z,;\t\"]{0,6}x", 3), 0..5),
             separator in prop::sample::select(b",;\t|".to_vec()),
         ) {

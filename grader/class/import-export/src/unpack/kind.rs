@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_content_decides_whatever_the_name() {
+    fn file_type_is_detected_from_the_content_not_the_extension() {
         let office = [&b"PK\x03\x04"[..], &[0; 26], b"[Content_Types].xml"].concat();
         let go = FileKind::Source(Language::Go("raft".to_owned()));
         for (head, kind) in [

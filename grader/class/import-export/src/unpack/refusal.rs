@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_stored_formats_give_the_same_key() {
+    fn archive_error_deserializes_from_both_old_and_new_json_formats() {
         let old: Refusal = serde_json::from_str("\"has a password; remove it\"").expect("parsed");
         assert_eq!(old, Refusal::new(stored_keys::ENCRYPTED, "has a password", "remove it"));
         let new = Refusal::new(stored_keys::ENCRYPTED, "is encrypted; sorry", "");

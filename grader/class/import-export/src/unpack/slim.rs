@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn slimmed_uploads_unpack_to_the_same_files_and_share_the_toolkit() {
+    fn shrinking_an_uploaded_archive_does_not_change_the_unpacked_files() {
         let folder = tempfile::tempdir().expect("a folder");
         let workspace = Workspace::of_class(&folder.path().join("unpacked"));
         let store = workspace.shared_files.as_ref().expect("a store");

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_read_as_platforms_and_spreadsheets_write_them() {
+    fn parser_accepts_common_date_and_time_formats() {
         let inputs = "2026-12-21 23:59|2026-12-21T23:59:00|2026-12-21|2026-12-22T04:59Z\
             |2026-12-21T23:59-05:00|2026-12-21 23:59:00 -0500|2026-12-21 23:59:00 -0500 EST\
             |2026-12-22 04:59:00.000000000 Z|2026-12-22 04:59:00 UTC|2026-12-22 05:59:00+01\
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_doubtful_moment_is_refused() {
+    fn parser_rejects_invalid_or_ambiguous_dates_and_times() {
         let inputs = "|tomorrow|23:59|2026-13-01 10:00|Dec 1|12/1|3|2 days|2026-02-30|1/2/03\
             |2026-12-01 25:00|2026-12-01 13:00 AM|2026-12-01 10:00 CST|2026-12-01 10.30\
             |2026-12-01 noon|2026-12-01 +2|2026-12-01 10:00 11:00|12/1/2026 9:05";
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_date_without_a_year_is_closest_to_the_deadline() {
+    fn date_without_a_year_gets_the_year_closest_to_the_deadline() {
         for (deadline, text, expected) in [
             ("2026-09-19", "Sep 20 at 10:14pm", Some("2026-09-20 22:14")),
             ("2026-09-19", "Oct 1 by 11pm", Some("2026-10-01 23:00")),
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_late_is_a_day_of_the_calendar() {
+    fn late_days_are_counted_in_calendar_days_across_daylight_saving_changes() {
         for (due, time, days) in [
             ("2026-03-01T23:59Z", "2026-02-20T00:00Z", 0),
             ("2026-03-01T23:59Z", "2026-03-01T23:59:59Z", 0),
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_zone_reads_back() {
+    fn time_zone_name_is_unchanged_after_parsing_and_formatting() {
         for text in ["America/New_York", "UTC", "-05:00", "EST5EDT,M3.2.0,M11.1.0"] {
             assert_eq!(zone_name(&zone(text).expect(text), Timestamp::UNIX_EPOCH), text);
         }
@@ -247,7 +247,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_written_time_reads_back_or_is_refused(minute in 27_000_000..37_000_000_i64) {
+        fn formatted_time_is_parsed_correctly_or_rejected(minute in 27_000_000..37_000_000_i64) {
             let time = Timestamp::from_second(minute * 60).unwrap().to_zoned(TimeZone::UTC);
             for (format, order) in [
                 ("%-m/%-d/%y %-I:%M %p UTC", DateOrder::MonthFirst),

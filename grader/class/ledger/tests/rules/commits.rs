@@ -35,7 +35,7 @@ fn merge(history: &mut History) {
 }
 
 #[test]
-fn the_best_commit_of_each_day_is_selected() {
+fn late_commit_is_graded_only_if_better_than_the_last_on_time_commit() {
     check(&[
         (
             "the last before the deadline",
@@ -70,7 +70,7 @@ fn the_best_commit_of_each_day_is_selected() {
 }
 
 #[test]
-fn uncertain_dates_are_questioned() {
+fn grader_asks_the_instructor_about_unreliable_commit_dates() {
     check(&[
         (
             "rebased",
@@ -152,7 +152,7 @@ fn merged_late_commit(class: &mut Class, change: impl Fn(&mut History)) {
 }
 
 #[test]
-fn a_late_commit_by_another_committer_may_be_a_squash() {
+fn grader_asks_whether_a_late_commit_by_another_committer_is_a_squash() {
     check(&[
         ("an ordinary commit", |class| late_commit(class, |_| {}), "a 0.8"),
         ("an edit on GitHub's website", |class| late_commit(class, committed_by_github), "a 0.8"),
@@ -195,7 +195,7 @@ fn a_late_commit_by_another_committer_may_be_a_squash() {
 }
 
 #[test]
-fn a_late_commit_that_was_merged_immediately_may_be_a_squash() {
+fn grader_asks_whether_an_immediately_merged_late_commit_is_a_squash() {
     check(&[
         (
             "merged immediately",
@@ -241,7 +241,7 @@ fn a_late_commit_that_was_merged_immediately_may_be_a_squash() {
 }
 
 #[test]
-fn one_branch_is_selected() {
+fn grader_selects_one_branch_to_grade_or_asks_the_instructor() {
     check(&[
         (
             "another branch is better",
@@ -298,7 +298,7 @@ fn fork_other(history: &mut History) {
 }
 
 #[test]
-fn better_work_after_the_merge_of_the_configured_branch_is_questioned() {
+fn grader_asks_about_fixes_committed_after_the_graded_branch_was_merged() {
     check(&[
         ("a fix", |class| configured_branch(class, FIXED, |_| {}), "bad 0, asks fix/accept"),
         (
@@ -353,7 +353,7 @@ fn answer_about_fix(class: &mut Class, choice: &str) {
 }
 
 #[test]
-fn an_answer_about_work_after_a_merge_leaves_other_branches_ignored() {
+fn unrelated_branches_stay_ignored_after_the_instructor_chooses_a_commit() {
     check(&[
         ("the fix counts", |class| answer_about_fix(class, "fix"), "fix 0.8"),
         ("the branch counts", |class| answer_about_fix(class, "accept"), "bad 0"),

@@ -16,7 +16,7 @@ fn wrong_download(class: &mut Class) {
 }
 
 #[test]
-fn a_download_that_goes_back_is_questioned() {
+fn download_that_reverts_to_an_older_submission_needs_review() {
     check(&[
         (
             "an earlier attempt is active again",
@@ -88,7 +88,7 @@ fn a_download_that_goes_back_is_questioned() {
 }
 
 #[test]
-fn another_assignment_is_questioned() {
+fn download_that_seems_to_be_from_another_assignment_needs_review() {
     check(&[
         (
             "all uploads are new",
@@ -171,7 +171,7 @@ fn another_assignment_is_questioned() {
 }
 
 #[test]
-fn a_new_starter_does_not_make_an_upload_new() {
+fn upload_is_not_treated_as_new_when_the_starter_code_changes() {
     fn read_with_two_starters(class: &mut Class) {
         two_students(class);
         class.upload("a", at(-1));
@@ -192,7 +192,7 @@ fn a_new_starter_does_not_make_an_upload_new() {
 }
 
 #[test]
-fn a_new_maximum_under_a_manual_grade_is_questioned() {
+fn grader_asks_about_a_manual_grade_when_the_maximum_score_changes() {
     check(&[
         (
             "asked",

@@ -6,7 +6,7 @@ use crate::check;
 use crate::class::{at, zoned};
 
 #[test]
-fn the_penalty_depends_on_the_deadline() {
+fn late_penalty_grows_with_each_day_after_the_deadline() {
     check(&[
         (
             "at the deadline",
@@ -49,7 +49,7 @@ fn the_penalty_depends_on_the_deadline() {
 }
 
 #[test]
-fn grace_days_come_before_the_penalty() {
+fn grace_days_are_used_before_the_late_penalty_applies() {
     check(&[
         (
             "enough days",
@@ -101,7 +101,7 @@ fn grace_days_come_before_the_penalty() {
 }
 
 #[test]
-fn a_stated_time_belongs_to_one_upload() {
+fn submission_time_from_the_student_list_applies_to_only_one_upload() {
     check(&[
         (
             "from the list",
@@ -155,7 +155,7 @@ fn a_stated_time_belongs_to_one_upload() {
 }
 
 #[test]
-fn the_status_on_the_platform_is_checked() {
+fn upload_needs_review_if_marked_as_draft_or_wrongly_marked_as_late() {
     check(&[
         (
             "both say late",

@@ -244,7 +244,7 @@ const CHANGE_CASES: &[Case] = &[
 ];
 
 #[test]
-fn question_ids_never_change() {
+fn question_ids_match_the_recorded_values() {
     let cases = [CLASS_CASES, UPLOAD_CASES, TIME_CASES, REPOSITORY_CASES, CHANGE_CASES].concat();
     let actual: String = cases.iter().map(|(name, set_up)| stored_keys(name, *set_up)).collect();
     assert!(actual == include_str!("../fixtures/question_ids.txt"), "the keys are now:\n{actual}");

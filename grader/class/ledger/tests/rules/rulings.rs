@@ -4,7 +4,7 @@ use crate::check;
 use crate::class::zoned;
 
 #[test]
-fn the_instructor_can_choose_a_hand_in() {
+fn instructor_can_choose_which_submission_is_graded() {
     check(&[
         (
             "an earlier upload",
@@ -86,7 +86,7 @@ fn the_instructor_can_choose_a_hand_in() {
 }
 
 #[test]
-fn new_work_after_a_choice_is_questioned() {
+fn new_upload_needs_review_if_the_instructor_chose_an_older_upload() {
     check(&[
         (
             "different points",
@@ -121,7 +121,7 @@ fn new_work_after_a_choice_is_questioned() {
 }
 
 #[test]
-fn the_instructor_can_ignore_a_hand_in() {
+fn instructor_can_exclude_a_submission_from_grading() {
     check(&[
         (
             "the latest upload",

@@ -29,7 +29,7 @@ fn ann_joins_cyd(class: &mut Class) {
 }
 
 #[test]
-fn a_move_does_not_change_the_grade_of_a_third_student() {
+fn team_change_of_one_student_does_not_affect_the_grades_of_teammates() {
     check(&[
         (
             "the platform shows the new member the group's upload",
@@ -92,7 +92,7 @@ fn a_move_does_not_change_the_grade_of_a_third_student() {
 }
 
 #[test]
-fn a_student_who_moves_keeps_the_earlier_work_until_the_instructor_answers() {
+fn student_keeps_the_old_grade_until_a_team_change_is_confirmed() {
     check(&[
         (
             "asked",
@@ -148,7 +148,7 @@ fn groups_appear(class: &mut Class) {
 }
 
 #[test]
-fn groups_that_an_earlier_list_lacked_must_be_confirmed() {
+fn instructor_must_confirm_groups_newly_added_to_the_student_list() {
     check(&[
         ("asked", groups_appear, "bad 0, asks accept"),
         (
@@ -194,7 +194,7 @@ fn outdated_list(class: &mut Class) {
 }
 
 #[test]
-fn an_outdated_list_does_not_silently_undo_a_confirmed_move() {
+fn outdated_student_list_does_not_silently_undo_a_confirmed_team_change() {
     check(&[
         ("asked", outdated_list, "a 1, asks list/accept"),
         (

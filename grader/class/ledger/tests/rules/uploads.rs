@@ -7,7 +7,7 @@ use crate::check;
 use crate::class::at;
 
 #[test]
-fn one_of_several_uploads_is_selected() {
+fn grader_selects_the_latest_or_best_of_several_uploads() {
     check(&[
         (
             "the latest",
@@ -87,7 +87,7 @@ fn one_of_several_uploads_is_selected() {
 }
 
 #[test]
-fn a_team_is_graded_on_its_latest_upload() {
+fn team_is_graded_on_the_latest_upload_by_any_member() {
     check(&[
         (
             "of the partner",
@@ -130,7 +130,7 @@ fn a_team_is_graded_on_its_latest_upload() {
 }
 
 #[test]
-fn missing_work_is_questioned() {
+fn grader_asks_the_instructor_when_an_expected_upload_is_missing() {
     check(&[
         (
             "never submitted",
@@ -167,7 +167,7 @@ fn missing_work_is_questioned() {
 }
 
 #[test]
-fn a_repair_replaces_its_original() {
+fn upload_repaired_by_staff_is_graded_instead_of_the_original() {
     check(&[
         (
             "with the time of the original",
@@ -206,7 +206,7 @@ fn a_repair_replaces_its_original() {
 }
 
 #[test]
-fn a_manual_grade_belongs_to_one_upload() {
+fn manual_grade_overrides_test_results_but_needs_review_after_a_new_upload() {
     check(&[
         (
             "overrides tests and penalty",

@@ -23,13 +23,13 @@ use story::{Platform, Term, is_about_settings};
 type Outcome = (u64, u64);
 
 #[test]
-fn grades_are_true_or_held_in_a_few_terms() {
+fn grades_are_correct_or_under_review_in_200_random_semesters() {
     check_terms(200);
 }
 
 #[test]
 #[ignore = "slow"]
-fn every_grade_is_true_or_held_and_every_question_matters() {
+fn grades_are_correct_or_under_review_in_thousands_of_random_semesters() {
     check_terms(testkit::campaign::sample_or_full(3000, 10_000));
 }
 

@@ -30,7 +30,7 @@ fn output_after_export(dir: &TestDir, args: &str, code: i32) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn canvas_hands_each_page_to_its_students_alone() {
+fn canvas_export_gives_students_only_their_own_feedback() {
     let dir = dir_with_toolkit();
     let (good, half) = (zip(&[package_files("", "good")]), zip(&[package_files("", "half")]));
     let uploads = [
@@ -139,7 +139,7 @@ no feedback file was written for 504: the student's report file is missing. To w
 
 #[test]
 #[ignore = "slow"]
-fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
+fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
     write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));

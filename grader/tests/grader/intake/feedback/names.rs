@@ -124,7 +124,7 @@ fn seeds() -> std::ops::Range<u8> {
 
 #[test]
 #[ignore = "slow"]
-fn no_name_misleads_canvas() {
+fn canvas_feedback_reaches_the_right_students_despite_confusing_names() {
     for seed in seeds() {
         let mut class = GeneratedClass::new(seed);
         let (groups, mut uploads) =
@@ -156,7 +156,7 @@ fn no_name_misleads_canvas() {
 
 #[test]
 #[ignore = "slow"]
-fn no_name_or_number_misleads_moodle() {
+fn moodle_feedback_reaches_only_the_right_students_despite_confusing_names() {
     for seed in seeds() {
         let mut class = GeneratedClass::new(seed);
         let (has_groups, is_blind) = (seed % 2 == 1, seed % 4 == 2);

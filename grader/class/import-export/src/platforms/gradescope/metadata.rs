@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ruby_writes_anchors_objects_and_several_documents() {
+    fn parser_reads_yaml_with_anchors_ruby_objects_and_multiple_documents() {
         let text = "---\r\nsubmission_1:\n  :submitters:\n  - :name: 'Lee, Ann'\n    :sid:\n    \
             :email: ann@example.edu\n  :created_at: &1 2026-12-01 17:34:00.000000000 Z\n  \
             :results:\n    output: |\n      :created_at: never\n      ...\n  :history:\n  \

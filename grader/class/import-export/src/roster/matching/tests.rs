@@ -44,7 +44,7 @@ proptest! {
     })]
 
     #[test]
-    fn a_match_is_exact_or_the_only_one_in_both_directions((kind, cells, folders) in classes()) {
+    fn student_matches_folder_only_by_exact_or_unique_name((kind, cells, folders) in classes()) {
         let (heading, families) = CONFUSABLE_NAMES[kind];
         for (cell, found) in cells.iter().zip(matched_folders(heading, &cells, &folders)) {
             let family = families.iter().find(|family| family.contains(cell)).expect("a family");
@@ -61,7 +61,7 @@ proptest! {
 }
 
 #[test]
-fn a_whole_name_comes_before_a_part_of_it() {
+fn matching_prefers_the_whole_folder_name_to_a_partial_match() {
     let teams = ["team-900", "team-901"];
     assert_eq!(
         matched_folders("group", &["team-901", "team-900"], &teams),
@@ -75,7 +75,7 @@ fn a_whole_name_comes_before_a_part_of_it() {
 }
 
 #[test]
-fn an_answer_names_one_student_or_none() {
+fn student_lookup_ignores_case_unless_the_name_is_ambiguous() {
     let students = ["ann", "Ann", "bob"].map(str::to_owned);
     let lines = students.iter().map(|student| vec![student.clone()]);
     let table = Table::from_lines(&["login".to_owned()], lines).expect("a table");
