@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_left_over_are_an_error() {
+    fn decode_rejects_trailing_bytes() {
         let bytes = encode(&(1_u8, 2_u8)).unwrap();
         assert_eq!(decode::<(u8, u8)>(&bytes), Ok((1, 2)));
         assert_eq!(decode::<u8>(&bytes), Err(Error::DeserializeBadEncoding));
@@ -65,13 +65,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_encoded_decodes(value: Value) {
+        fn decode_returns_the_value_that_was_encoded(value: Value) {
             let bytes = encode(&value).unwrap();
             prop_assert_eq!(decode::<Value>(&bytes), Ok(value));
         }
 
         #[test]
-        fn any_bytes_decode_without_a_panic(bytes: Vec<u8>) {
+        fn decode_does_not_panic_on_arbitrary_bytes(bytes: Vec<u8>) {
             let _ = decode::<(u64, Option<String>, Vec<(i32, bool)>)>(&bytes);
         }
     }

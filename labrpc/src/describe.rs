@@ -92,7 +92,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn split_undoes_attach(payload: Vec<u8>, description: Vec<u8>) {
+        fn split_returns_the_payload_and_the_attached_description(
+            payload: Vec<u8>,
+            description: Vec<u8>,
+        ) {
             let message = attach(payload.clone(), &description);
             prop_assert_eq!(split(&message), (&payload[..], Some(&description[..])));
             prop_assert_eq!(split(&payload), (&payload[..], None));
@@ -100,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_beyond_the_message_is_no_description() {
+    fn split_ignores_a_description_length_larger_than_the_message() {
         let message = [&[1, 2], &u64::MAX.to_le_bytes()[..], &MARKER].concat();
         assert_eq!(split(&message), (&message[..], None));
     }

@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_route_needs_an_enabled_end_that_leads_to_a_running_server() {
+    fn routing_requires_an_enabled_client_and_a_running_server() {
         let (mut table, end, server) = connected_table();
         assert_eq!(table.route(end).unwrap().server, server);
         table.disable(end);
@@ -313,13 +313,13 @@ mod tests {
     }
 
     #[test]
-    fn a_taken_name_makes_no_end() {
+    fn routing_table_rejects_a_duplicate_client_name() {
         let (mut table, ..) = connected_table();
         assert!(table.make_end("end".into()).is_none());
     }
 
     #[test]
-    fn a_call_leaves_once_and_its_place_is_used_again() {
+    fn finishing_a_call_twice_does_not_affect_the_next_call_in_the_same_slot() {
         let (mut table, end, _) = connected_table();
         let route = table.route(end).unwrap();
         let first = table.begin_call(1, end, &route, &Slot::new()).unwrap();
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn disabling_an_end_cuts_off_its_calls_only() {
+    fn disabling_a_client_aborts_only_the_calls_of_that_client() {
         let (mut table, end, _) = connected_table();
         let other = table.make_end("other".into()).unwrap();
         table.connect(other, &"server".into());
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_of_the_same_name_inherits_the_count_but_no_calls() {
+    fn replacing_a_server_aborts_pending_calls_but_keeps_the_call_count() {
         let (mut table, end, server) = connected_table();
         let route = table.route(end).unwrap();
         let call = table.begin_call(1, end, &route, &Slot::new()).unwrap();

@@ -4,7 +4,7 @@ use crate::common::{DOUBLE_METHOD, Doubler, connect_end, new_network, on_both_ru
 use labrpc::{RpcError, Server, Service};
 
 #[test]
-fn a_handler_may_call_through_the_network_itself() {
+fn rpc_handler_can_call_another_server() {
     on_both_runtimes(|| {
         let network = new_network();
         let doubler = Doubler::default();
@@ -19,7 +19,7 @@ fn a_handler_may_call_through_the_network_itself() {
 }
 
 #[test]
-fn an_unknown_method_is_an_error_that_names_what_there_is() {
+fn error_for_an_unknown_method_lists_the_registered_methods() {
     on_both_runtimes(|| {
         let network = new_network();
         network.add_server("doubler", Doubler::default().server());
@@ -43,7 +43,7 @@ fn an_unknown_method_is_an_error_that_names_what_there_is() {
 }
 
 #[test]
-fn a_message_of_another_type_is_an_error_that_names_method_and_type() {
+fn error_for_a_wrong_message_type_includes_the_method_and_type() {
     on_both_runtimes(|| {
         let network = new_network();
         let doubler = Doubler::default();
@@ -69,7 +69,7 @@ fn a_message_of_another_type_is_an_error_that_names_method_and_type() {
 }
 
 #[test]
-fn the_later_of_two_methods_of_one_name_is_called() {
+fn registering_a_method_twice_replaces_the_first_handler() {
     on_both_runtimes(|| {
         let network = new_network();
         let answer = |n: u8| Service::new("A").method("Answer", move |(): ()| n);

@@ -6,7 +6,7 @@ use labrpc::{Network, RpcError};
 use labrt::thread;
 
 #[test]
-fn a_call_needs_an_enabled_end_that_leads_to_a_server() {
+fn call_fails_unless_the_client_is_enabled_and_connected_to_a_server() {
     on_both_runtimes(|| {
         let network = new_network();
         let doubler = Doubler::default();
@@ -31,7 +31,7 @@ fn a_call_needs_an_enabled_end_that_leads_to_a_server() {
 }
 
 #[test]
-fn an_end_can_be_led_to_another_server() {
+fn client_can_be_reconnected_to_another_server() {
     on_both_runtimes(|| {
         let network = new_network();
         let (left, right) = (Doubler::default(), Doubler::default());
@@ -46,7 +46,7 @@ fn an_end_can_be_led_to_another_server() {
 }
 
 #[test]
-fn calls_never_hang_while_the_server_comes_and_goes() {
+fn calls_do_not_hang_while_the_server_is_repeatedly_deleted_and_added() {
     on_both_runtimes(|| {
         let (network, doubler) = (new_network(), Doubler::default());
         network.add_server("doubler", doubler.server());
@@ -77,7 +77,7 @@ fn calls_never_hang_while_the_server_comes_and_goes() {
 }
 
 #[test]
-fn changing_what_is_not_there() {
+fn deleting_an_unknown_server_does_nothing() {
     on_both_runtimes(|| {
         let network = new_network();
         network.delete_server("nobody");
@@ -87,6 +87,6 @@ fn changing_what_is_not_there() {
 
 #[test]
 #[should_panic(expected = "the network has no `ClientEnd` named \"nobody\"")]
-fn connecting_an_unknown_end_is_the_drivers_bug() {
+fn connecting_an_unknown_client_panics() {
     Network::new().connect("nobody", "server");
 }

@@ -20,7 +20,7 @@ fn call_all_at_once(end: &ClientEnd, calls: u64) -> Vec<Result<u64, RpcError>> {
 }
 
 #[test]
-fn a_request_on_its_way_reaches_its_handler_after_a_disconnect() {
+fn request_in_flight_is_still_delivered_after_the_client_disconnects() {
     let outcome = run(Config::sim(0), || {
         let network = Network::with_knobs(Knobs {
             request_delay: Duration::from_secs(10),
@@ -45,7 +45,7 @@ fn a_request_on_its_way_reaches_its_handler_after_a_disconnect() {
 }
 
 #[test]
-fn bytes_of_requests_and_of_delivered_replies_are_counted() {
+fn network_counts_the_bytes_of_requests_and_delivered_replies() {
     on_both_runtimes(|| {
         let network = new_network();
         let echo = Service::new("Echo").method("Twice", |s: String| s.repeat(2));
@@ -81,7 +81,7 @@ fn unreliable_run(seed: u64) -> (Vec<bool>, Duration, u64) {
 }
 
 #[test]
-fn the_same_seed_has_the_same_faults() {
+fn same_seed_produces_the_same_network_faults() {
     assert_eq!(unreliable_run(1), unreliable_run(1));
     assert_ne!(unreliable_run(1).0, unreliable_run(2).0);
 }

@@ -56,7 +56,7 @@ impl HandleTap for ForwardingTap {
 }
 
 #[test]
-fn a_request_is_heard_as_it_leaves_also_when_it_reaches_nobody() {
+fn network_tap_sees_a_request_that_reaches_no_server() {
     on_both_runtimes(|| {
         let network = new_network();
         let (sender, events) = unbounded();
@@ -68,7 +68,7 @@ fn a_request_is_heard_as_it_leaves_also_when_it_reaches_nobody() {
 }
 
 #[test]
-fn an_answer_is_heard_before_its_caller_gets_it() {
+fn server_tap_sees_the_reply_before_the_call_returns() {
     on_both_runtimes(|| {
         let network = new_network();
         let (sender, events) = unbounded();
@@ -85,7 +85,7 @@ fn an_answer_is_heard_before_its_caller_gets_it() {
 }
 
 #[test]
-fn a_method_that_is_not_there_is_heard_too() {
+fn server_tap_sees_a_call_to_an_unknown_method() {
     on_both_runtimes(|| {
         let network = new_network();
         let (sender, events) = unbounded();
@@ -100,7 +100,7 @@ fn a_method_that_is_not_there_is_heard_too() {
 }
 
 #[test]
-fn how_a_call_ends_is_heard_before_its_caller_knows() {
+fn client_tap_sees_the_result_before_the_call_returns() {
     on_both_runtimes(|| {
         let network = new_network();
         let (sender, events) = unbounded();

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_conflict_deletes() {
+    fn follower_deletes_entries_only_on_a_conflict() {
         // Each row has the previous entry (index, term), the terms of the new entries, and the
         // expected terms in the log. The log starts with the terms 1, 1, 2, 2.
         let table: [(_, &[u64], &[u64]); 6] = [
@@ -122,14 +122,14 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "must not delete committed entries")]
-    fn a_committed_entry_is_never_deleted() {
+    fn deleting_a_committed_entry_panics() {
         let mut state = follower();
         state.append_entries(append_request((0, 0), &[1, 1], 2));
         state.append_entries(append_request((1, 1), &[2], 2));
     }
 
     #[test]
-    fn a_killed_server_stores_nothing() {
+    fn killed_server_rejects_append_entries() {
         let mut state = follower();
         state.kill();
         assert!(!state.append_entries(append_request((0, 0), &[1], 1)).success);

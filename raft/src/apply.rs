@@ -64,7 +64,7 @@ mod tests {
     use crate::fixtures::leader;
 
     #[test]
-    fn only_committed_entries_are_applied_each_once_and_in_parts() {
+    fn server_applies_each_committed_entry_once_in_bounded_batches() {
         let mut state = leader(600);
         state.commit_up_to(550);
         let mut applied = Vec::new();

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_that_never_answers_is_called_a_bounded_number_of_times() {
+    fn outstanding_calls_are_limited_per_server() {
         let mut calls = OutstandingCalls::new(2);
         for _ in 0..MAX_OUTSTANDING {
             assert!(calls.may_begin(1));

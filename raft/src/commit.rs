@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn majorities() {
+    fn majority_is_more_than_half_of_the_servers() {
         let table = [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3), (6, 4), (7, 4)];
         for (servers, expected) in table {
             assert_eq!(majority(servers), expected, "{servers} servers");
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_has_reached_the_median() {
+    fn majority_match_index_is_the_lower_median() {
         let table: [(&[LogIndex], LogIndex); 9] = [
             (&[7], 7),
             (&[7, 3], 3),
@@ -86,7 +86,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_is_the_highest_index_that_a_majority_has_reached(
+        fn majority_match_index_is_the_highest_index_stored_on_a_majority(
             reached in prop::collection::vec(0..12u64, 1..10),
         ) {
             let is_on_majority =

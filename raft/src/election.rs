@@ -155,7 +155,7 @@ mod tests {
     const GRANTED: RequestVoteReply = RequestVoteReply { term: 1, vote_granted: true };
 
     #[test]
-    fn a_majority_wins_and_the_first_messages_are_due_at_once() {
+    fn new_leader_schedules_the_first_heartbeats_immediately() {
         let mut state = follower();
         let ballot = state.start_election();
         assert!(!state.is_leader(), "one vote of three");
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vote_counts_only_in_its_election() {
+    fn candidate_ignores_a_vote_from_an_earlier_election() {
         let mut state = follower();
         let old_ballot = state.start_election();
         state.start_election();
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn voters_are_asked_again_until_they_answer() {
+    fn candidate_resends_vote_requests_until_each_server_replies() {
         let mut state = follower();
         let now = Instant::now();
         assert_eq!(state.time_until_resend(now), None, "a follower asks nobody");
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_not_answered_in_an_election_is_asked_in_the_next() {
+    fn new_election_requests_votes_from_all_servers_again() {
         let mut state = follower();
         let old_ballot = state.start_election();
         state.handle_vote_reply(1, &old_ballot, &RequestVoteReply { term: 1, vote_granted: false });
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_killed_candidate_is_never_elected() {
+    fn killed_candidate_does_not_become_leader() {
         let mut state = follower();
         let ballot = state.start_election();
         state.kill();

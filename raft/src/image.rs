@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cut_image_is_refused_with_the_place() {
+    fn decoding_truncated_state_reports_the_byte_offset() {
         let mut image = Image::new(&SnapshotWithTerm::default());
         image.push(&Entry { term: 1, command: Command::from("hello") });
         let bytes = image.bytes();
@@ -173,7 +173,9 @@ mod tests {
         /// An image that is updated in place has the same bytes as a newly built image. Decoding
         /// those bytes returns the original header and entries.
         #[test]
-        fn a_patched_image_equals_a_new_one(changes in prop::collection::vec(change(), 0..40)) {
+        fn encoded_state_updated_in_place_equals_a_fresh_encoding(
+            changes in prop::collection::vec(change(), 0..40),
+        ) {
             let mut image = Image::new(&SnapshotWithTerm::default());
             let (mut header, mut entries) = (Header::default(), vec![]);
             for change in changes {

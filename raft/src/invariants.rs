@@ -123,14 +123,14 @@ mod tests {
     }
 
     #[test]
-    fn a_new_server_is_sound() {
+    fn new_follower_and_new_leader_satisfy_the_invariants() {
         check(&follower());
         check(&leader(3));
     }
 
     #[test]
     #[should_panic(expected = "the commit index is past the end of the log")]
-    fn a_commit_index_past_the_log_is_found() {
+    fn invariant_check_detects_a_commit_index_past_the_end_of_the_log() {
         let mut state = follower();
         state.commit_index = 1;
         check(&state);
@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "the last log entry has a higher term than the current term")]
-    fn an_entry_of_a_later_term_is_found() {
+    fn invariant_check_detects_an_entry_from_a_future_term() {
         let mut state = follower();
         state.stable.append(entry(1));
         check(&state);
@@ -146,7 +146,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "the commit index decreased")]
-    fn a_commit_index_that_goes_back_is_found() {
+    fn invariant_check_detects_a_decreasing_commit_index() {
         let state = follower();
         let before = Checkpoint { commit_index: 1, ..Checkpoint::from_state(&state) };
         state.check_invariants(&before);
@@ -154,7 +154,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "the leader deleted entries from its log")]
-    fn a_leader_that_deletes_entries_is_found() {
+    fn invariant_check_detects_a_leader_that_deletes_entries() {
         let mut state = leader(3);
         let before = Checkpoint::from_state(&state);
         state.stable.truncate_from(3);
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "matchIndex < nextIndex <= last log index + 1")]
-    fn a_leader_that_believes_too_much_of_a_follower_is_found() {
+    fn invariant_check_detects_a_match_index_past_the_end_of_the_log() {
         let mut state = leader(3);
         let Role::Leader { followers } = &mut state.role else { unreachable!() };
         followers[0].record_match(4);

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_saved_when_the_lock_is_released_and_not_before() {
+    fn state_changes_are_persisted_when_the_lock_is_released() {
         let storage = Persister::new();
         let server = new_server(&storage);
         let mut state = server.lock();
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_saved_before_a_wait() {
+    fn state_changes_are_persisted_before_waiting_on_a_condvar() {
         let storage = Persister::new();
         let server = new_server(&storage);
         let mut state = server.lock();

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_log_holds_the_sentinel() {
+    fn empty_log_has_a_sentinel_entry_at_index_zero() {
         let log = log(&[]);
         assert_eq!((log.last_index(), log.last_term()), (0, 0));
         assert_eq!((log.term_at(0), log.term_at(1)), (Some(0), None));
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_hint_is_the_first_index_of_the_conflicting_term() {
+    fn conflict_hint_is_the_first_index_of_the_conflicting_term() {
         let log = log(&[2, 2, 2, 3, 3, 4, 4, 4]);
         assert_eq!(log.conflict_hint(8, 6), Some(6));
         assert_eq!(log.conflict_hint(5, 5), Some(4));
@@ -182,7 +182,7 @@ mod tests {
     proptest! {
         /// Compares the log with a simple model, which is a map from absolute index to term.
         #[test]
-        fn a_log_behaves_like_a_map_of_absolute_indices(
+        fn log_behaves_like_a_map_from_index_to_term(
             base in 0..10u64, base_term in 0..3u64, changes in changes(),
         ) {
             let mut log = Log::with_base(base, base_term, Vec::new());
@@ -216,7 +216,7 @@ mod tests {
         /// The conflict hint is the first index of the conflicting term. The hint is at most
         /// `prev`, so the leader always makes progress.
         #[test]
-        fn the_hint_is_at_most_prev_and_starts_its_term(
+        fn conflict_hint_never_exceeds_prev_log_index(
             steps in prop::collection::vec(0..3u64, 1..30), prev in 1..40u64, prev_term in 1..40u64,
         ) {
             let terms: Vec<Term> = steps.iter().scan(1, |t, s| { *t += s; Some(*t) }).collect();

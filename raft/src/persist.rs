@@ -147,14 +147,14 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_storage_is_a_first_start() {
+    fn restore_from_empty_storage_returns_the_initial_state() {
         let state = Persistent::restore(Persister::new());
         assert_eq!((state.current_term(), state.voted_for()), (0, None));
         assert_eq!(state.log().last_index(), 0);
     }
 
     #[test]
-    fn a_restart_finds_what_was_saved_and_nothing_later() {
+    fn restore_returns_the_saved_state_without_unsaved_changes() {
         let storage = Persister::new();
         let mut state = Persistent::restore(storage.clone());
         state.enter_term(7);
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_written_when_nothing_changed() {
+    fn save_writes_nothing_if_the_state_is_unchanged() {
         let storage = Persister::new();
         let mut state = Persistent::restore(storage.clone());
         state.save();
@@ -183,7 +183,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "cannot restart: the saved state is corrupt at byte 0 of 3")]
-    fn foreign_bytes_are_refused() {
+    fn restore_panics_on_corrupt_data() {
         let storage = Persister::new();
         storage.save([1, 2, 3]);
         Persistent::restore(storage);
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "at most one candidate in each term")]
-    fn a_second_vote_in_a_term_is_a_bug() {
+    fn voting_for_two_candidates_in_one_term_panics() {
         let mut state = Persistent::restore(Persister::new());
         state.enter_term(1);
         state.vote_for(1);

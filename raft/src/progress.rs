@@ -124,13 +124,13 @@ mod tests {
     }
 
     #[test]
-    fn a_new_leaders_first_message_is_due_at_once() {
+    fn first_message_of_a_new_leader_is_due_immediately() {
         let now = Instant::now();
         assert_eq!(Progress::new(1, 5, 0, now).time_until_due(4, now), Duration::ZERO);
     }
 
     #[test]
-    fn an_idle_follower_gets_one_message_each_heartbeat() {
+    fn idle_follower_gets_one_message_per_heartbeat_interval() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
         follower.record_send(0, now);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_leave_at_once_and_later_ones_share_the_next_message() {
+    fn leader_batches_new_entries_while_waiting_for_a_reply() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
         follower.record_send(0, now);
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_heartbeat_waits_for_no_reply_and_starts_over() {
+    fn heartbeat_is_due_even_if_a_reply_is_outstanding() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
         follower.record_send(3, now);
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn replies_may_come_in_any_order() {
+    fn out_of_order_replies_never_decrease_the_match_index() {
         let mut follower = Progress::new(1, 5, 4, Instant::now());
         for (matched, expected) in [(7, (8, 7)), (5, (8, 7)), (4, (8, 7)), (9, (10, 9))] {
             follower.record_match(matched);
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_lower_the_next_index_but_never_into_what_matched() {
+    fn next_index_stays_above_match_index_after_a_rejection() {
         let table = [
             // Each row has `prev`, `hint` and the expected `next_index`. The follower starts with
             // `next_index` 9 and `match_index` 3.
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_refusal_sends_nothing_twice() {
+    fn duplicate_rejection_does_not_trigger_a_resend() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 9, 3, now);
         follower.record_rejection(8, 6);
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_follower_gets_heartbeats_only_until_it_answers() {
+    fn unresponsive_follower_gets_only_heartbeats_until_a_reply_arrives() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
         let later = now + SILENCE + MS;

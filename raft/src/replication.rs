@@ -184,13 +184,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_leader_has_something_to_send() {
+    fn only_a_leader_schedules_append_entries() {
         assert_eq!(follower().time_until_append(1, Instant::now()), None);
         assert_eq!(leader(0).time_until_append(1, Instant::now()), Some(Duration::ZERO));
     }
 
     #[test]
-    fn a_message_carries_what_the_follower_lacks_and_the_commit_index() {
+    fn append_entries_contains_the_missing_entries_and_the_commit_index() {
         // Read the clock before creating the leader, so that no follower counts as unresponsive at
         // `now`.
         let now = Instant::now();
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_goes_back_to_the_hint_at_once() {
+    fn leader_retries_from_the_conflict_hint_after_a_rejection() {
         let (mut state, now) = (leader(0), Instant::now());
         for _ in 0..3 {
             state.stable.append(crate::fixtures::entry(1));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_far_behind_is_sent_parts() {
+    fn leader_sends_entries_in_batches_to_a_lagging_follower() {
         // Read the clock before creating the leader, so that no follower counts as unresponsive at
         // `now`.
         let now = Instant::now();
@@ -236,14 +236,14 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_follower_is_sent_no_entries() {
+    fn leader_sends_no_entries_to_an_unresponsive_follower() {
         let mut state = leader(3);
         let after_silence = Instant::now() + SILENCE + HEARTBEAT;
         assert!(state.next_append(1, after_silence).entries.is_empty());
     }
 
     #[test]
-    fn a_follower_that_never_answers_is_sent_a_bounded_number_of_messages() {
+    fn leader_limits_outstanding_requests_to_an_unresponsive_follower() {
         // Read the clock before creating the leader, so that no follower counts as unresponsive at
         // `now`.
         let now = Instant::now();

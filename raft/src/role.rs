@@ -117,7 +117,7 @@ mod tests {
     use crate::fixtures::{add_vote, follower, leader};
 
     #[test]
-    fn a_term_in_figure_4() {
+    fn role_transitions_follow_figure_4_of_the_raft_paper() {
         let mut state = follower();
         state.become_candidate();
         assert_eq!((state.current_term(), state.stable.voted_for()), (1, Some(0)));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_candidate_gives_way_to_the_leader_of_its_term_and_keeps_its_vote() {
+    fn stepping_down_in_the_same_term_does_not_clear_voted_for() {
         let mut state = follower();
         state.become_candidate();
         state.become_follower(1);
@@ -141,13 +141,13 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "only a candidate may become the leader")]
-    fn a_follower_does_not_become_leader() {
+    fn transition_from_follower_to_leader_panics() {
         follower().become_leader();
     }
 
     #[test]
     #[should_panic(expected = "a candidate needs a majority of the votes")]
-    fn a_minority_does_not_elect() {
+    fn becoming_leader_without_a_majority_panics() {
         let mut state = follower();
         state.become_candidate();
         state.become_leader();
@@ -155,19 +155,19 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "a leader must not start an election")]
-    fn a_leader_does_not_become_candidate() {
+    fn transition_from_leader_to_candidate_panics() {
         leader(0).become_candidate();
     }
 
     #[test]
     #[should_panic(expected = "election safety")]
-    fn a_second_leader_in_a_term_is_never_accepted() {
+    fn leader_panics_on_a_second_leader_in_the_same_term() {
         leader(0).become_follower(1);
     }
 
     #[test]
     #[should_panic(expected = "the current term must never decrease")]
-    fn no_way_back_to_an_earlier_term() {
+    fn moving_to_an_earlier_term_panics() {
         let mut state = follower();
         state.become_candidate();
         state.become_follower(0);

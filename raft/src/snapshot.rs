@@ -109,7 +109,7 @@ mod tests {
     use crate::fixtures::{entry, follower};
 
     #[test]
-    fn entries_after_a_snapshot_stay_only_if_its_last_entry_matches() {
+    fn install_snapshot_keeps_later_entries_only_if_the_log_matches() {
         // Each row has the snapshot's last index, its last term, and the expected terms in the log.
         // The log starts with the terms 1, 1, 2, 2.
         let table: [(_, _, &[u64]); 4] = [(2, 1, &[2, 2]), (3, 3, &[]), (4, 2, &[]), (9, 3, &[])];

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_restart_draws_afresh_from_the_range() {
+    fn election_timer_picks_a_new_random_timeout_on_each_restart() {
         let mut timer = ElectionTimer::start();
         let timeouts: std::collections::BTreeSet<Duration> = (0..50)
             .map(|_| {
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_says_when_the_deadline_comes_nearer() {
+    fn timer_restart_returns_whether_the_deadline_moved_earlier() {
         let mut timer = ElectionTimer::start();
         for _ in 0..50 {
             let old_deadline = timer.deadline;

@@ -59,14 +59,14 @@ mod tests {
     }
 
     #[test]
-    fn a_vote_is_kept_for_the_restart() {
+    fn granted_vote_is_recorded_in_the_persistent_state() {
         let mut state = follower();
         assert!(state.request_vote(&vote_request(1, (0, 0))).vote_granted);
         assert_eq!((state.current_term(), state.stable.voted_for()), (1, Some(1)));
     }
 
     #[test]
-    fn a_candidate_that_lacks_an_entry_gets_no_vote_but_its_term_counts() {
+    fn voter_rejects_a_candidate_with_an_outdated_log_but_adopts_the_term() {
         let mut state = follower();
         state.stable.enter_term(1);
         state.stable.append(entry(1));
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_killed_server_votes_for_nobody_and_changes_nothing() {
+    fn killed_server_rejects_vote_requests() {
         let mut state = follower();
         state.kill();
         let reply = state.request_vote(&vote_request(9, (9, 9)));

@@ -23,7 +23,7 @@ fn int_command(value: i64) -> Command {
 /// Calls to a disconnected follower hang for several seconds. After the follower reconnects, the
 /// next heartbeat must still reach it.
 #[test]
-fn a_follower_far_behind_catches_up_soon() {
+fn lagging_follower_catches_up_after_reconnecting() {
     in_simulation(SEED_COUNT, || {
         let mut cluster = Cluster::new(3);
         cluster.network.long_delays(true);
@@ -54,7 +54,7 @@ fn a_follower_far_behind_catches_up_soon() {
 }
 
 #[test]
-fn a_long_log_of_a_healthy_leader_reaches_a_follower_within_a_second() {
+fn restarted_follower_catches_up_on_a_long_log_within_a_second() {
     in_simulation(SEED_COUNT, || {
         let mut cluster = Cluster::new(3);
         let leader = cluster.wait_for_leader();
@@ -82,7 +82,7 @@ fn start_single_server(apply: labrt::channel::Sender<contracts::raft::ApplyMsg>)
 }
 
 #[test]
-fn a_killed_server_closes_its_apply_channel() {
+fn killed_server_closes_the_apply_channel() {
     on_both_clocks(SEED_COUNT, || {
         let (apply, messages) = unbounded();
         let server = start_single_server(apply);
@@ -95,7 +95,7 @@ fn a_killed_server_closes_its_apply_channel() {
 }
 
 #[test]
-fn a_killed_server_that_was_blocked_on_a_full_channel_ends_once_it_is_drained() {
+fn killed_server_stops_applying_after_a_full_channel_is_drained() {
     on_both_clocks(SEED_COUNT, || {
         let (apply, messages) = bounded(0);
         let server = start_single_server(apply);

@@ -73,7 +73,7 @@ fn role_and_term(server: &Server) -> (Role, Term) {
 // Tests for §5.1 of the Raft paper, "Raft basics".
 
 #[test]
-fn s5_1_if_a_servers_current_term_is_smaller_it_updates_to_the_larger_value() {
+fn server_adopts_a_higher_term_from_a_request() {
     let server = Server::build(follower_state(&[]));
     assert_eq!(server.append_entries(append_args(7, (0, 0), &[], 0)).term, 7);
     assert_eq!(server.request_vote(vote_args(9, (0, 0))).term, 9);
@@ -81,7 +81,7 @@ fn s5_1_if_a_servers_current_term_is_smaller_it_updates_to_the_larger_value() {
 }
 
 #[test]
-fn s5_1_a_leader_that_discovers_its_term_is_out_of_date_reverts_to_follower() {
+fn leader_steps_down_on_a_reply_with_a_higher_term() {
     let server = Server::build(leader_state(&[]));
     let reply = AppendEntriesReply { term: 6, success: false, next_index: 0 };
     server.handle_append_reply(1, append_args(5, (0, 0), &[], 0), reply);
@@ -89,7 +89,7 @@ fn s5_1_a_leader_that_discovers_its_term_is_out_of_date_reverts_to_follower() {
 }
 
 #[test]
-fn s5_1_a_request_with_a_stale_term_is_rejected() {
+fn follower_rejects_requests_from_an_older_term() {
     let server = Server::build(follower_state(&[1]));
     let before = server.state();
     assert!(!server.append_entries(append_args(4, (0, 0), &[4, 4], 2)).success);
@@ -100,7 +100,7 @@ fn s5_1_a_request_with_a_stale_term_is_rejected() {
 // Tests for §5.2 of the Raft paper, "Leader election".
 
 #[test]
-fn s5_2_to_begin_an_election_a_follower_increments_its_term_and_votes_for_itself() {
+fn new_candidate_increments_the_term_and_votes_for_itself() {
     let server = Server::build(follower_state(&[2, 3]));
     let ballot = server.start_election();
     assert_eq!((ballot.term, ballot.candidate_id), (6, 0));
@@ -110,7 +110,7 @@ fn s5_2_to_begin_an_election_a_follower_increments_its_term_and_votes_for_itself
 }
 
 #[test]
-fn s5_2_a_candidate_wins_with_votes_from_a_majority() {
+fn candidate_becomes_leader_with_a_majority_of_votes() {
     let server = Server::build(follower_state(&[2]));
     let ballot = server.start_election();
     let granted = RequestVoteReply { term: 6, vote_granted: true };
@@ -119,7 +119,7 @@ fn s5_2_a_candidate_wins_with_votes_from_a_majority() {
 }
 
 #[test]
-fn s5_2_a_server_alone_in_its_cluster_elects_itself_and_commits_alone() {
+fn single_server_cluster_elects_a_leader_and_commits() {
     let mut alone = follower_state(&[]);
     alone.followers.clear();
     let server = Server::build(alone);
@@ -130,7 +130,7 @@ fn s5_2_a_server_alone_in_its_cluster_elects_itself_and_commits_alone() {
 }
 
 #[test]
-fn s5_2_each_server_votes_for_at_most_one_candidate_in_a_given_term() {
+fn server_votes_for_at_most_one_candidate_per_term() {
     let server = Server::build(follower_state(&[]));
     assert!(server.request_vote(vote_args(5, (0, 0))).vote_granted);
     let other = RequestVoteArgs { candidate_id: 2, ..vote_args(5, (0, 0)) };
@@ -139,7 +139,7 @@ fn s5_2_each_server_votes_for_at_most_one_candidate_in_a_given_term() {
 }
 
 #[test]
-fn s5_2_a_candidate_recognizes_a_leader_whose_term_is_at_least_its_own() {
+fn candidate_steps_down_for_a_leader_of_the_same_term() {
     let server = Server::build(follower_state(&[]));
     server.start_election();
     assert!(!server.append_entries(append_args(5, (0, 0), &[], 0)).success);
@@ -149,7 +149,7 @@ fn s5_2_a_candidate_recognizes_a_leader_whose_term_is_at_least_its_own() {
 }
 
 #[test]
-fn s5_2_a_candidate_that_times_out_starts_a_new_election() {
+fn candidate_starts_a_new_election_after_a_timeout() {
     let server = Server::build(follower_state(&[]));
     assert_eq!(server.start_election().term, 6);
     assert_eq!(server.start_election().term, 7);
@@ -159,7 +159,7 @@ fn s5_2_a_candidate_that_times_out_starts_a_new_election() {
 // Tests for §5.3 of the Raft paper, "Log replication".
 
 #[test]
-fn s5_3_a_leader_appends_the_command_to_its_log() {
+fn leader_appends_a_new_command_to_the_log() {
     let server = Server::build(leader_state(&[2]));
     let started = contracts::raft::Raft::start(&server, Command::Int(1)).unwrap();
     assert_eq!((started.index, started.term), (2, 5));
@@ -167,14 +167,14 @@ fn s5_3_a_leader_appends_the_command_to_its_log() {
 }
 
 #[test]
-fn s5_3_a_leader_never_overwrites_or_deletes_entries_in_its_log() {
+fn leader_does_not_overwrite_entries_for_an_older_leader() {
     let server = Server::build(leader_state(&[1, 1, 5]));
     assert!(!server.append_entries(append_args(4, (0, 0), &[4], 1)).success);
     assert_eq!(log_terms(&server), [1, 1, 5]);
 }
 
 #[test]
-fn s5_3_a_follower_that_finds_no_entry_at_prev_refuses_the_new_entries() {
+fn follower_rejects_entries_if_the_previous_entry_does_not_match() {
     let table: &[(&[Term], (LogIndex, Term), LogIndex)] = &[
         // Each row has the terms of the follower's log, the request's previous index and term, and
         // the expected `next_index` in the reply. The rows cover the kinds of mismatch in Figure 7
@@ -195,7 +195,7 @@ fn s5_3_a_follower_that_finds_no_entry_at_prev_refuses_the_new_entries() {
 }
 
 #[test]
-fn s5_3_conflicting_entries_are_overwritten_with_entries_from_the_leaders_log() {
+fn follower_replaces_conflicting_entries_with_entries_from_the_leader() {
     // These are the logs of Figure 7 of the paper. The leader of term 8 must overwrite each
     // follower's log with its own log.
     const LEADER: &[Term] = &[1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
@@ -232,7 +232,7 @@ fn s5_3_conflicting_entries_are_overwritten_with_entries_from_the_leaders_log() 
 }
 
 #[test]
-fn s5_3_raft_rpcs_are_idempotent() {
+fn append_entries_is_idempotent() {
     let server = Server::build(follower_state(&[1]));
     let args = append_args(5, (1, 1), &[5, 5], 2);
     let first = server.append_entries(args.clone());
@@ -243,7 +243,7 @@ fn s5_3_raft_rpcs_are_idempotent() {
 
 /// A stricter version of the course test `TestAppendEntriesEmptyLogP2Unit`.
 #[test]
-fn fig_2_commit_index_is_the_lesser_of_leader_commit_and_the_last_new_entry() {
+fn follower_limits_the_commit_index_to_the_last_new_entry_as_in_figure_2() {
     let table = [
         // Each row has the follower's log length, the previous index, the number of new entries,
         // the leader's commit index, and the follower's expected commit index.
@@ -266,7 +266,7 @@ fn fig_2_commit_index_is_the_lesser_of_leader_commit_and_the_last_new_entry() {
 // Tests for §5.4 of the Raft paper, "Safety".
 
 #[test]
-fn s5_4_1_the_log_with_the_later_last_term_is_more_up_to_date_then_the_longer_one() {
+fn voter_compares_logs_by_last_term_then_by_length() {
     let table = [
         // Each row has the index and term of the candidate's last entry, and whether a voter whose
         // log has the terms 2, 3, 3 grants its vote.
@@ -284,7 +284,7 @@ fn s5_4_1_the_log_with_the_later_last_term_is_more_up_to_date_then_the_longer_on
 }
 
 #[test]
-fn s5_4_2_entries_from_previous_terms_are_committed_only_with_one_of_the_current_term() {
+fn leader_commits_old_term_entries_only_with_a_current_term_entry() {
     // In Figure 8 (c) of the paper, the entry of term 2 is stored on a majority, but must not be
     // committed.
     let mut state = leader_state(&[1, 2]);

@@ -38,7 +38,7 @@ fn assert_near(actual: f64, expected: f64, tolerance: f64) {
 }
 
 #[test]
-fn an_unreliable_network_loses_a_tenth_of_the_requests_and_a_tenth_of_the_replies() {
+fn unreliable_network_drops_ten_percent_of_requests_and_replies() {
     for knobs in COURSES {
         let fates = sample_fates(&knobs, UNRELIABLE);
         let requests = fraction_matching(&fates, |f| matches!(f, Fate::RequestLost { .. }));
@@ -52,7 +52,7 @@ fn an_unreliable_network_loses_a_tenth_of_the_requests_and_a_tenth_of_the_replie
 }
 
 #[test]
-fn an_unreliable_network_delays_requests_uniformly() {
+fn unreliable_network_delays_requests_by_half_the_maximum_on_average() {
     for (knobs, max_delay) in COURSES.into_iter().zip([0.029, 0.026]) {
         let delays = sample_fates(&knobs, UNRELIABLE).into_iter().map(|fate| match fate {
             Fate::Unreachable { .. } => panic!("the server is reachable"),
@@ -64,7 +64,7 @@ fn an_unreliable_network_delays_requests_uniformly() {
 }
 
 #[test]
-fn nobody_there_takes_seven_seconds_with_long_delays_and_a_tenth_without() {
+fn call_to_an_unreachable_server_fails_after_the_configured_delay() {
     for knobs in COURSES {
         for (long_delays, max_delay) in [(true, 7.0), (false, 0.1)] {
             let no_server = Conditions { reachable: false, long_delays, ..UNRELIABLE };
@@ -78,7 +78,7 @@ fn nobody_there_takes_seven_seconds_with_long_delays_and_a_tenth_without() {
 }
 
 #[test]
-fn long_reordering_makes_two_replies_of_three_late() {
+fn long_reordering_option_delays_two_thirds_of_the_replies() {
     let reordering = Conditions { reliable: true, long_reordering: true, ..UNRELIABLE };
     // The expected mean delay is 0.2 s plus the mean extra delay. The extra delay averages 1 s with
     // `Spread::Uniform`, and 0.5 s with `Spread::Nested`.
@@ -102,7 +102,7 @@ fn long_reordering_makes_two_replies_of_three_late() {
 }
 
 #[test]
-fn perfect_conditions_draw_nothing() {
+fn reliable_network_without_delays_uses_no_random_numbers() {
     let perfect = Conditions { reliable: true, ..UNRELIABLE };
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(1);
     let untouched = rng.clone();
@@ -121,7 +121,7 @@ fn any_conditions() -> impl Strategy<Value = Conditions> {
 
 proptest! {
     #[test]
-    fn every_fate_fits_its_conditions(
+    fn random_losses_and_delays_respect_the_network_settings(
         seed: u64,
         conditions in any_conditions(),
         knobs in prop::sample::select(COURSES.to_vec()),
@@ -153,7 +153,7 @@ proptest! {
     }
 
     #[test]
-    fn the_same_draws_decide_the_same_fate(seed: u64, conditions in any_conditions()) {
+    fn same_seed_gives_a_call_the_same_loss_or_delay(seed: u64, conditions in any_conditions()) {
         let decide = || {
             let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
             Fate::decide(&Knobs::comp385(), conditions, &mut rng)
@@ -163,7 +163,7 @@ proptest! {
 }
 
 #[test]
-fn latency_is_there_on_a_reliable_network_too_and_both_ways() {
+fn reliable_network_adds_latency_to_requests_and_replies() {
     let [latency_least, latency] = [10, 40].map(Duration::from_millis);
     let knobs = Knobs { latency, latency_least, ..Knobs::comp385() };
     let reliable = Conditions { reliable: true, ..UNRELIABLE };

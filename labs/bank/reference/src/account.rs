@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_balance_that_does_not_fit_is_an_error_that_names_the_account() {
+    fn balance_overflow_returns_an_error_with_the_account_id() {
         let (rich, poor) = (with_balance(1, Amount::MAX), with_balance(2, Amount::MIN));
         assert_eq!(rich.lock().plus(1), Err(BankError::Overflow(1)));
         assert_eq!(rich.lock().plus(0), Ok(Amount::MAX));
@@ -94,14 +94,14 @@ mod tests {
     }
 
     #[test]
-    fn covering_does_not_overflow() {
+    fn check_for_sufficient_funds_does_not_overflow() {
         let (rich, poor) = (with_balance(1, Amount::MAX), with_balance(2, Amount::MIN));
         assert!(rich.lock().covers(Amount::MAX));
         assert!(!poor.lock().covers(Amount::MAX));
     }
 
     #[test]
-    fn both_balances_come_in_the_order_of_the_call() {
+    fn locking_two_accounts_returns_the_balances_in_argument_order() {
         let (lower, higher) = (with_balance(1, 10), with_balance(2, 20));
         for (first, second) in [(&lower, &higher), (&higher, &lower)] {
             let (first_balance, second_balance) = first.lock_both(second);

@@ -119,7 +119,9 @@ impl Model {
 
 proptest! {
     #[test]
-    fn the_bank_does_as_the_model_does(ops in prop::collection::vec(any_op(), 1..80)) {
+    fn bank_matches_a_simple_model_on_random_operations(
+        ops in prop::collection::vec(any_op(), 1..80),
+    ) {
         let (bank, mut model) = (Bank::new(), Model::default());
         for op in &ops {
             prop_assert_eq!(apply(&bank, op), model.apply(op), "{:?}", op);

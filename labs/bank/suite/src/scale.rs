@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_job_is_done_once_however_they_are_spread_over_threads() {
+    fn run_jobs_runs_every_job_exactly_once() {
         for (jobs_per_thread, jobs) in [(1, 0), (1, 1), (3, 7), (3, 9), (1, 2 * MAX_THREADS + 1)] {
             let run_counts: Arc<Vec<AtomicUsize>> = Arc::new((0..jobs).map(|_| 0.into()).collect());
             let result = run_jobs(
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_failure_is_returned() {
+    fn run_jobs_returns_the_first_failure() {
         let failure = |job| Failure::check(format!("job {job} failed"));
         let jobs = (0..10)
             .map(|job| ("worker", move || if job % 4 == 3 { Err(failure(job)) } else { Ok(()) }));

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_is_fnv_1a() {
+    fn key_hash_matches_the_fnv_1a_test_vectors() {
         // These are published test vectors of 32-bit FNV-1a ("a" is e40c292c, "foobar" is
         // bf9cf968), with the sign bit cleared.
         assert_eq!(bucket("a", u32::MAX), 0x640c_292c);

@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_is_a_run_of_letters() {
+    fn word_count_splits_text_at_characters_that_are_not_letters() {
         let words: Vec<String> = run_map(&WordCount, "It's naïve:\r\n42 Ελλάδα_x")
             .into_iter()
             .map(|pair| pair.0)
@@ -84,13 +84,13 @@ mod tests {
     }
 
     #[test]
-    fn a_count_is_the_number_of_values() {
+    fn word_count_reduce_returns_the_number_of_values() {
         let mut values = Listed::new(&["1", "1", "1"]);
         assert_eq!(WordCount.reduce("x", &mut values).expect("a count"), "3");
     }
 
     #[test]
-    fn an_index_names_each_document_once_and_in_order() {
+    fn indexer_lists_each_document_once_in_sorted_order() {
         assert_eq!(run_map(&Indexer, "b a b").len(), 2);
         let mut documents = Listed::new(&["two.txt", "one.txt"]);
         let list = Indexer.reduce("x", &mut documents).expect("a list");

@@ -145,13 +145,13 @@ mod tests {
     }
 
     #[test]
-    fn a_seed_is_a_book() {
+    fn same_seed_generates_the_same_book() {
         assert_eq!(book(3, BYTES), book(3, BYTES));
         assert_ne!(book(3, BYTES), book(4, BYTES));
     }
 
     #[test]
-    fn it_is_as_long_as_asked_for() {
+    fn generated_book_has_about_the_requested_length() {
         assert_eq!(book(1, 0), "");
         for bytes in [1, 100, 5_000, BYTES] {
             let length = book(1, bytes).len();
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn it_looks_like_one() {
+    fn generated_book_has_chapters_punctuation_and_non_ascii_words() {
         let book = book(5, BYTES);
         assert!(book.contains("\n\nCHAPTER 2\n\n"));
         assert!(book.contains("don't") && book.contains(", ") && book.contains(".”\n"));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn its_words_follow_zipfs_law() {
+    fn word_frequencies_in_a_generated_book_follow_zipfs_law() {
         let book = book(6, 2 * BYTES);
         let mut counts = BTreeMap::<String, u32>::new();
         for word in words(&book) {

@@ -52,13 +52,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_is_a_table() {
+    fn same_seed_generates_the_same_credit_table() {
         assert_eq!(credit(3, 500), credit(3, 500));
         assert_ne!(credit(3, 500), credit(4, 500));
     }
 
     #[test]
-    fn its_rows_are_what_the_course_gives() {
+    fn generated_credit_table_has_values_in_the_expected_ranges() {
         let table = credit(1, 2000);
         let mut users = BTreeSet::new();
         let (mut years, mut scores) = (BTreeSet::new(), BTreeSet::new());
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_may_be_empty() {
+    fn credit_table_with_zero_rows_contains_only_the_header() {
         assert_eq!(credit(1, 0), "User ID,Agency,Year,Credit Score\n");
     }
 }

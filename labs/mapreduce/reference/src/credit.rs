@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_scores_above_400_in_2023() {
+    fn credit_app_counts_scores_above_400_in_2023_by_agency() {
         let table = "User ID,Agency,Year,Credit Score\n\
                      1,Equifax,2023,401\n2,Equifax,2023,400\n\
                      3,Equifax,2022,800\n4,Experian,2023,850\n";
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_as_they_come() {
+    fn csv_parser_accepts_quotes_crlf_and_blank_lines() {
         let table = "\u{feff}user id, agency , year,credit score\r\n\r\n   \r\n\
                      1, Yellow Banana ,2023, 660 \r\n\
                      2,\"Yellow, \"\"Banana\"\"\",2023,\"660\"\r\n\
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_is_none_is_named() {
+    fn csv_parser_reports_the_line_number_of_an_invalid_row() {
         let count_rows =
             |rows: &str| count_by_agency(&format!("User ID,Agency,Year,Credit Score\n{rows}"));
         for (rows, reason) in [

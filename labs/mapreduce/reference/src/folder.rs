@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_files_that_a_job_may_remove() {
+    fn task_file_pattern_matches_only_output_and_intermediate_files() {
         for name in ["mr-out-0", "mr-out-12", "mr-3-4", "mr-10-0"] {
             assert!(is_task_file_name(OsStr::new(name)), "{name}");
         }
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_takes_away_what_earlier_ones_left_and_nothing_else() {
+    fn job_cleanup_deletes_only_files_created_by_jobs() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path();
         for file in ["mr-out-7", "mr-0-0", "mr-out-7.txt", "book.txt"] {
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn an_input_is_never_taken_away() {
+    fn job_refuses_to_start_if_cleanup_would_delete_an_input_file() {
         for name in ["mr-out-0", "mr-job-texts/book.txt"] {
             let folder = tempfile::tempdir().expect("a folder");
             fs::create_dir(folder.path().join("mr-job-texts")).expect("created");
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn one_job_at_a_time() {
+    fn second_job_in_the_same_folder_is_rejected() {
         let folder = tempfile::tempdir().expect("a folder");
         let first = JobFolder::open(folder.path(), &[]).expect("room");
         let error = JobFolder::open(folder.path(), &[]).expect_err("refused");
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_that_outlives_its_job_changes_nothing() {
+    fn worker_cannot_publish_output_after_the_job_has_ended() {
         let folder = tempfile::tempdir().expect("a folder");
         let job = JobFolder::open(folder.path(), &[]).expect("room");
         let path = folder.path().join(job.name());

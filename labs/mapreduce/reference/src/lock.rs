@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_at_a_time_holds_it() {
+    fn lock_file_can_be_acquired_again_only_after_release() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("lock");
         let lock = LockFile::try_acquire(&path).expect("a lock").expect("free");
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_nobody_holds_is_no_obstacle() {
+    fn stale_lock_file_can_be_acquired() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("lock");
         std::fs::write(&path, "").expect("written");
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn never_two_at_once() {
+    fn two_threads_never_hold_the_lock_file_at_the_same_time() {
         use std::sync::atomic::{AtomicU32, Ordering};
 
         let folder = tempfile::tempdir().expect("a folder");

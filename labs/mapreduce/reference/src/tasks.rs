@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn no_reduce_before_the_last_map_has_ended() {
+    fn reduce_tasks_start_only_after_all_map_tasks_finish() {
         let mut table = Table::new(2, 1);
         assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
         assert_eq!(table.next(1), NextAction::Run(Task::Map(1)));
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_is_handed_out_again_when_its_time_is_over_and_not_before() {
+    fn task_is_reassigned_only_after_the_timeout() {
         let mut table = Table::new(1, 1);
         assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
         assert_eq!(table.next(9), NextAction::Wait(Some(table.instant_at(10))));
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_duplicate_does_no_harm() {
+    fn scheduler_ignores_the_second_completion_of_a_task() {
         let mut table = Table::new(1, 2);
         table.next(0);
         table.next(10);
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_reached_nobody_is_free_at_once() {
+    fn unassigned_task_can_be_reassigned_immediately() {
         let mut table = Table::new(1, 1);
         table.next(0);
         table.tasks.unassign(Task::Map(0));
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn backups_go_to_the_longest_running_task_and_each_task_has_one() {
+    fn scheduler_starts_one_backup_per_task_in_order_of_age() {
         let mut table = Table::new(2, 1);
         table.use_backups = true;
         assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
@@ -291,14 +291,14 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_no_task_has_is_nobodys() {
+    fn scheduler_ignores_an_unknown_task_number() {
         let mut table = Table::new(1, 1);
         assert!(!table.tasks.finish(Task::Reduce(7)));
         assert!(!table.tasks.is_pending(Task::Map(1)));
     }
 
     #[test]
-    fn a_job_without_inputs_still_has_outputs() {
+    fn job_without_inputs_still_runs_the_reduce_task() {
         assert_eq!(Table::new(0, 1).next(0), NextAction::Run(Task::Reduce(0)));
     }
 }

@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_middle_of_a_long_output_is_omitted() {
+    fn activity_log_omits_the_middle_of_long_output() {
         let activity = Activity::default();
         for number in 0..1000 {
             activity.record_print("worker 1", &number.to_string());

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_held_key_is_in_the_middle_of_its_task() {
+    fn blocked_key_shares_a_reduce_task_with_an_earlier_and_a_later_key() {
         let task = |key| bucket(key, REDUCES);
         assert_eq!([task("alpha"), task("uniform")], [task(BLOCKED_KEY); 2]);
     }

@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_expected_and_the_actual_line_of_a_key_are_shown_together() {
+    fn comparison_shows_the_expected_and_actual_line_for_each_wrong_key() {
         let output = |lines: &[&str]| JobOutput {
             files: [(3, lines.iter().map(|line| (*line).to_owned()).collect())].into(),
             keys: ["Equifax", "Experian", "Yellow Banana"].map(String::from).into(),

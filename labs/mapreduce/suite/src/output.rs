@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn an_output_that_is_no_file_is_named() {
+    fn output_reader_rejects_a_path_that_is_not_a_regular_file() {
         let folder = tempfile::tempdir().expect("a folder");
         std::os::unix::fs::symlink("/dev/zero", folder.path().join("mr-out-1")).expect("linked");
         let failure = JobOutput::read(folder.path(), 2).expect_err("refused");
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_expected_lines_in_the_expected_files_match() {
+    fn output_matches_only_with_the_expected_lines_in_the_expected_files() {
         let matches = |lines, moved| output_with_lines(lines, moved).matches(&expected_output());
         assert!(matches(&["c 1", "a 1", "b 3"], None));
         assert!(!matches(&["a 1", "b 3"], None));
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_must_have_an_end() {
+    fn output_file_without_a_final_newline_is_incomplete() {
         let folder = tempfile::tempdir().expect("a folder");
         fs::write(folder.path().join("mr-out-3"), "b 3").expect("written");
         let actual = JobOutput::read(folder.path(), 10).expect("read");

@@ -303,7 +303,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_worker_goes_on_when_it_begins_another_map() {
+    fn start_of_the_next_map_task_is_detected_for_each_worker() {
         let entry = |kind, pid, name: &str| JournalEntry::new(Phase::Map, kind, pid, name);
         let mut entries = vec![
             entry(EventKind::Begin, 1, PAUSE_FILE),
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_held_key_is_a_word_of_the_texts_and_not_alone_in_its_task() {
+    fn key_that_pauses_a_worker_shares_a_reduce_task_with_other_words() {
         let task = |word| bucket(word, REDUCES);
         let same_task_words =
             texts::WORDS.split_whitespace().filter(|word| task(word) == task(PAUSE_KEY));
@@ -327,7 +327,7 @@ mod tests {
         );
     }
     #[test]
-    fn no_two_orders_of_the_held_output_are_alike() {
+    fn paused_reduce_task_has_more_than_20_distinct_keys() {
         let mut lines = BTreeSet::new();
         let mut emit = |key: &str, _: &str| {
             if bucket(key, REDUCES) == bucket(PAUSE_KEY, REDUCES) {

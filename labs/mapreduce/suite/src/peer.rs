@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_speaks_for_itself_only() {
+    fn worker_connection_rejects_data_written_by_another_process() {
         assert_eq!(
             read_from_shell("echo one >&0; echo two >&0").expect("its own words"),
             "one\ntwo\n"

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn some_tasks_have_several_words_and_some_none() {
+    fn sample_words_are_spread_unevenly_over_reduce_tasks() {
         let tasks: Vec<u32> = WORDS.split_whitespace().map(|word| bucket(word, REDUCES)).collect();
         let word_count = |reduce| tasks.iter().filter(|&&task| task == reduce).count();
         assert!((0..REDUCES).any(|reduce| word_count(reduce) == 0), "{tasks:?}");

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn the_quick_reduce_calls_of_one_task_are_one_span() {
+    fn trace_merges_fast_reduce_calls_of_one_task_into_one_span() {
         let calls = [
             Call::example(Phase::Reduce, 1, "alpha", 0, Some(1)),
             Call::example(Phase::Reduce, 1, "sierra", 1, Some(2)),
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_mixed_tasks_do_not_flood_the_trace() {
+    fn trace_merges_thousands_of_reduce_calls_from_different_tasks() {
         let call = |ms: u64| Call::example(Phase::Reduce, 1, &format!("k{ms}"), ms, Some(ms + 1));
         let calls: Vec<Call> = (0..5000).map(call).collect();
         assert_eq!(

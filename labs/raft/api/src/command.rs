@@ -90,14 +90,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_carries_any_bytes() {
+    fn command_converts_to_and_from_arbitrary_bytes() {
         let bytes: Vec<u8> = (0..=u8::MAX).collect();
         assert_eq!(Command::from(&bytes[..]).to_bytes(), Some(bytes));
         assert_eq!([Command::Int(1), "€".into()].map(|command| command.to_bytes()), [None, None]);
     }
 
     #[test]
-    fn a_long_text_is_shown_shortened() {
+    fn long_text_command_is_truncated_when_displayed() {
         assert_eq!(Command::from("short").to_string(), "\"short\"");
         let long = "é".repeat(5000);
         assert_eq!(

@@ -212,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_restored_state_goes_on_like_the_one_that_was_saved() {
+    fn state_restored_from_a_snapshot_behaves_like_the_original() {
         for bytes in [0, 1, 20_000] {
             let state = Digest::default().after(&Digest::resize(bytes)).after(&7.into());
             let data = state.snapshot().data;

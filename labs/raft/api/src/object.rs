@@ -266,7 +266,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_types_of_the_contracts_survive_their_encoding() {
+    fn raft_api_types_are_unchanged_after_encoding_and_decoding() {
         assert_eq!(labapi::faulty_type::<Server>(), None);
         assert_eq!(labapi::faulty_type::<Internals>(), None);
     }

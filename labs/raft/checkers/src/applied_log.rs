@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn in_order_and_the_same_everywhere_is_fine() {
+    fn checker_accepts_servers_that_apply_the_same_commands_in_order() {
         let mut state = AppliedLog::new(2);
         assert_eq!(state.record(0, 1, &7), Ok(true));
         assert_eq!(state.record(1, 1, &7), Ok(false));
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_names_server_index_command_and_what_was_expected() {
+    fn error_for_a_skipped_index_shows_the_expected_index() {
         let mut state = AppliedLog::new(2);
         state.record(0, 1, &7).unwrap();
         assert_eq!(
@@ -167,14 +167,14 @@ mod tests {
     }
 
     #[test]
-    fn applying_an_index_twice_is_a_gap() {
+    fn checker_rejects_applying_an_index_twice() {
         let mut state = AppliedLog::new(1);
         state.record(0, 1, &7).unwrap();
         assert!(state.record(0, 1, &7).is_err());
     }
 
     #[test]
-    fn a_conflict_names_both_servers_and_both_commands() {
+    fn error_for_conflicting_commands_shows_both_servers_and_commands() {
         let mut state = AppliedLog::new(3);
         state.record(2, 1, &7).unwrap();
         assert_eq!(
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_may_not_change_its_mind_over_a_restart() {
+    fn checker_rejects_a_different_command_at_the_same_index_after_a_restart() {
         let mut state = AppliedLog::new(1);
         state.record(0, 1, &7).unwrap();
         state.skip_to(0, 0);

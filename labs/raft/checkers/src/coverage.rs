@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_property_has_its_place() {
+    fn list_of_all_properties_follows_the_enum_order() {
         for (index, property) in Property::ALL.into_iter().enumerate() {
             assert_eq!(property as usize, index);
         }

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_position_names_a_whole_log() {
+    fn entry_tree_identifies_a_whole_log_by_the_last_index_and_term() {
         let mut tree = EntryTree::default();
         learn(&mut tree, 0, position(0, 0), &[1, 1, 2]).unwrap();
         learn(&mut tree, 0, position(2, 1), &[3, 3]).unwrap();
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_seen_is_not_known() {
+    fn entry_tree_returns_no_term_for_an_unseen_entry() {
         let mut tree = EntryTree::default();
         learn(&mut tree, 0, position(7, 2), &[3]).unwrap();
         assert_eq!(tree.term_at(position(8, 3), 7), Some(2));
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn another_predecessor_breaks_log_matching() {
+    fn same_entry_with_different_previous_terms_violates_log_matching() {
         let mut tree = EntryTree::default();
         learn(&mut tree, 0, position(0, 0), &[1, 2]).unwrap();
         learn(&mut tree, 0, position(0, 0), &[2]).unwrap();
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn another_command_breaks_log_matching() {
+    fn different_commands_with_the_same_index_and_term_violate_log_matching() {
         let mut tree = EntryTree::default();
         learn(&mut tree, 0, position(0, 0), &[1]).unwrap();
         let other = [EntrySeen { term: 1, command: 8 }];

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn once_a_term_is_too_seldom_and_each_millisecond_too_often() {
+    fn resending_vote_requests_too_rarely_or_too_often_causes_a_warning() {
         let seldom = resend_warning(20, 43, 2).unwrap();
         assert!(seldom.starts_with(
             "candidates do not resend unanswered vote requests, so elections are slow when \

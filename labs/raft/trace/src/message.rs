@@ -227,20 +227,24 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(to: usize, message in messages(), reply in replies()) {
+        fn printed_requests_and_replies_parse_back_to_the_same_value(
+            to: usize,
+            message in messages(),
+            reply in replies(),
+        ) {
             let request = Request { to, message };
             prop_assert_eq!(Request::read(&request.to_string()), Some(request));
             prop_assert_eq!(Reply::read(&reply.to_string()), Some(reply));
         }
 
         #[test]
-        fn any_text_is_read_or_not(text: String) {
+        fn message_parser_does_not_panic_on_arbitrary_text(text: String) {
             let _ = (Request::read(&text), Reply::read(&text));
         }
     }
 
     #[test]
-    fn texts_are_read_by_people_too() {
+    fn messages_are_printed_as_key_value_pairs() {
         let (prev, last) = (Position { index: 4, term: 2 }, Position { index: 5, term: 3 });
         let message = Message::Append { term: 3, prev, entries: 1, last, commit: 4 };
         assert_eq!(

@@ -45,7 +45,7 @@ fn terms_with_commands(history: &[String]) -> std::collections::BTreeSet<&str> {
 }
 
 #[test]
-fn the_reference_passes_and_exploration_is_not_idle() {
+fn reference_raft_passes_random_scenarios_with_commits_and_crashes() {
     const RUNS: u64 = 150;
     let (mut committed, mut changed_leader, mut crashed_leader) = (0, 0, 0);
     let mut slowest = Duration::ZERO;
@@ -72,7 +72,7 @@ fn the_reference_passes_and_exploration_is_not_idle() {
 }
 
 #[test]
-fn events_do_what_they_say() {
+fn scenario_history_records_the_effect_of_each_event() {
     let text = "servers 5; until 6s; 1 submit; 1.5 disconnect leader; 1.6 submit 0; 3 connect; 3.1 \
                 partition leader 1; 3.2 submit all x2; 3.4 heal; 4 crash 2; 4.1 crash 2; 4.2 \
                 start; 4.3 start; 5 cut leader to 3; 5.2 restart all; 5.21 restart voter; \
@@ -102,7 +102,7 @@ fn events_do_what_they_say() {
 }
 
 #[test]
-fn a_crashed_server_is_never_the_one_that_an_event_waits_for() {
+fn scenario_event_never_selects_a_crashed_server() {
     // Try many crash times during the first election, so that some crashes happen while a
     // RequestVote call is in flight.
     for millis in (300..600).step_by(5) {
@@ -117,7 +117,7 @@ fn a_crashed_server_is_never_the_one_that_an_event_waits_for() {
 }
 
 #[test]
-fn no_progress_is_a_failure_of_its_own_kind() {
+fn scenario_without_progress_is_a_liveness_failure() {
     for (away, message, step) in [
         (
             "",

@@ -91,7 +91,7 @@ impl RaftInternals for SlowStateRaft {
 }
 
 #[test]
-fn nobody_asks_a_server_that_was_killed() {
+fn checkers_never_query_the_state_of_a_killed_server() {
     for course_name in ["TestRestartsInElectionsPlus", "TestBasicPersistencePart3"] {
         for seed in 0..10 {
             let submission = Submission::new("shy").open_raft::<SlowStateRaft>();

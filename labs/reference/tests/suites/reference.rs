@@ -15,7 +15,7 @@ fn run(test: &'static Test, config: Config) -> Run {
 }
 
 #[test]
-fn the_reference_passes_every_test_on_the_simulated_clock() {
+fn reference_raft_passes_every_test_on_the_simulated_clock() {
     for suite in raft_suites() {
         for test in suite.tests {
             for seed in 0..5 {
@@ -38,7 +38,7 @@ fn the_reference_passes_every_test_on_the_simulated_clock() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run_and_another_seed_another() {
+fn same_seed_reproduces_the_same_run() {
     for test in raft_suite::part2::SUITE.tests {
         let hash = |seed| run(test, Config::sim(seed)).stats.hash;
         let (once, again, other) = (hash(1), hash(1), hash(2));
@@ -48,13 +48,13 @@ fn the_same_seed_gives_the_same_run_and_another_seed_another() {
 }
 
 #[test]
-fn commits_are_counted() {
+fn test_result_includes_the_number_of_commits() {
     let run = run(find_test("TestConsensusNoFailurePart2"), Config::sim(1));
     assert_eq!(run.tally.commits, 3);
 }
 
 #[test]
-fn demands_that_are_met_were_watched() {
+fn passing_test_reports_how_often_each_requirement_was_checked() {
     let run = run(find_test("TestInitialElection4A"), Config::sim(1));
     let checks = |demand: &str| {
         let mut watched = run.tally.watched.iter();
@@ -66,7 +66,7 @@ fn demands_that_are_met_were_watched() {
 }
 
 #[test]
-fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
+fn every_lab_test_has_a_unique_id_and_complete_metadata() {
     let tests: Vec<&Test> = harness::suites().flat_map(|suite| suite.tests).collect();
     for test in &tests {
         let same = tests.iter().filter(|other| other.course_name == test.course_name);
@@ -106,7 +106,7 @@ const EVENTUAL_AGREEMENT: &Test = &Test {
 };
 
 #[test]
-fn the_reference_reaches_agreement_on_the_real_clock() {
+fn reference_raft_reaches_agreement_on_the_real_clock() {
     let suite = raft_suites().find(|suite| suite.id == "part2").expect("the suite part2");
     let work = Work::Test(suite, EVENTUAL_AGREEMENT);
     let run = harness::here::run(work, raft::submission(), Config::real(1), |context| context);
@@ -114,7 +114,7 @@ fn the_reference_reaches_agreement_on_the_real_clock() {
 }
 
 #[test]
-fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
+fn reference_bank_passes_every_test_on_the_simulated_clock() {
     for test in bank_suite::SUITE.tests {
         for seed in 0..20 {
             let Run { result, tally, stats, .. } = run(test, Config::sim(seed));
@@ -133,7 +133,7 @@ fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
 }
 
 #[test]
-fn the_reference_bank_passes_on_the_real_clock_what_takes_little() {
+fn reference_bank_passes_the_short_tests_on_the_real_clock() {
     for course_name in ["TestFewTransfers", "TestCreateAccountOnce", "TestMoneyIsConserved"] {
         let run = run(find_test(course_name), Config::real(1));
         assert_eq!(run.result, Ok(()), "{course_name}");
@@ -142,7 +142,7 @@ fn the_reference_bank_passes_on_the_real_clock_what_takes_little() {
 }
 
 #[test]
-fn a_check_that_the_real_clock_cannot_make_is_said_to_be_left_out() {
+fn check_that_pauses_threads_is_reported_as_skipped_on_the_real_clock() {
     let run = run(find_test("TestPausedTransfer"), Config::real(1));
     assert_eq!(run.result, Ok(()));
     let not_observed: Vec<_> =

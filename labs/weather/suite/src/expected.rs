@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn what_counts_must_be_in_it_and_nothing_else() {
+    fn expected_average_uses_exactly_the_answers_that_arrived_in_time() {
         let three_required = expected(&[10.0, 20.0, 31.0], &[]);
         assert!(three_required.accepts(61.0 / 3.0));
         assert!(!three_required.accepts(61.0 / 4.0));
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_gives_no_number() {
+    fn expected_average_is_nan_without_answers() {
         let no_answers = expected(&[], &[]);
         assert!(no_answers.accepts(f64::NAN));
         assert!(!no_answers.accepts(0.0));
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_came_at_the_end_may_be_in_it() {
+    fn expected_average_may_include_answers_that_arrived_near_the_deadline() {
         let two_optional = expected(&[10.0], &[20.0, 60.0]);
         for value in [10.0, 15.0, 35.0, 30.0] {
             assert!(two_optional.accepts(value), "{value}");

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_is_named_only_if_it_gives_the_reported_value() {
+    fn wrong_average_is_explained_only_by_a_mistake_that_gives_that_value() {
         let answers = |batch, values: &[f64]| {
             let answer = |(station, &value)| StationAnswer { station, batch, value };
             values.iter().enumerate().map(answer).collect()

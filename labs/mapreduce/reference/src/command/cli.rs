@@ -238,12 +238,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_well_formed() {
+    fn command_line_definition_is_valid() {
         Cli::command().debug_assert();
     }
 
     #[test]
-    fn sizes() {
+    fn memory_size_parser_accepts_only_valid_sizes() {
         assert_eq!(parse_memory_size("64MiB"), Ok(64 << 20));
         assert_eq!(parse_memory_size("1048576"), Ok(1 << 20));
         parse_memory_size("1KiB").expect_err("too little");

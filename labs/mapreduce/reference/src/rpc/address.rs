@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_path_will_do() {
+    fn socket_works_in_a_folder_with_a_long_path() {
         let folder = tempfile::tempdir().expect("a folder");
         let deep_folder = folder.path().join("x".repeat(120));
         std::fs::create_dir(&deep_folder).expect("made");
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_name_will_not() {
+    fn bind_rejects_a_socket_file_name_that_is_too_long() {
         let folder = tempfile::tempdir().expect("a folder");
         let error = bind(&folder.path().join("x".repeat(120))).expect_err("too long");
         assert_eq!(error.kind(), io::ErrorKind::InvalidInput, "{error}");

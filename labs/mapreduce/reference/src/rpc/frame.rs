@@ -68,7 +68,7 @@ mod tests {
     use crate::tasks::Task;
 
     #[test]
-    fn a_message_arrives_as_it_was_sent() {
+    fn receive_returns_the_message_that_was_sent() {
         let call = Call { report: Some(Report::Failed(Task::Reduce(3), "no room".into())) };
         let mut wire = Vec::new();
         send(&mut wire, &call).expect("sent");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_message_is_refused_before_it_takes_memory() {
+    fn receive_rejects_bytes_that_are_not_a_message() {
         let error = receive::<Call>(&b"GET / HTTP/1.1\r\n\r\n"[..]).expect_err("no message");
         assert!(matches!(error, FrameError::NotAMessage), "{error}");
         let error = receive::<Answer>(&b"\x01\0\0\0\xff"[..]).expect_err("no message");
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_message_is_a_closed_connection() {
+    fn receive_reports_a_truncated_message_as_a_closed_connection() {
         let mut wire = Vec::new();
         send(&mut wire, &Call { report: None }).expect("sent");
         wire.pop();

@@ -197,13 +197,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prefixes_are_ordered_like_texts() {
+    fn prefix_keys_sort_in_the_same_order_as_the_full_strings() {
         let texts = ["", "\0", "a", "a\0", "ab", "abcdefg", "abcdefgh", "abcdefghi", "b", "ä"];
         assert!(texts.map(|text| prefix_key(text.as_bytes())).is_sorted());
     }
 
     #[test]
-    fn texts_that_differ_only_in_zeros_are_different() {
+    fn keys_that_differ_only_in_trailing_nul_bytes_get_separate_groups() {
         let mut groups = Groups::default();
         for key in ["a", "a\0", "a\0\0", "a"] {
             groups.push(key.as_bytes(), b"");
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_is_a_cache_line() {
+    fn group_struct_has_the_size_of_a_cache_line() {
         assert_eq!(size_of::<Group>(), 64);
     }
 }

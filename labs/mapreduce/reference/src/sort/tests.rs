@@ -78,14 +78,14 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
     #[test]
-    fn any_pairs_in_any_memory_come_out_grouped(pairs in pairs(), memory in 0_usize..20_000) {
+    fn pairs_are_grouped_by_key_with_any_memory_limit(pairs in pairs(), memory in 0_usize..20_000) {
         let folder = tempfile::tempdir().expect("a folder");
         let runs = sorted_runs(&pairs, memory, folder.path());
         prop_assert_eq!(read_merged(runs, folder.path()), expected_groups(&pairs));
     }
 
     #[test]
-    fn each_key_goes_to_its_reduce_task(
+    fn each_key_is_written_to_the_file_of_the_correct_reduce_task(
         pairs in pairs(),
         memory in 0_usize..20_000,
         reduces in 1_u32..5,
@@ -106,7 +106,7 @@ proptest! {
 
 proptest! {
     #[test]
-    fn a_run_is_read_as_it_was_written(
+    fn sorted_file_reader_returns_the_data_that_was_written(
         groups in prop::collection::btree_map(
             any::<String>(),
             prop::collection::vec((any::<String>(), 1..=u64::MAX), 0..5),
@@ -139,7 +139,9 @@ proptest! {
 
     /// Reading a file with arbitrary bytes may return keys or an error, but must not panic.
     #[test]
-    fn damage_is_an_error(bytes in prop::collection::vec(any::<u8>(), 0..60)) {
+    fn sorted_file_reader_does_not_panic_on_arbitrary_bytes(
+        bytes in prop::collection::vec(any::<u8>(), 0..60),
+    ) {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("run");
         std::fs::write(&path, bytes).expect("written");
@@ -149,7 +151,7 @@ proptest! {
 }
 
 #[test]
-fn more_runs_than_can_be_open_are_merged_in_steps() {
+fn merge_handles_more_files_than_the_open_file_limit() {
     let folder = tempfile::tempdir().expect("a folder");
     let mut pairs = Vec::new();
     let mut all_runs = Vec::new();
@@ -166,7 +168,7 @@ fn more_runs_than_can_be_open_are_merged_in_steps() {
 }
 
 #[test]
-fn many_spills_become_few_files() {
+fn sort_limits_the_number_of_temporary_files() {
     let folder = tempfile::tempdir().expect("a folder");
     let pairs: Vec<_> =
         (0..3 * MAX_FAN_IN).map(|number| (format!("{}", number % 7), number.to_string())).collect();
@@ -179,7 +181,7 @@ fn many_spills_become_few_files() {
 }
 
 #[test]
-fn values_that_were_not_read_are_passed_over() {
+fn merge_skips_unread_values_when_moving_to_the_next_key() {
     let folder = tempfile::tempdir().expect("a folder");
     let pairs: Vec<_> = ["a", "a", "b"].map(|key| (key.to_owned(), "v".to_owned())).into();
     let runs = sorted_runs(&pairs, 0, folder.path());
@@ -193,7 +195,7 @@ fn values_that_were_not_read_are_passed_over() {
 }
 
 #[test]
-fn a_run_that_was_cut_off_ends_the_values_with_an_error() {
+fn merge_returns_an_error_for_a_truncated_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("run");
     // The file contains the key `k` and the value `v` with count 2. The file is truncated where the

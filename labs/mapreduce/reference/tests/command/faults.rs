@@ -56,7 +56,7 @@ fn start_stopped_worker(dir: &TestDir) -> Process {
 const CLEAN_EXIT: (Option<i32>, String) = (Some(0), String::new());
 
 #[test]
-fn a_worker_that_dies_in_a_task() {
+fn job_completes_after_a_worker_is_killed_during_a_task() {
     let dir = TestDir::new();
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
@@ -73,7 +73,7 @@ fn a_worker_that_dies_in_a_task() {
 }
 
 #[test]
-fn a_worker_that_wakes_up_after_the_job() {
+fn worker_that_resumes_after_the_job_does_not_change_the_output() {
     let dir = TestDir::new();
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
@@ -90,7 +90,7 @@ fn a_worker_that_wakes_up_after_the_job() {
 }
 
 #[test]
-fn a_backup_task_does_not_wait_for_the_time_to_be_over() {
+fn backup_task_starts_without_waiting_for_the_task_timeout() {
     let dir = TestDir::new();
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
@@ -104,7 +104,7 @@ fn a_backup_task_does_not_wait_for_the_time_to_be_over() {
 }
 
 #[test]
-fn a_coordinator_that_dies() {
+fn worker_exits_cleanly_when_the_coordinator_is_killed() {
     let dir = TestDir::new();
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
@@ -123,7 +123,7 @@ fn a_coordinator_that_dies() {
 }
 
 #[test]
-fn a_second_coordinator() {
+fn second_coordinator_for_the_same_folder_is_rejected() {
     let dir = TestDir::new();
     let books = dir.write_books(2, 10_000);
     let expected = sequential_output(&dir, &books);
@@ -146,7 +146,7 @@ fn a_second_coordinator() {
 }
 
 #[test]
-fn a_worker_of_another_build() {
+fn coordinator_rejects_a_worker_from_a_different_build() {
     let dir = TestDir::new();
     let books = dir.write_books(1, 10_000);
     let expected = sequential_output(&dir, &books);
@@ -172,7 +172,7 @@ fn a_worker_of_another_build() {
 }
 
 #[test]
-fn ctrl_c_ends_a_job_and_leaves_nothing() {
+fn ctrl_c_stops_all_workers_and_removes_the_job_files() {
     for (signal, code) in [(Signal::INT, 130), (Signal::TERM, 143)] {
         let dir = TestDir::new();
         let books = write_endless_input(&dir);
@@ -186,7 +186,7 @@ fn ctrl_c_ends_a_job_and_leaves_nothing() {
 }
 
 #[test]
-fn ctrl_c_ends_the_sequential_runner_and_leaves_nothing() {
+fn ctrl_c_stops_a_sequential_job_and_removes_the_job_files() {
     let dir = TestDir::new();
     let books = write_endless_input(&dir);
     let run = Process::start(&dir, &format!("sequential --app wc --output out {books}"));
@@ -203,7 +203,7 @@ fn ctrl_c_ends_the_sequential_runner_and_leaves_nothing() {
 }
 
 #[test]
-fn a_worker_of_a_run_is_replaced() {
+fn run_command_replaces_a_killed_worker() {
     let dir = TestDir::new();
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
@@ -216,7 +216,7 @@ fn a_worker_of_a_run_is_replaced() {
 }
 
 #[test]
-fn workers_that_keep_dying_fail_the_job() {
+fn job_fails_if_workers_keep_crashing() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     // With a file size limit of 0, a worker is killed as soon as it writes to a file. The parent

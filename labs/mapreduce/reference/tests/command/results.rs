@@ -27,7 +27,7 @@ fn run_both_ways(dir: &TestDir, args: &str) -> Vec<String> {
 }
 
 #[test]
-fn books() {
+fn distributed_output_matches_sequential_output_for_books() {
     let dir = TestDir::new();
     let books = dir.write_books(5, 40_000);
     assert!(run_both_ways(&dir, &format!("--app wc {books}")).len() > 1000);
@@ -35,7 +35,7 @@ fn books() {
 }
 
 #[test]
-fn more_words_than_fit_in_memory() {
+fn word_count_handles_more_words_than_fit_in_memory() {
     let dir = TestDir::new();
     dir.write("one.txt", &distinct_words(0..30_000));
     dir.write("two.txt", &distinct_words(20_000..50_000));
@@ -45,7 +45,7 @@ fn more_words_than_fit_in_memory() {
 }
 
 #[test]
-fn texts_as_they_come() {
+fn jobs_handle_crlf_unicode_and_empty_input_files() {
     let dir = TestDir::new();
     dir.write("crlf.txt", "one two\r\ntwo\r\n");
     dir.write("empty.txt", "");
@@ -58,14 +58,14 @@ fn texts_as_they_come() {
 }
 
 #[test]
-fn only_empty_files() {
+fn job_with_only_an_empty_input_produces_empty_output() {
     let dir = TestDir::new();
     dir.write("empty.txt", "");
     assert_eq!(run_both_ways(&dir, "--app wc empty.txt"), [""; 0]);
 }
 
 #[test]
-fn tables_as_they_come() {
+fn credit_job_handles_csv_files_with_crlf_or_quotes() {
     let dir = TestDir::new();
     dir.write("a.csv", &inputs::credit(1, 200));
     dir.write("b.csv", &inputs::credit(2, 200).replace('\n', "\r\n"));
@@ -77,7 +77,7 @@ fn tables_as_they_come() {
 }
 
 #[test]
-fn files_with_odd_names() {
+fn job_accepts_a_file_name_with_a_leading_dash_and_a_space() {
     let dir = TestDir::new();
     dir.write("-a b-.txt", "word");
     let job = |words: &str| dir.mapreduce(words).args(["--", "-a b-.txt"]);
@@ -86,7 +86,7 @@ fn files_with_odd_names() {
 }
 
 #[test]
-fn intermediate_files_on_request() {
+fn keep_option_preserves_intermediate_files() {
     let dir = TestDir::new();
     dir.write("one.txt", "a b");
     dir.mapreduce("run --app wc --keep --reduces 2 --output out one.txt").assert().success();
@@ -98,7 +98,7 @@ fn intermediate_files_on_request() {
 }
 
 #[test]
-fn a_socket_of_any_length() {
+fn socket_may_have_a_long_folder_path_but_not_a_long_file_name() {
     let dir = TestDir::new();
     let deep = "x".repeat(150);
     std::fs::create_dir(dir.path(&deep)).expect("made");
@@ -113,7 +113,7 @@ error: cannot create the socket `out/xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
 }
 
 #[test]
-fn the_bench_gives_its_figures_as_json() {
+fn bench_command_prints_measurements_as_json() {
     let dir = TestDir::new();
     let bench =
         dir.mapreduce("bench --megabytes 1 --files 3 --rounds 2").env("TMPDIR", dir.path("out"));

@@ -9,7 +9,7 @@ use snapbox::str;
 use crate::{TestDir, distinct_words};
 
 #[test]
-fn help_of_every_command() {
+fn subcommands_print_the_expected_help_text() {
     let dir = TestDir::new();
     for command in ["run", "sequential", "coordinator", "worker"] {
         let page = format!("{}/tests/fixtures/help-{command}.txt", env!("CARGO_MANIFEST_DIR"));
@@ -23,7 +23,7 @@ fn assert_fails(command: Command, code: i32, expected_stderr: impl snapbox::Into
 }
 
 #[test]
-fn bad_values() {
+fn run_command_rejects_invalid_option_values() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     for (words, expected_stderr) in [
@@ -58,7 +58,7 @@ fn bad_values() {
 }
 
 #[test]
-fn no_files() {
+fn run_command_requires_at_least_one_input_file() {
     let dir = TestDir::new();
     let expected_stderr = str![[r#"
 error: the following required arguments were not provided:
@@ -73,7 +73,7 @@ For more information, try '--help'.
 }
 
 #[test]
-fn inputs_that_cannot_be_read() {
+fn job_reports_an_error_for_an_unreadable_input_file() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     dir.write("bad.txt", b"good \xc3\x28 bad");
@@ -103,7 +103,7 @@ fn inputs_that_cannot_be_read() {
 }
 
 #[test]
-fn a_table_that_is_none() {
+fn credit_job_reports_an_error_for_an_invalid_csv_row() {
     let dir = TestDir::new();
     dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n\n1,Equifax,2023,high\n");
     for command in ["run", "sequential"] {
@@ -121,7 +121,7 @@ error: `bad.csv`, line 3: the field `Credit Score` must be an integer, but its v
 }
 
 #[test]
-fn an_output_folder_that_is_none() {
+fn job_rejects_an_output_path_that_is_not_an_existing_folder() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     for command in ["run", "sequential"] {
@@ -140,7 +140,7 @@ fn an_output_folder_that_is_none() {
 
 /// Simulates a full disk by limiting the file size to a few kilobytes.
 #[test]
-fn a_full_disk() {
+fn job_reports_a_write_error_when_the_disk_is_full() {
     let dir = TestDir::new();
     dir.write("one.txt", &distinct_words(0..20_000));
     for command in ["run --workers 2", "sequential"] {
@@ -164,7 +164,7 @@ error: cannot write `[..]out/[..]`: File too large (os error 27)
 /// Checks the error when only the final output file cannot be written, because a folder has the
 /// same name.
 #[test]
-fn no_room_for_the_output() {
+fn job_fails_if_a_folder_has_the_name_of_the_output_file() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     fs::create_dir(dir.path("out/mr-out-0")).expect("made");
@@ -179,7 +179,7 @@ fn no_room_for_the_output() {
 }
 
 #[test]
-fn an_input_is_not_overwritten() {
+fn job_refuses_to_overwrite_an_input_file() {
     let dir = TestDir::new();
     dir.write("out/mr-out-0", "a");
     for command in ["run", "sequential"] {
@@ -197,7 +197,7 @@ error: the input file `out/mr-out-0` would be deleted, because it is in the outp
 }
 
 #[test]
-fn a_worker_without_a_coordinator() {
+fn worker_reports_an_error_if_no_coordinator_is_listening() {
     let dir = TestDir::new();
     let expected_stderr = str![[r#"
 error: no coordinator is listening on the socket `out/mr.sock`. Start `mapreduce coordinator` first, or pass the coordinator's socket with `--socket`

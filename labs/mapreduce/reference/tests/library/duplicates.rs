@@ -16,7 +16,7 @@ fn write_inputs(dir: &TestDir) -> Vec<PathBuf> {
 const EXPECTED_COUNTS: [&str; 3] = ["a 2", "b 2", "c 1"];
 
 #[test]
-fn a_late_duplicate_does_no_harm() {
+fn output_stays_correct_when_a_duplicate_task_finishes_late() {
     let dir = TestDir::new();
     let ((map, slow_map), (reduce, slow_reduce)) = (gate(), gate());
     let app = GatedWordCount::new(Some(map), Some(reduce));
@@ -44,7 +44,7 @@ fn a_late_duplicate_does_no_harm() {
 }
 
 #[test]
-fn a_worker_that_waits_has_nothing_to_do_before_the_time_is_over() {
+fn idle_worker_does_not_repeat_a_slow_task_before_the_timeout() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
     let app = GatedWordCount::new(Some(map), None);
@@ -63,7 +63,7 @@ fn a_worker_that_waits_has_nothing_to_do_before_the_time_is_over() {
 }
 
 #[test]
-fn a_backup_task_saves_a_job_from_a_straggler() {
+fn backup_task_completes_the_job_while_a_worker_is_stuck() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
     let app = GatedWordCount::new(Some(map), None);
@@ -84,7 +84,7 @@ fn a_backup_task_saves_a_job_from_a_straggler() {
 }
 
 #[test]
-fn a_worker_that_outlives_its_job_leaves_the_next_one_alone() {
+fn worker_from_an_earlier_job_does_not_affect_the_next_job() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
     let files = write_inputs(&dir);
@@ -105,7 +105,7 @@ fn a_worker_that_outlives_its_job_leaves_the_next_one_alone() {
 }
 
 #[test]
-fn a_job_that_its_coordinator_gives_up_leaves_nothing() {
+fn job_aborted_by_the_coordinator_leaves_no_files() {
     let dir = TestDir::new();
     let (reduce, slow_reduce) = gate();
     let mut job = dir.job(write_inputs(&dir));

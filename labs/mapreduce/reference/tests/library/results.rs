@@ -66,7 +66,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
-    fn workers_agree_with_the_sequential_runner(
+    fn distributed_output_matches_sequential_output_for_random_texts(
         texts in prop::collection::vec("([ab \u{1e}\u{1f}\n]|\\PC){0,60}", 0..8),
         reduces in 1_u32..5,
         workers in 1_usize..5,
@@ -87,7 +87,7 @@ proptest! {
 }
 
 #[test]
-fn tables_of_credit_scores() {
+fn distributed_output_matches_sequential_output_for_credit_scores() {
     let dir = TestDir::new();
     let files: Vec<_> =
         (0..4).map(|seed| dir.write(&format!("{seed}.csv"), &inputs::credit(seed, 300))).collect();
@@ -98,7 +98,7 @@ fn tables_of_credit_scores() {
 }
 
 #[test]
-fn an_output_of_an_earlier_job_is_not_mistaken_for_one() {
+fn new_job_deletes_the_output_files_of_an_earlier_job() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a b c d e f");
     run_distributed(&dir, Arc::new(WordCount), vec![file.clone()], 5, 1);
@@ -107,7 +107,7 @@ fn an_output_of_an_earlier_job_is_not_mistaken_for_one() {
 }
 
 #[test]
-fn a_failure_of_the_application_fails_the_job_and_its_worker() {
+fn application_error_fails_both_the_job_and_the_worker() {
     let dir = TestDir::new();
     let good = dir.write("good.csv", &inputs::credit(1, 10));
     let bad = dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n1,Equifax,2023\n");
@@ -146,7 +146,7 @@ impl Application for FailingReduceApp {
 }
 
 #[test]
-fn an_output_is_whole_or_not_there() {
+fn failed_reduce_leaves_no_partial_output() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "alpha beta gamma delta epsilon");
     let mut job = dir.job(vec![file]);
@@ -160,7 +160,7 @@ fn an_output_is_whole_or_not_there() {
 }
 
 #[test]
-fn an_input_that_is_not_utf_8() {
+fn job_fails_on_input_that_is_not_utf8() {
     let dir = TestDir::new();
     let file = dir.write("bad.txt", "");
     fs::write(&file, b"good\xff").expect("written");
@@ -177,7 +177,7 @@ fn an_input_that_is_not_utf_8() {
 }
 
 #[test]
-fn intermediate_files_are_kept_when_they_are_wanted() {
+fn keep_intermediate_option_preserves_intermediate_files() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a b");
     let options = Options { keep_intermediate: true, ..Options::default() };
@@ -190,7 +190,7 @@ fn intermediate_files_are_kept_when_they_are_wanted() {
 }
 
 #[test]
-fn a_job_needs_a_reduce_task() {
+fn coordinator_rejects_a_job_with_zero_reduce_tasks() {
     let dir = TestDir::new();
     let mut job = dir.job(vec![]);
     job.reduces = 0;

@@ -19,7 +19,7 @@ fn coordinator_error(dir: &TestDir) -> String {
 }
 
 #[test]
-fn a_second_coordinator_is_refused_and_the_first_goes_on() {
+fn second_coordinator_on_the_same_socket_is_rejected() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a");
     let first = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
@@ -43,7 +43,7 @@ fn a_second_coordinator_is_refused_and_the_first_goes_on() {
 }
 
 #[test]
-fn a_dead_socket_is_taken_over() {
+fn coordinator_replaces_a_stale_socket_file() {
     let dir = TestDir::new();
     drop(UnixListener::bind(dir.socket_path()).expect("a socket"));
     assert!(dir.socket_path().exists());
@@ -55,7 +55,7 @@ fn a_dead_socket_is_taken_over() {
 }
 
 #[test]
-fn what_belongs_to_others_is_left_to_them() {
+fn coordinator_does_not_replace_the_socket_or_file_of_another_program() {
     let dir = TestDir::new();
     let socket = dir.socket_path();
     let other = UnixListener::bind(&socket).expect("a socket");
@@ -85,7 +85,7 @@ fn what_belongs_to_others_is_left_to_them() {
 }
 
 #[test]
-fn something_that_is_no_worker_is_told_so_and_does_no_harm() {
+fn coordinator_rejects_a_client_that_is_not_a_worker() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a");
     let coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
@@ -112,7 +112,7 @@ fn something_that_is_no_worker_is_told_so_and_does_no_harm() {
 }
 
 #[test]
-fn a_worker_knows_that_something_is_no_coordinator() {
+fn worker_rejects_a_server_that_is_not_a_coordinator() {
     let dir = TestDir::new();
     let other = UnixListener::bind(dir.socket_path()).expect("a socket");
     let worker = dir.spawn_worker(Arc::new(WordCount));
@@ -126,7 +126,7 @@ fn a_worker_knows_that_something_is_no_coordinator() {
 }
 
 #[test]
-fn a_worker_without_a_coordinator_goes() {
+fn worker_returns_without_error_if_there_is_no_coordinator() {
     let dir = TestDir::new();
     let workplace = Workplace { folder: dir.shared_folder(), socket: dir.socket_path() };
     let work = |workplace| mapreduce::work(&WordCount, workplace, &WorkerOptions::default());
@@ -140,7 +140,7 @@ fn a_worker_without_a_coordinator_goes() {
 }
 
 #[test]
-fn a_worker_in_another_folder_is_refused() {
+fn coordinator_rejects_a_worker_that_uses_a_different_folder() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a");
     let _coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
@@ -155,7 +155,7 @@ fn a_worker_in_another_folder_is_refused() {
 }
 
 #[test]
-fn one_job_has_one_application() {
+fn coordinator_rejects_a_worker_that_runs_a_different_application() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a");
     let coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");

@@ -92,7 +92,7 @@ fn assert_cause(expected: &str, mistake: impl FnOnce(&mut Job)) {
 }
 
 #[test]
-fn correct_behaviour_is_not_blamed() {
+fn diagnosis_reports_no_cause_for_a_correct_job() {
     assert_eq!(cause(|_| {}), "");
     assert_eq!(cause(|job| job.observed.calls.push(map(3, "a.txt", None))), "");
     assert_eq!(cause(|job| job.observed.calls.push(map(3, "a.txt", Some(15)))), "");
@@ -100,7 +100,7 @@ fn correct_behaviour_is_not_blamed() {
 }
 
 #[test]
-fn an_early_reduce_is_told_apart_from_a_task_that_is_counted_twice() {
+fn diagnosis_distinguishes_an_early_reduce_from_a_task_counted_twice() {
     assert_cause("not just been assigned", |job| job.observed.calls[1].returned = None);
     assert_cause("counted a task twice", |job| {
         job.observed.calls[1].returned = None;
@@ -110,7 +110,7 @@ fn an_early_reduce_is_told_apart_from_a_task_that_is_counted_twice() {
 }
 
 #[test]
-fn a_missing_file_is_blamed_on_an_early_reduce_only_with_evidence() {
+fn diagnosis_explains_why_an_intermediate_file_is_missing() {
     let error = "mr-1-0: No such file or directory (os error 2)";
     assert_cause("started too early", |job| {
         job.fail_with(error);
@@ -132,7 +132,7 @@ fn a_missing_file_is_blamed_on_an_early_reduce_only_with_evidence() {
 }
 
 #[test]
-fn an_early_end_is_told_apart_from_a_wrong_file_name() {
+fn diagnosis_explains_why_an_output_file_is_missing() {
     let remove_file = |job: &mut Job| drop(job.actual.files.remove(&bucket("alpha", REDUCES)));
     assert_cause("An output file is missing", remove_file);
     assert_cause("returned `true` too early", |job| {
@@ -147,7 +147,7 @@ fn an_early_end_is_told_apart_from_a_wrong_file_name() {
 }
 
 #[test]
-fn a_lost_line_is_blamed_on_the_side_of_reduce_on_which_it_was_lost() {
+fn diagnosis_tells_whether_a_line_was_lost_before_or_after_reduce() {
     assert_cause("dropped its last key", |job| {
         for line in job.actual.files.values_mut().filter_map(Vec::pop) {
             job.observed.calls.retain(|call| !line.starts_with(&call.name));
@@ -164,7 +164,7 @@ fn a_lost_line_is_blamed_on_the_side_of_reduce_on_which_it_was_lost() {
 }
 
 #[test]
-fn wrong_lines_are_named() {
+fn diagnosis_explains_malformed_misplaced_or_duplicate_output_lines() {
     assert_cause("Do not write a colon", |job| job.lines()[0].insert(5, ':'));
     assert_cause("wrong format", |job| job.lines()[0].replace_range(5..6, "\t"));
     assert_cause("wrong format", |job| *job.lines() = vec![job.lines().concat()]);
@@ -176,7 +176,7 @@ fn wrong_lines_are_named() {
 }
 
 #[test]
-fn wrong_values_are_named() {
+fn diagnosis_explains_wrong_values_passed_to_reduce() {
     assert_cause("did not emit", |job| job.change_values(|values| values[0].truncate(1)));
     assert_cause("not in a set", |job| job.change_values(Vec::dedup));
     assert_cause("flushes its files", |job| job.change_values(|values| values.truncate(2)));

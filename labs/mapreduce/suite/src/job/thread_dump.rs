@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_process_has_a_clock_of_its_own() {
+    fn thread_dump_computes_wait_times_with_the_clock_of_each_process() {
         let thread = |reason: &str, since| Thread {
             name: String::new(),
             wait: Some(Wait {

@@ -245,14 +245,14 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_call_is_running_until_both_attempts_have_returned() {
+    fn repeated_call_is_running_until_both_attempts_have_returned() {
         let events = [('B', 1, "a"), ('B', 2, "a"), ('E', 1, "a"), ('E', 2, "a")];
         assert!(has_running_call(&map_entries(&events[..3])));
         assert!(!has_running_call(&map_entries(&events)));
     }
 
     #[test]
-    fn a_new_event_restarts_the_idle_timer() {
+    fn new_journal_event_restarts_the_idle_timer() {
         let journal = Journal::default();
         let mut timer = IdleTimer::start(&journal);
         journal.record(JournalEntry::new(Phase::Map, EventKind::Begin, 1, "a"));
@@ -263,19 +263,19 @@ mod tests {
     }
 
     #[test]
-    fn calls_in_turn_have_no_company() {
+    fn sequential_calls_are_not_counted_as_overlapping() {
         let events = [('B', 1, "a"), ('E', 1, "a"), ('B', 2, "b"), ('E', 2, "b")];
         assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 0);
     }
 
     #[test]
-    fn calls_of_one_process_are_no_company() {
+    fn calls_in_the_same_process_are_not_counted_as_overlapping() {
         let events = [('B', 1, "a"), ('B', 1, "b"), ('E', 1, "a"), ('E', 1, "b")];
         assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 0);
     }
 
     #[test]
-    fn each_call_with_company_counts_once() {
+    fn each_overlapping_call_is_counted_once() {
         let events = [('B', 1, "a"), ('B', 2, "b"), ('E', 2, "b"), ('B', 2, "c"), ('E', 1, "a")];
         assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 3);
         assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Reduce), 0);

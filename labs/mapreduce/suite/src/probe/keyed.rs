@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_result_is_that_of_the_application_and_a_code() {
+    fn application_wrapper_appends_a_keyed_hash_to_the_reduce_result() {
         let files = [("one", "a b a"), ("two", "a")];
         for (kind, expected_prefix) in
             [(AppKind::WordCount, "3 "), (AppKind::Indexer, "2 one,two ")]
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_no_map_gave_have_another_result() {
+    fn forged_map_values_change_the_reduce_result() {
         let app = keyed_app(AppKind::WordCount);
         let values = values_of_key_a(&app, &[("one", "a a")]);
         let forged_values = vec!["1 0000000000000000".to_owned(); 2];

@@ -14,7 +14,7 @@ const SEEDS_PER_BUG: u64 = 8;
 
 #[test]
 #[ignore = "slow"]
-fn the_papers_rules_pass_every_test_without_a_warning() {
+fn correct_raft_passes_every_test_without_a_warning() {
     for suite in harness::suites() {
         if !matches!(suite.needs, Some("raft" | "raft-internals")) {
             continue;
@@ -41,7 +41,7 @@ fn tests_missing_bug(bug: &'static str) -> Vec<String> {
 }
 
 #[test]
-fn each_bug_is_caught_by_each_test_that_is_meant_for_it() {
+fn each_known_bug_is_caught_by_all_tests_listed_for_that_bug() {
     let blind: Vec<String> = bugs().flat_map(tests_missing_bug).collect();
     assert_eq!(blind, [""; 0]);
 }
@@ -49,7 +49,7 @@ fn each_bug_is_caught_by_each_test_that_is_meant_for_it() {
 /// The corpus entries that have neither sources nor a `changes.toml` must be exactly the bugs that
 /// `broken_raft` implements.
 #[test]
-fn each_bug_is_described() {
+fn each_known_bug_has_a_description_folder() {
     let mut described = BTreeSet::new();
     for entry in fs::read_dir(bugs_folder()).expect("a folder") {
         let entry = entry.expect("an entry").path();
@@ -65,7 +65,7 @@ fn each_bug_is_described() {
 /// bugs that it targets.
 #[test]
 #[ignore = "slow"]
-fn each_test_of_p2unit_finds_a_bug() {
+fn each_test_in_the_p2unit_suite_catches_at_least_one_bug() {
     let (mut report, mut finders) = (String::new(), BTreeSet::new());
     for bug in bugs() {
         let tests = p2unit::SUITE
@@ -89,7 +89,7 @@ fn each_test_of_p2unit_finds_a_bug() {
 }
 
 #[test]
-fn the_courses_commit_index_on_an_empty_log_passes_with_a_warning() {
+fn follower_that_copies_leader_commit_with_an_empty_log_gets_a_warning() {
     let test = find_test("p2unit/append-entries-empty-log");
     let RunOutcome { failure: failed, warnings, .. } =
         run(submission("takes-over-the-leaders-commit-index"), test, 1);
@@ -151,7 +151,7 @@ const EXPECTED_PROPERTIES: &[(&str, &str, &[&str])] = &[
 ];
 
 #[test]
-fn a_failure_names_the_property_that_is_broken() {
+fn failure_reports_which_raft_property_was_violated() {
     for (bug, id, properties) in EXPECTED_PROPERTIES {
         for seed in 0..3 {
             let run = run(closed(bug), find_test(id), seed);

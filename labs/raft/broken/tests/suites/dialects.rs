@@ -13,7 +13,7 @@ const OBSERVABLE_DIALECTS: [Dialect; 3] = [Dialect::Hello, Dialect::OwnReply, Di
 
 #[test]
 #[ignore = "slow"]
-fn a_correct_raft_passes_every_test_in_every_dialect() {
+fn correct_raft_passes_the_tests_with_custom_message_formats() {
     // In CI, each dialect runs a different third of the tests.
     let step = campaign::sample_or_full(3, 1);
     for (index, dialect) in Dialect::ALL.into_iter().enumerate() {
@@ -32,7 +32,7 @@ fn a_correct_raft_passes_every_test_in_every_dialect() {
 }
 
 #[test]
-fn hidden_messages_leave_only_their_own_properties_unobserved() {
+fn unreadable_messages_disable_only_the_related_checks() {
     let hidden =
         |dialect: Dialect| run(dialect.of(closed(RIGHT)), find_test("4b/backup"), 1).unobserved;
     let some = hidden(Dialect::SomeHidden);
@@ -46,7 +46,7 @@ fn hidden_messages_leave_only_their_own_properties_unobserved() {
 /// `dialects` tries all tests.
 #[test]
 #[ignore = "slow"]
-fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own() {
+fn tests_still_catch_95_percent_of_bugs_when_raft_uses_custom_rpcs() {
     let is_caught = |bug, dialect: Option<Dialect>| {
         let about = BugInfo::load(bug);
         let make_submission =
@@ -85,7 +85,7 @@ const DIRECTED_TESTS: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
-fn directed_tests_see_the_harm_without_the_checkers() {
+fn targeted_tests_catch_bugs_even_with_the_checkers_disabled() {
     for (bug, test, harm) in DIRECTED_TESTS {
         for seed in 0..3 {
             let run =
@@ -98,7 +98,7 @@ fn directed_tests_see_the_harm_without_the_checkers() {
 
 #[test]
 #[ignore = "slow"]
-fn a_blank_entry_passes_raft_plus_and_is_named_by_the_courses_tests() {
+fn noop_entries_fail_some_course_tests_but_pass_the_raft_plus_suite() {
     let mut failure_count = 0;
     for (seed, test) in (0..).zip(cluster_tests()) {
         let Some((_, message)) = run(closed("adds-a-blank-entry"), test, seed).failure else {

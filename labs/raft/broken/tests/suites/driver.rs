@@ -118,7 +118,7 @@ const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
 ];
 
 #[test]
-fn a_failure_says_what_is_wrong_and_at_which_step() {
+fn failure_reports_the_problem_and_the_test_step() {
     for &(bug, test, step_prefix, part) in EXPECTED_FAILURES {
         for seed in SEEDS {
             let run =
@@ -174,7 +174,7 @@ const VIOLATED_REQUIREMENTS: &[(&str, &str, Requirement, &str)] = &[
 ];
 
 #[test]
-fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
+fn follower_that_rejects_the_leader_is_not_blamed_for_lost_entries() {
     for test in ["raft-plus/restarts-right-after", "raft-plus/restarts-in-elections"] {
         let RunOutcome { failure: failed, warnings, .. } =
             run(closed("follows-only-whom-it-voted-for"), find_test(test), 1);
@@ -185,7 +185,7 @@ fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
 }
 
 #[test]
-fn a_demand_that_is_not_met_is_named() {
+fn failure_reports_which_course_requirement_was_violated() {
     for &(bug, test, (kind, demand), part) in VIOLATED_REQUIREMENTS {
         for seed in SEEDS {
             let RunOutcome { failure: failed, property, .. } =
@@ -205,7 +205,7 @@ fn a_demand_that_is_not_met_is_named() {
 /// The suites of the course COMP385 limit the number of heartbeats in one test only, so a Raft that
 /// sends too many passes the election test.
 #[test]
-fn what_a_course_does_not_demand_is_no_failure() {
+fn election_test_without_a_heartbeat_limit_accepts_frequent_heartbeats() {
     let test = find_test("part1/election-no-failure");
     for bug in ["sends-heartbeats-too-often", "heartbeats-under-two-names"] {
         assert_eq!(run(submission(bug), test, 1).failure, None, "{bug}");
@@ -271,7 +271,7 @@ const EXPECTED_WARNINGS: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
-fn what_is_slow_or_wasteful_passes_with_a_warning() {
+fn slow_or_wasteful_raft_passes_with_a_warning() {
     for &(bug, test, part) in EXPECTED_WARNINGS {
         for seed in SEEDS {
             let RunOutcome { failure: failed, warnings, .. } =
@@ -287,7 +287,7 @@ fn what_is_slow_or_wasteful_passes_with_a_warning() {
 
 /// A disconnected leader is allowed to step down, and to have a higher term when it reconnects.
 #[test]
-fn a_leader_that_steps_down_alone_passes() {
+fn election_test_allows_a_disconnected_leader_to_step_down() {
     for seed in SEEDS {
         let test = find_test("part1/election-with-failure");
         let RunOutcome { failure: failed, warnings, .. } =

@@ -32,7 +32,7 @@ fn failure_with_trace(
 
 #[test]
 #[ignore = "slow"]
-fn every_cited_event_is_in_the_trace() {
+fn every_event_cited_in_a_failure_message_is_in_the_trace() {
     let mut verification = Verification::default();
     let drawn = find_test("raft-plus/drawn-scenarios");
     for bug in bugs() {
@@ -54,7 +54,7 @@ fn every_cited_event_is_in_the_trace() {
 }
 
 #[test]
-fn an_invented_acknowledgement_is_detected() {
+fn verification_detects_a_cited_event_that_is_not_in_the_trace() {
     let test = find_test("part3/basic-persistence");
     let (mut failure, trace) =
         failure_with_trace(|| closed("forgets-its-log"), test, 1).expect("a failure");

@@ -21,7 +21,7 @@ fn with_field(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {
 }
 
 #[test]
-fn known_fields_of_a_reply_are_found_by_name() {
+fn reply_parser_finds_known_fields_by_name() {
     let refusal = Reply::Append(AppendEntriesReply { term: 3, success: false, next_index: 0 });
     for (value, unread) in [
         (json!({"term": 3, "success": false}), Unread::Nothing),
@@ -38,7 +38,7 @@ fn known_fields_of_a_reply_are_found_by_name() {
 }
 
 #[test]
-fn a_missing_field_is_named_and_never_guessed() {
+fn reply_parser_reports_a_missing_or_invalid_field() {
     let unreadable_reason = |value| match Reply::read(APPEND, Some(json_message(value))) {
         (Reply::Other, Unread::Unreadable(reason)) => reason,
         other => panic!("{other:?}"),
@@ -49,7 +49,7 @@ fn a_missing_field_is_named_and_never_guessed() {
 }
 
 #[test]
-fn a_described_request_reads_like_the_contracts_own() {
+fn json_append_entries_parses_to_the_same_request_as_the_binary_format() {
     // In the postcard format, each command starts with the index of its enum variant.
     let encoded = postcard_message((
         2_u64,
@@ -83,7 +83,7 @@ fn a_described_request_reads_like_the_contracts_own() {
 }
 
 #[test]
-fn a_flag_makes_a_ballot_another_kind_of_message() {
+fn vote_request_with_a_pre_vote_flag_is_not_parsed_as_a_real_vote_request() {
     let args = RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
     let fields = json!({"term": 3, "candidate_id": 1, "last_log_index": 4, "last_log_term": 2});
     let read = |extra| Request::read(REQUEST_VOTE, with_field(fields.clone(), "extra", extra));
@@ -96,7 +96,7 @@ fn a_flag_makes_a_ballot_another_kind_of_message() {
 }
 
 #[test]
-fn a_pre_vote_of_another_shape_is_opaque() {
+fn pre_vote_in_an_unknown_format_is_treated_as_opaque() {
     let encoded = postcard_message([3_u64, 1, 4, 2]);
     assert_eq!(Request::read(PRE_VOTE, encoded), (Request::PreVote, Unread::Nothing));
     assert!(matches!(Request::read(PRE_VOTE, json_message(json!(3))).1, Unread::Opaque(_)));

@@ -21,7 +21,7 @@ fn cluster_with_blank_entry(commands: [u64; 2]) -> Cluster {
 }
 
 #[test]
-fn hidden_blank_entries_are_accepted() {
+fn checker_accepts_noop_entries_that_are_hidden_from_clients() {
     let mut cluster = cluster_with_blank_entry([1, 2].map(int_hash));
     assert!(cluster.0.is_blank_at(1));
     cluster.apply(1, 1).unwrap();
@@ -43,7 +43,7 @@ fn hidden_blank_entries_are_accepted() {
 }
 
 #[test]
-fn an_entry_may_wrap_its_command() {
+fn checker_accepts_entries_that_wrap_the_client_command() {
     let mut cluster = cluster_with_blank_entry(["[1]", "[2]"].map(text_hash));
     cluster.apply(1, 1).unwrap();
     assert_violation(
@@ -54,7 +54,7 @@ fn an_entry_may_wrap_its_command() {
 }
 
 #[test]
-fn going_on_after_a_restart_breaks_only_a_rule_of_the_course() {
+fn not_reapplying_entries_after_a_restart_violates_only_a_course_rule() {
     let mut log = AppliedLog::new(2);
     log.record(0, 1, &7).unwrap();
     log.skip_to(0, 0);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_majority_of_an_entry_of_the_leaders_own_term_commits() {
+fn checker_allows_a_commit_only_after_a_majority_stores_the_entry() {
     let mut cluster = replicated_cluster();
     cluster.apply(0, 1).unwrap();
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
@@ -23,7 +23,7 @@ fn a_majority_of_an_entry_of_the_leaders_own_term_commits() {
 }
 
 #[test]
-fn an_entry_commits_although_the_leaders_later_ones_were_sent_first() {
+fn checker_allows_a_commit_when_entries_were_sent_out_of_order() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[1], 0)).unwrap();
@@ -34,7 +34,7 @@ fn an_entry_commits_although_the_leaders_later_ones_were_sent_first() {
 /// Reproduces Figure 8 (c) of the Raft paper. The entry of term 2 is stored on a majority, but the
 /// leader of term 4 must not commit it by counting replicas.
 #[test]
-fn replicas_of_an_older_terms_entry_do_not_commit() {
+fn checker_rejects_committing_an_old_term_entry_by_counting_replicas() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 2, EMPTY_LOG).unwrap();
     cluster.0.check_sent_append(0, &append_request(2, 0, EMPTY_LOG, &[2], 0)).unwrap();
@@ -53,7 +53,7 @@ fn replicas_of_an_older_terms_entry_do_not_commit() {
 }
 
 #[test]
-fn a_leader_without_what_was_committed_before() {
+fn checker_rejects_a_leader_that_lacks_a_committed_entry() {
     let mut cluster = replicated_cluster();
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     // Clear what the checkers know about each server's log, so that they cannot check the logs of
@@ -69,7 +69,7 @@ fn a_leader_without_what_was_committed_before() {
 }
 
 #[test]
-fn another_command_than_the_one_committed() {
+fn checker_rejects_applying_a_command_other_than_the_committed_command() {
     let mut cluster = replicated_cluster();
     let verdict = cluster.0.check_apply(1, 2, text_command(&"x"));
     assert_violation(
@@ -82,7 +82,7 @@ fn another_command_than_the_one_committed() {
 /// Reproduces the scenario `servers 3; until 0.826s; 0.823 submit; 0.825 crash leader`, and the
 /// election that follows the crash.
 #[test]
-fn an_entry_that_its_leader_lost_gives_way_to_one_of_a_later_term() {
+fn checker_allows_overwriting_an_entry_that_a_crashed_leader_lost() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.0.check_accepted_command(0, Position { index: 1, term: 1 }, int_hash(1)).unwrap();
@@ -108,7 +108,7 @@ fn conflicting_append() -> Append {
 }
 
 #[test]
-fn an_older_leaders_entry_does_not_come_back() {
+fn late_request_from_an_old_leader_does_not_replace_a_committed_entry() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.0.check_sent_append(0, &append_request(1, 0, EMPTY_LOG, &[1, 1], 0)).unwrap();
@@ -123,7 +123,7 @@ fn an_older_leaders_entry_does_not_come_back() {
 }
 
 #[test]
-fn a_commit_that_nobody_told() {
+fn checker_rejects_a_follower_that_applies_before_learning_of_the_commit() {
     let mut cluster = replicated_cluster_of_size(5);
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[], 2)).unwrap();
     cluster.apply(0, 2).unwrap();
@@ -142,7 +142,7 @@ fn a_commit_that_nobody_told() {
 }
 
 #[test]
-fn what_followers_say_counts_when_the_leader_hears_it() {
+fn leader_may_commit_only_after_receiving_the_acknowledgement() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.deliver_and_lose_reply(1, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).unwrap();
@@ -182,7 +182,7 @@ proptest! {
     /// committable entries must be the log of the latest of these leaders, regardless of the order
     /// in which the acknowledgements are reported.
     #[test]
-    fn the_latest_leader_with_a_majority_decides(
+    fn committable_entries_come_from_the_latest_leader_with_a_majority(
         (logs, order) in leader_logs().prop_flat_map(|logs| {
             let order: Vec<usize> = (0..logs.len()).collect();
             (Just(logs), Just(order).prop_shuffle())

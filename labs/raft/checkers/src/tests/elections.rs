@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn two_leaders_of_a_term() {
+fn checker_rejects_two_leaders_in_the_same_term() {
     let mut cluster = replicated_cluster();
     assert_violation(
         cluster.0.record_leader(2, 1),
@@ -13,7 +13,7 @@ fn two_leaders_of_a_term() {
 }
 
 #[test]
-fn a_follower_that_accepts_a_command_is_not_said_to_have_won() {
+fn follower_that_accepts_a_command_is_not_reported_as_elected() {
     let mut cluster = replicated_cluster();
     let violation = cluster.0.check_accepted_command(2, position(3, 1), int_hash(3)).unwrap_err();
     let failure = cluster.0.failure(&violation);
@@ -24,7 +24,7 @@ fn a_follower_that_accepts_a_command_is_not_said_to_have_won() {
 }
 
 #[test]
-fn a_leader_without_a_majority() {
+fn checker_rejects_a_leader_without_a_majority_of_votes() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
     assert_violation(
@@ -35,7 +35,7 @@ fn a_leader_without_a_majority() {
 }
 
 #[test]
-fn the_message_explains_why_the_leaders_own_vote_does_not_count() {
+fn error_explains_why_the_self_vote_of_a_leader_is_not_counted() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
     cluster.grant_vote(0, 2, 1, EMPTY_LOG).unwrap();
@@ -49,7 +49,7 @@ fn the_message_explains_why_the_leaders_own_vote_does_not_count() {
 }
 
 #[test]
-fn a_role_and_a_term_of_two_moments() {
+fn checker_rejects_a_leader_that_reports_the_wrong_term() {
     let mut cluster = replicated_cluster();
     cluster.elect(2, 1, 2, position(2, 1)).unwrap();
     let expected = "server 0 won the election for term 1, but reported that it is the leader of \
@@ -58,7 +58,7 @@ fn a_role_and_a_term_of_two_moments() {
 }
 
 #[test]
-fn a_message_that_contradicts_its_sender_is_named_as_such() {
+fn checker_rejects_append_entries_with_a_term_that_the_sender_did_not_win() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
     let heartbeat = append_request(2, 2, EMPTY_LOG, &[], 0);
@@ -72,7 +72,7 @@ fn a_message_that_contradicts_its_sender_is_named_as_such() {
 }
 
 #[test]
-fn one_vote_a_term_also_over_a_restart() {
+fn checker_rejects_two_votes_in_one_term_even_across_a_restart() {
     let mut cluster = Cluster::new();
     cluster.grant_vote(1, 0, 3, EMPTY_LOG).unwrap();
     cluster.grant_vote(1, 0, 3, EMPTY_LOG).unwrap();
@@ -114,7 +114,7 @@ fn one_vote_a_term_also_over_a_restart() {
 }
 
 #[test]
-fn terms_go_on_over_a_restart_and_when_asked() {
+fn checker_rejects_a_term_that_decreases_after_a_restart() {
     let mut cluster = replicated_cluster();
     cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
     // A lower term is allowed here, because the server may have built this request in an earlier
@@ -134,7 +134,7 @@ fn terms_go_on_over_a_restart_and_when_asked() {
 }
 
 #[test]
-fn a_request_of_an_older_term_is_refused() {
+fn checker_reports_a_server_that_accepts_a_request_from_an_older_term() {
     let mut cluster = replicated_cluster();
     cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
     let late = append_request(1, 0, position(2, 1), &[1], 0);
@@ -154,7 +154,7 @@ fn a_request_of_an_older_term_is_refused() {
 }
 
 #[test]
-fn a_vote_for_a_log_that_is_less_up_to_date() {
+fn checker_rejects_a_vote_for_a_candidate_with_an_outdated_log() {
     let mut cluster = replicated_cluster();
     cluster.grant_vote(2, 1, 2, position(2, 1)).unwrap();
     assert_violation(
@@ -165,7 +165,7 @@ fn a_vote_for_a_log_that_is_less_up_to_date() {
 }
 
 #[test]
-fn a_vote_counts_when_the_candidate_hears_of_it() {
+fn candidate_may_count_a_vote_only_after_receiving_the_reply() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
     cluster.grant_vote(1, 2, 1, EMPTY_LOG).unwrap();

@@ -5,7 +5,7 @@ use super::*;
 use crate::terms::Terms;
 
 #[test]
-fn a_violation_names_the_acknowledgements_of_its_majority() {
+fn violation_lists_the_acknowledgements_that_formed_the_majority() {
     let mut cluster = replicated_cluster();
     let violation = cluster.0.check_apply(1, 2, text_command(&"x")).expect_err("it is wrong");
     let events = cluster.0.events_leading_to(&violation);
@@ -21,7 +21,7 @@ fn a_violation_names_the_acknowledgements_of_its_majority() {
 }
 
 #[test]
-fn a_leader_that_leads_on_after_it_heard_of_a_later_term_is_named() {
+fn checker_reports_a_leader_that_ignores_a_reply_with_a_higher_term() {
     let mut cluster = replicated_cluster();
     let heard = |millis| Some((3, 1, Duration::from_millis(millis)));
     for follower in &mut cluster.0.leaders.get_mut(&1).unwrap().sent_to {
@@ -58,7 +58,7 @@ impl Cluster {
 }
 
 #[test]
-fn elections_that_nobody_wins_are_told() {
+fn checker_explains_why_no_candidate_won_an_election() {
     let mut cluster = Cluster::new();
     let explain = |cluster: &Cluster, term| cluster.0.elections_after(term);
     assert_explains(explain(&cluster, 0), "servers 0, 1 and 2 sent no RequestVote");
@@ -83,7 +83,7 @@ fn elections_that_nobody_wins_are_told() {
 }
 
 #[test]
-fn the_terms_of_a_server_that_is_cut_off_hide_no_election() {
+fn election_explanation_ignores_the_high_term_of_a_disconnected_server() {
     let mut cluster = Cluster::new();
     cluster.request_votes(2, 50, EMPTY_LOG).unwrap();
     cluster.wait(10);
@@ -97,7 +97,7 @@ fn the_terms_of_a_server_that_is_cut_off_hide_no_election() {
 }
 
 #[test]
-fn what_keeps_a_candidate_from_winning_is_told() {
+fn checker_explains_elections_lost_to_refused_or_unsent_vote_requests() {
     let mut cluster = Cluster::new();
     cluster.request_votes(0, 1, EMPTY_LOG).unwrap();
     cluster.refuse_vote(1, 0, 1, 0);
@@ -129,7 +129,7 @@ fn what_keeps_a_candidate_from_winning_is_told() {
 }
 
 #[test]
-fn a_timer_that_keeps_candidates_from_winning_is_told() {
+fn checker_explains_elections_lost_to_bad_election_timers() {
     let (mut late, mut hasty) = (Cluster::new(), Cluster::new());
     for term in 1..=4 {
         late.request_votes(0, term, EMPTY_LOG).unwrap();
@@ -162,7 +162,7 @@ fn a_timer_that_keeps_candidates_from_winning_is_told() {
 }
 
 #[test]
-fn a_leader_whose_timer_fires_is_told() {
+fn checker_reports_a_leader_that_keeps_starting_new_elections() {
     let mut cluster = Cluster::new();
     for term in 1..=4 {
         cluster.elect(0, 1, term, EMPTY_LOG).unwrap();
@@ -181,7 +181,7 @@ fn a_leader_whose_timer_fires_is_told() {
 }
 
 #[test]
-fn what_keeps_a_command_from_being_applied_is_told() {
+fn checker_explains_why_a_command_was_not_applied() {
     let explain = |cluster: &Cluster, index, applied: &[ServerId]| {
         cluster.0.what_keeps(index, &ALL_SERVERS, applied, 0)
     };

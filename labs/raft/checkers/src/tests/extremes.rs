@@ -85,7 +85,7 @@ proptest! {
 
     #[test]
     #[ignore = "slow"]
-    fn no_number_overflows_in_a_checker(
+    fn checkers_do_not_overflow_on_extreme_terms_or_indices(
         is_tapped: bool,
         events in prop::collection::vec(
             (0..10_u8, 0..3_usize, [(); 6].map(|()| extreme_number())),
@@ -108,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn a_state_machine_may_skip_to_any_index(
+    fn applied_log_can_skip_to_an_extreme_index_without_a_panic(
         skipped in extreme_number(),
         index in extreme_number(),
     ) {
@@ -120,7 +120,7 @@ proptest! {
 }
 
 #[test]
-fn an_index_below_zero_is_the_senders_fault() {
+fn checker_blames_the_sender_for_a_log_index_that_underflowed() {
     let mut cluster = replicated_cluster();
     let request = build_request(2, 0, [1, u64::MAX, 1, 1]);
     let sent = cluster.0.sent(cluster.incarnation(0), 1, &request);
@@ -134,7 +134,7 @@ fn an_index_below_zero_is_the_senders_fault() {
 }
 
 #[test]
-fn a_violation_may_name_a_leader_that_does_not_exist() {
+fn violation_with_an_unknown_server_id_is_reported_without_a_panic() {
     let violation = Violation::new(Property::LogMatching, "the logs differ".to_owned());
     let failure = replicated_cluster().0.failure(&violation.servers([1, 3]).terms([1]));
     assert!(failure.message.starts_with("the logs differ"), "{}", failure.message);

@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_refusal_proves_no_loss() {
+fn follower_that_rejects_a_matching_append_entries_gets_only_a_warning() {
     let mut cluster = replicated_cluster();
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), false).unwrap();
     cluster.assert_warning(
@@ -20,7 +20,7 @@ fn a_refusal_proves_no_loss() {
 }
 
 #[test]
-fn a_late_request_below_the_commit_index_may_be_declined() {
+fn follower_may_reject_a_late_request_below_the_commit_index() {
     let mut cluster = replicated_cluster();
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     cluster.deliver(2, &append_request(1, 0, position(1, 1), &[1, 1], 0), false).unwrap();
@@ -28,7 +28,7 @@ fn a_late_request_below_the_commit_index_may_be_declined() {
 }
 
 #[test]
-fn a_success_may_be_for_some_of_the_entries() {
+fn follower_may_acknowledge_only_some_entries_of_a_request() {
     let mut cluster = replicated_cluster();
     let more = append_request(1, 0, position(2, 1), &[1, 1], 0);
     cluster.0.check_sent_append(0, &more).unwrap();
@@ -44,7 +44,7 @@ fn a_success_may_be_for_some_of_the_entries() {
 }
 
 #[test]
-fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
+fn follower_may_acknowledge_the_entries_of_another_pending_request() {
     let mut cluster = replicated_cluster();
     let (more, heartbeat) =
         (append_request(1, 0, position(2, 1), &[1], 0), append_request(1, 0, EMPTY_LOG, &[], 0));
@@ -57,7 +57,7 @@ fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
 }
 
 #[test]
-fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
+fn heartbeat_accepted_without_a_log_check_is_not_an_acknowledgement() {
     let mut cluster = replicated_cluster();
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[1], 0)).unwrap();
     cluster.deliver(2, &append_request(1, 0, position(3, 1), &[], 0), true).unwrap();
@@ -70,7 +70,7 @@ fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
 }
 
 #[test]
-fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
+fn follower_may_drop_uncommitted_entries_that_the_new_leader_lacks() {
     let with_tail = || {
         let mut cluster = replicated_cluster();
         cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true).unwrap();
@@ -93,7 +93,7 @@ fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
 }
 
 #[test]
-fn a_vote_after_a_short_request_points_to_that_request() {
+fn error_for_lost_entries_cites_the_request_that_truncated_the_log() {
     let mut cluster = replicated_cluster();
     cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).unwrap();
     let vote = cluster.grant_vote(2, 1, 2, position(1, 1));
@@ -101,7 +101,7 @@ fn a_vote_after_a_short_request_points_to_that_request() {
 }
 
 #[test]
-fn a_term_that_binds_nobody_may_be_forgotten() {
+fn failed_candidate_that_forgets_the_term_on_restart_gets_only_a_warning() {
     let mut cluster = replicated_cluster();
     cluster.request_votes(2, 2, position(2, 1)).unwrap();
     cluster.restart(2);
@@ -117,7 +117,7 @@ fn a_term_that_binds_nobody_may_be_forgotten() {
 }
 
 #[test]
-fn an_answer_may_be_repeated_in_a_later_term() {
+fn server_may_repeat_an_earlier_reply_in_a_later_term() {
     let mut cluster = replicated_cluster();
     cluster.grant_vote(1, 2, 5, position(2, 1)).unwrap();
     cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1, 1], 0), true).unwrap();
@@ -126,7 +126,7 @@ fn an_answer_may_be_repeated_in_a_later_term() {
 }
 
 #[test]
-fn a_candidate_may_give_its_vote_away_but_not_count_it() {
+fn candidate_that_votes_for_another_server_loses_the_self_vote() {
     let mut cluster = Cluster::new();
     cluster.request_votes(1, 3, EMPTY_LOG).unwrap();
     cluster.grant_vote(1, 2, 3, EMPTY_LOG).unwrap();
@@ -141,7 +141,7 @@ fn a_candidate_may_give_its_vote_away_but_not_count_it() {
 }
 
 #[test]
-fn a_second_vote_for_the_winner_changes_nothing() {
+fn second_vote_in_an_already_decided_election_causes_only_a_warning() {
     let mut cluster = Cluster::new();
     cluster.grant_vote(2, 1, 1, EMPTY_LOG).unwrap();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
@@ -156,7 +156,7 @@ fn a_second_vote_for_the_winner_changes_nothing() {
 }
 
 #[test]
-fn an_old_entry_that_every_server_holds_may_be_committed() {
+fn leader_may_commit_an_old_term_entry_that_every_server_stores() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.restart(0);
@@ -174,14 +174,14 @@ fn an_old_entry_that_every_server_holds_may_be_committed() {
 }
 
 #[test]
-fn one_follower_of_two_may_count_itself() {
+fn follower_that_infers_a_commit_in_a_three_server_cluster_gets_a_warning() {
     let mut cluster = replicated_cluster();
     cluster.apply(1, 1).unwrap();
     cluster.assert_warning("safe only in a cluster in which two servers are a majority");
 }
 
 #[test]
-fn messages_of_another_convention_accuse_nobody() {
+fn nonstandard_numbering_in_messages_is_not_a_safety_violation() {
     let mut cluster = Cluster::new();
     cluster.0.check_sent_append(2, &append_request(0, 0, EMPTY_LOG, &[], 0)).unwrap();
     cluster.assert_warning("server 2 sent an AppendEntries with term 0");
@@ -201,7 +201,7 @@ fn messages_of_another_convention_accuse_nobody() {
 }
 
 #[test]
-fn an_extra_field_may_report_entries_whose_request_is_not_answered_yet() {
+fn extra_message_field_may_acknowledge_entries_of_a_pending_request() {
     for restarts in [false, true] {
         let mut cluster = Cluster::new();
         cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn what_was_acknowledged_stays() {
+fn checker_reports_a_server_that_loses_acknowledged_entries() {
     let mut cluster = replicated_cluster();
     cluster.restart(2);
     assert_violation(
@@ -24,7 +24,7 @@ fn what_was_acknowledged_stays() {
 }
 
 #[test]
-fn a_refusal_is_fine_when_something_conflicting_came_meanwhile() {
+fn follower_may_reject_a_request_while_a_conflicting_request_is_pending() {
     let mut cluster = replicated_cluster();
     // Server 2 receives a third entry, and then server 1 becomes leader without that entry.
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true).unwrap();
@@ -40,7 +40,7 @@ fn a_refusal_is_fine_when_something_conflicting_came_meanwhile() {
 }
 
 #[test]
-fn what_conflicts_with_a_heartbeat_may_go() {
+fn follower_may_delete_entries_that_conflict_with_a_heartbeat() {
     let mut cluster = replicated_cluster();
     // Server 2 receives an entry at index 3. Then server 1 becomes leader and puts a different
     // entry at that index.
@@ -53,7 +53,7 @@ fn what_conflicts_with_a_heartbeat_may_go() {
 }
 
 #[test]
-fn entries_may_overtake_those_before_them() {
+fn checker_accepts_concurrent_append_entries_that_arrive_out_of_order() {
     let mut cluster = replicated_cluster();
     // Server 1 becomes leader without the last entry of server 2. The new leader's second request
     // then arrives before its first request.
@@ -73,7 +73,7 @@ fn entries_may_overtake_those_before_them() {
 }
 
 #[test]
-fn a_leader_never_overwrites() {
+fn checker_reports_a_leader_that_overwrites_a_log_entry() {
     let mut cluster = replicated_cluster();
     assert_violation(
         cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).and_then(|()| {
@@ -95,7 +95,7 @@ fn a_leader_never_overwrites() {
 }
 
 #[test]
-fn a_follower_accepts_only_after_what_it_holds() {
+fn checker_reports_a_follower_that_accepts_entries_after_a_log_gap() {
     let mut cluster = replicated_cluster();
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[1, 1], 0)).unwrap();
     assert_violation(
@@ -107,7 +107,7 @@ fn a_follower_accepts_only_after_what_it_holds() {
 }
 
 #[test]
-fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
+fn entries_received_during_a_crash_may_have_been_persisted() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     let late = append_request(1, 0, EMPTY_LOG, &[1], 0);
@@ -131,7 +131,7 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
 }
 
 #[test]
-fn a_server_holds_what_it_sent_as_leader() {
+fn checker_counts_entries_sent_by_a_leader_as_stored_by_that_leader() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     // The leader crashes before it returns the index of this entry to its client.
@@ -142,7 +142,7 @@ fn a_server_holds_what_it_sent_as_leader() {
 }
 
 #[test]
-fn two_logs_that_differ_below_an_entry_they_share() {
+fn checker_rejects_a_request_that_contradicts_known_log_entries() {
     let mut cluster = replicated_cluster();
     cluster.elect(1, 2, 2, position(2, 1)).unwrap();
     assert_violation(
@@ -161,7 +161,7 @@ fn two_logs_that_differ_below_an_entry_they_share() {
 }
 
 #[test]
-fn an_entry_that_no_message_brought() {
+fn checker_reports_a_server_that_uses_an_entry_that_was_never_received() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).unwrap();
@@ -194,7 +194,7 @@ fn an_entry_that_no_message_brought() {
 }
 
 #[test]
-fn an_entry_may_be_ones_own_before_that_is_seen() {
+fn restarted_leader_may_have_an_entry_that_was_never_sent() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     // Server 0 appended a command to its log, but crashes and restarts before it sends the entry.
@@ -204,7 +204,7 @@ fn an_entry_may_be_ones_own_before_that_is_seen() {
 }
 
 #[test]
-fn a_leader_knows_what_its_followers_acknowledged() {
+fn checker_rejects_a_match_index_above_the_acknowledged_index() {
     let mut cluster = replicated_cluster();
     let inner = |matched: [LogIndex; 2]| Inner {
         leads: true,

@@ -37,7 +37,7 @@ fn assert_entries_are_unobserved(cluster: &Cluster) {
 }
 
 #[test]
-fn entries_in_their_places_keep_all_checks() {
+fn custom_request_with_expected_indices_keeps_log_checks_enabled() {
     let mut cluster = cluster_with_commands(3);
     for append in [custom_append(0, &[1, 2]), custom_append(1, &[2, 3]), custom_append(0, &[1])] {
         cluster.deliver(1, &append, true).unwrap();
@@ -46,7 +46,7 @@ fn entries_in_their_places_keep_all_checks() {
 }
 
 #[test]
-fn a_command_in_more_entries_than_it_was_accepted_stops_the_checks_of_entries() {
+fn custom_request_with_a_duplicated_command_disables_log_checks() {
     let mut cluster = cluster_with_commands(1);
     cluster.deliver(1, &custom_append(0, &[1]), true).unwrap();
     cluster.deliver(1, &custom_append(1, &[1]), true).unwrap();
@@ -54,14 +54,14 @@ fn a_command_in_more_entries_than_it_was_accepted_stops_the_checks_of_entries() 
 }
 
 #[test]
-fn entries_in_another_order_stop_the_checks_of_entries() {
+fn custom_request_with_reordered_entries_disables_log_checks() {
     let mut cluster = cluster_with_commands(2);
     cluster.deliver(1, &custom_append(0, &[2, 1]), true).unwrap();
     assert_entries_are_unobserved(&cluster);
 }
 
 #[test]
-fn an_index_that_is_returned_after_the_request_stops_the_checks_of_entries() {
+fn index_mismatch_found_after_a_custom_request_disables_log_checks() {
     let mut cluster = cluster_with_commands(0);
     cluster.deliver(1, &custom_append(0, &[2]), true).unwrap();
     accept(&mut cluster, 1, 1).unwrap();
@@ -69,14 +69,14 @@ fn an_index_that_is_returned_after_the_request_stops_the_checks_of_entries() {
 }
 
 #[test]
-fn a_standard_request_is_never_misread() {
+fn standard_request_with_reordered_entries_is_a_violation() {
     let mut cluster = cluster_with_commands(2);
     let append = Append { placement: Placement::Defined, ..custom_append(0, &[2, 1]) };
     assert_violation(cluster.deliver(1, &append, true), LeaderAppendOnly, "a different command");
 }
 
 #[test]
-fn one_index_for_two_commands_is_still_a_violation() {
+fn two_commands_at_one_index_are_a_violation_even_with_custom_requests() {
     let mut cluster = cluster_with_commands(1);
     cluster.deliver(1, &custom_append(0, &[1]), true).unwrap();
     assert_violation(accept(&mut cluster, 1, 2), LeaderAppendOnly, "two different commands");

@@ -30,7 +30,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_message_from_before_an_entry_existed_does_not_excuse_its_commit() {
+fn opaque_message_older_than_an_entry_does_not_justify_a_commit() {
     let mut cluster = replicated_cluster();
     cluster.send_new_opaque(0, 1);
     cluster.start_command(0, 3, 1);
@@ -41,7 +41,7 @@ fn a_message_from_before_an_entry_existed_does_not_excuse_its_commit() {
 }
 
 #[test]
-fn a_message_that_may_have_carried_the_entry_stops_only_the_checks_of_entries() {
+fn opaque_message_that_may_carry_an_entry_disables_only_log_checks() {
     let mut cluster = replicated_cluster();
     cluster.start_command(0, 3, 1);
     cluster.send_new_opaque(0, 1);
@@ -57,7 +57,7 @@ fn a_message_that_may_have_carried_the_entry_stops_only_the_checks_of_entries() 
 }
 
 #[test]
-fn no_message_commits_an_entry_of_an_earlier_term() {
+fn opaque_message_does_not_justify_committing_an_old_term_entry() {
     let mut cluster = replicated_cluster();
     cluster.start_command(0, 3, 1);
     cluster.elect(0, 1, 3, position(3, 1)).unwrap();
@@ -68,7 +68,7 @@ fn no_message_commits_an_entry_of_an_earlier_term() {
 }
 
 #[test]
-fn a_majority_may_hold_entries_that_were_never_read() {
+fn checker_allows_a_commit_of_entries_sent_in_opaque_messages() {
     let mut cluster = replicated_cluster();
     cluster.start_command(0, 3, 1);
     cluster.start_command(0, 4, 1);
@@ -81,7 +81,7 @@ fn a_majority_may_hold_entries_that_were_never_read() {
 }
 
 #[test]
-fn only_a_message_since_the_candidacy_may_have_carried_votes() {
+fn opaque_message_may_carry_a_vote_only_after_the_election_started() {
     let mut cluster = replicated_cluster();
     cluster.send_new_opaque(1, 2);
     cluster.request_votes(2, 2, position(2, 1)).unwrap();
@@ -96,7 +96,7 @@ fn only_a_message_since_the_candidacy_may_have_carried_votes() {
 }
 
 #[test]
-fn a_later_leader_may_cut_a_log_out_of_sight_but_not_what_was_committed() {
+fn opaque_message_from_a_new_leader_may_remove_only_uncommitted_entries() {
     let with_third_entry = || {
         let mut cluster = replicated_cluster();
         cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 2), true).unwrap();

@@ -27,7 +27,7 @@ fn cluster_after_snapshot(extra: Value) -> Cluster {
 }
 
 #[test]
-fn a_server_may_answer_a_snapshot_and_not_install_it() {
+fn follower_may_reply_without_installing_the_received_snapshot() {
     for extra in [json!({}), json!({"offset": 512, "done": true}), json!({"part": 1, "parts": 3})] {
         let mut cluster = cluster_after_snapshot(extra);
         cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), false).unwrap();
@@ -37,7 +37,7 @@ fn a_server_may_answer_a_snapshot_and_not_install_it() {
 }
 
 #[test]
-fn a_snapshot_that_cuts_the_log_is_named() {
+fn error_for_entries_lost_after_a_snapshot_blames_install_snapshot() {
     let mut cluster = cluster_after_snapshot(json!({}));
     // `Cluster::deliver` reports the request only to the checks of log entries, so the checkers
     // still regard the InstallSnapshot as the latest request to server 2.
@@ -51,7 +51,7 @@ fn a_snapshot_that_cuts_the_log_is_named() {
 }
 
 #[test]
-fn a_snapshot_of_an_earlier_term_is_not_blamed_for_a_lost_entry() {
+fn snapshot_from_an_earlier_term_is_not_blamed_for_a_lost_entry() {
     let mut cluster = replicated_cluster();
     cluster.request_votes(2, 2, position(2, 1)).unwrap();
     let args = json!({"term": 1, "leader": 0, "last_index": 1, "last_term": 1, "data": [7]});
@@ -64,7 +64,7 @@ fn a_snapshot_of_an_earlier_term_is_not_blamed_for_a_lost_entry() {
 }
 
 #[test]
-fn a_candidate_with_an_empty_log_may_have_forgotten_its_snapshot() {
+fn error_for_a_candidate_with_an_empty_log_mentions_snapshots() {
     let mut cluster = replicated_cluster();
     cluster.0.takes_snapshots = true;
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();

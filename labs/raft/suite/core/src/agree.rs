@@ -369,7 +369,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_said_who_has_not_applied_an_index() {
+    fn message_lists_the_servers_that_have_not_applied_an_index() {
         let applied_by = |servers: &[ServerId]| Committed {
             servers: servers.to_vec(),
             command: (!servers.is_empty()).then_some(Command::Int(100)),

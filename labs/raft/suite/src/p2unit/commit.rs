@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_expected_names_no_choice_where_there_is_none() {
+    fn failure_message_lists_the_allowed_commit_indices() {
         let describe = |case: usize| describe_allowed_commits(&CASES[case], INITIAL_COMMIT);
         assert_eq!(describe(3), "the commit index in test case `d` to be 2");
         assert_eq!(
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_must_not_be_committed_has_its_reason() {
+    fn failure_message_explains_why_an_index_must_not_be_committed() {
         assert!(
             forbidden_commit_reason(&CASES[3], 5)
                 .contains("is from term 2, but the leader's current term is 3")
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_follows_from_the_paper() {
+    fn expected_commit_indices_follow_the_rule_of_the_raft_paper() {
         for case in CASES {
             let last = LOG.len() as LogIndex;
             let highest = (INITIAL_COMMIT + 1..=last).rfind(|n| may_commit(case.match_indices, *n));

@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_is_described_in_one_line() {
+    fn server_state_is_described_in_one_line() {
         let state = State { log: fixtures::log(&[2, 2, 3]), ..fixtures::leader() };
         let expected = "a leader in term 22, log terms [2 2 3], commit index 0, next indices [1 \
                         1], match indices [0 0]";
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_described_by_what_decides_about_them() {
+    fn request_description_shows_the_terms_and_indices() {
         let append = fixtures::append_args(22, (9, 6), &[], 10);
         assert_eq!(
             append.describe(),

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_course_has_fourteen_tests_and_they_come_first() {
+    fn suite_starts_with_the_fourteen_original_course_tests() {
         let names: Vec<_> = SUITE.tests.iter().map(|test| test.course_name).collect();
         assert_eq!(names[0], "TestAppendEntriesOldTermP2Unit");
         assert_eq!(names[13], "TestUpdateCommitIndexP2Unit");
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn names_and_ids_are_unique() {
+    fn test_names_and_ids_are_unique() {
         let ids: BTreeSet<_> = SUITE.tests.iter().map(|test| test.id).collect();
         let names: BTreeSet<_> = SUITE.tests.iter().map(|test| test.course_name).collect();
         assert_eq!((ids.len(), names.len()), (SUITE.tests.len(), SUITE.tests.len()));

@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_next_index_on_success_is_told_with_function_and_rule() {
+    fn failure_for_a_wrong_next_index_shows_the_function_and_the_rule() {
         let failure = labkit::doctest::failure(|ctx| {
             let state = State { log: fixtures::log(&[2, 2, 2]), ..fixtures::follower() };
             let server = RecordedServer {
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_given_and_called_stands_in_columns() {
+    fn failure_details_align_the_initial_state_and_calls_in_columns() {
         let calls = [("start an election".to_owned(), 20), ("x".to_owned(), 1)];
         let expected = ["given  a follower", "call   start an election (20 times)", "call   x"];
         assert_eq!(context_lines("a follower", &calls), expected);

@@ -21,14 +21,14 @@ fn found_at(locations: &[&str]) -> SourceScan {
 }
 
 #[test]
-fn locks_of_labrt_and_words_in_texts_are_none_of_its_business() {
+fn lock_scan_ignores_labrt_locks_comments_and_strings() {
     let text = "use labrt::sync::{Mutex, RwLock};\nuse std::sync::Arc;\n// std::sync::Mutex\nfn \
                 f() { let _ = (Mutex::new(1), RwLock::new(2), Arc::new(\"std::sync::Mutex\")); }";
     assert_eq!(scan_package(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
-fn a_lock_is_found_however_it_is_written() {
+fn lock_scan_finds_locks_with_any_import_style() {
     for (text, locations) in [
         ("use std::sync::Mutex;", &["src/lib.rs:1: std::sync::Mutex"][..]),
         ("\nfn f() { std::sync::RwLock::new(1); }", &["src/lib.rs:2: std::sync::RwLock"]),
@@ -57,7 +57,7 @@ fn a_lock_is_found_however_it_is_written() {
 }
 
 #[test]
-fn a_lock_whose_name_a_macro_gets_is_not_called_clean() {
+fn lock_scan_result_is_unknown_if_a_macro_may_hide_a_lock() {
     let text = "macro_rules! of { ($a:ident $b:ident) => { use std::$a::$b as Cell; } }\n\
                 of!(sync Mutex);";
     let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", text)], "src/lib.rs") else {
@@ -77,7 +77,7 @@ fn a_lock_whose_name_a_macro_gets_is_not_called_clean() {
 }
 
 #[test]
-fn modules_count_that_are_reached() {
+fn lock_scan_follows_only_the_modules_that_a_file_uses() {
     let files = [
         ("src/lib.rs", "mod channels;\nmod raft;\npub mod tools;"),
         ("src/channels.rs", "mod deep;\nuse crate::tools::hidden::Cell;\nuse self::deep as d;"),
@@ -103,14 +103,14 @@ fn modules_count_that_are_reached() {
 }
 
 #[test]
-fn tests_do_not_count() {
+fn lock_scan_ignores_test_code() {
     let text = "#[cfg(test)]\nmod tests {\n    use std::sync::Mutex;\n}\n#[test]\nfn t() { \
                 std::sync::Mutex::new(1); }\nmod inner {\n    pub struct A;\n}";
     assert_eq!(scan_package(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
-fn what_cannot_be_read_is_said() {
+fn lock_scan_reports_modules_that_cannot_be_found() {
     let source = "mod gone;\nfn f() { gone::g() }";
     let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", source)], "src/lib.rs") else {
         panic!("a module is missing that is used");

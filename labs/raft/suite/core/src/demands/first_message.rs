@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_winner_that_is_silent_is_found_once() {
+    fn new_leader_that_sends_no_append_entries_is_reported_once() {
         let (mut timer, connectivity) = (timer_for_five_servers(), all_connected(true));
         vote(&mut timer, 0, 7, true, &connectivity);
         assert_eq!(timer.check_deadline(2_000 * MS), None, "two of five");
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn its_first_message_stops_the_clock_and_another_servers_does_not() {
+    fn first_heartbeat_deadline_is_met_only_by_a_message_from_the_new_leader() {
         let (mut timer, connectivity) = (timer_for_five_servers(), all_connected(true));
         vote(&mut timer, 0, 7, true, &connectivity);
         vote(&mut timer, 1, 7, true, &connectivity);
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn no_majority_no_winner() {
+    fn first_heartbeat_deadline_does_not_start_without_a_majority_of_votes() {
         let (mut timer, connectivity) = (timer_for_five_servers(), all_connected(true));
         vote(&mut timer, 0, 7, true, &connectivity);
         vote(&mut timer, 0, 7, true, &connectivity);
@@ -197,7 +197,7 @@ mod tests {
     /// A voter may still handle a request after it was disconnected, but its reply does not reach
     /// the candidate.
     #[test]
-    fn a_vote_that_does_not_arrive_does_not_count() {
+    fn first_heartbeat_deadline_ignores_votes_that_never_reach_the_candidate() {
         let (mut timer, mut connectivity) = (timer_for_five_servers(), all_connected(true));
         vote(&mut timer, 0, 7, true, &connectivity);
         connectivity.set_connected(1, false);
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_term_a_fault_or_an_unreliable_network_may_be_why() {
+    fn silent_leader_is_not_reported_after_a_new_term_or_a_network_fault() {
         let later_term: fn(&mut FirstMessageTimer, &Connectivity) =
             |timer, connectivity| vote(timer, 3, 8, false, connectivity);
         let fault: fn(&mut FirstMessageTimer, &Connectivity) =

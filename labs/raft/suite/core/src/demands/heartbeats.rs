@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn ten_a_second_are_fine_and_twelve_are_not() {
+    fn heartbeat_limit_allows_ten_per_second_but_not_twelve() {
         assert_eq!(send_periodically(&mut counter_with_leader(), 100, |_, _| {}), None);
         assert_eq!(
             send_periodically(&mut counter_with_leader(), 80, |_, _| {}).unwrap(),
@@ -280,14 +280,14 @@ mod tests {
     }
 
     #[test]
-    fn on_the_real_clock_a_little_jitter_is_fine() {
+    fn heartbeat_limit_tolerates_jitter_on_the_real_clock() {
         let jittery = || HeartbeatCounter { max_per_window: 13, ..counter_with_leader() };
         assert_eq!(send_periodically(&mut jittery(), 80, |_, _| {}), None);
         assert!(send_periodically(&mut jittery(), 50, |_, _| {}).is_some());
     }
 
     #[test]
-    fn only_the_leader_is_meant_and_each_peer_by_itself() {
+    fn heartbeat_limit_counts_only_leader_requests_per_follower() {
         let mut heartbeats = counter_with_leader();
         assert_eq!(
             send_periodically(&mut heartbeats, 100, |counter, now| {
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_and_faults_are_something_to_do() {
+    fn heartbeat_limit_is_suspended_by_commands_faults_and_elections() {
         let command = |counter: &mut HeartbeatCounter, now| counter.on_activity(now);
         assert_eq!(send_periodically(&mut counter_with_leader(), 10, command), None);
         let unreliable = |counter: &mut HeartbeatCounter, _| counter.on_fault(START, false);
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn bringing_a_follower_further_is_something_to_do_but_the_same_again_is_not() {
+    fn heartbeat_limit_is_suspended_only_while_a_follower_makes_progress() {
         let mut index = 0;
         let further = |counter: &mut HeartbeatCounter, now| {
             index += 1;

@@ -519,7 +519,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_more_is_one_too_many() {
+    fn first_heartbeat_over_the_limit_is_reported() {
         let mut fixture = Fixture::new();
         fixture.send_max_heartbeats();
         let finding = fixture.send_heartbeat(1).expect_err("it is the twelfth");
@@ -529,7 +529,7 @@ mod tests {
     /// A leader may send a new entry before `start` returns. The checker only learns about the
     /// entry when `start` returns.
     #[test]
-    fn a_call_under_way_may_have_given_the_leader_something_to_do() {
+    fn heartbeat_limit_allows_extra_requests_while_a_command_is_submitted() {
         let mut fixture = Fixture::new();
         fixture.send_max_heartbeats();
         fixture.state.calls.on_call_start(7, 0, "start", Duration::ZERO);
@@ -541,7 +541,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_brings_nothing_excuses_only_what_leaves_meanwhile() {
+    fn heartbeat_limit_applies_again_after_a_call_that_adds_no_entry() {
         let mut fixture = Fixture::new();
         fixture.send_max_heartbeats();
         fixture.state.calls.on_call_start(7, 2, "start", Duration::ZERO);

@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_ever_leads() {
+    fn cluster_without_a_leader_is_reported_after_five_seconds() {
         let mut fixture = Fixture::new();
         assert_eq!(fixture.advance(4_999), None);
         fixture.vote(0, 1, 4);
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_is_one_whose_append_was_answered_in_its_term_and_stays_until_a_later_one() {
+    fn election_deadline_applies_only_while_the_latest_term_has_no_leader() {
         let mut fixture = Fixture::new();
         fixture.append(0, 1, 3, 3);
         assert_eq!(fixture.advance(20_000), None);
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clock_starts_anew_when_other_servers_are_up_or_the_network_changes() {
+    fn election_deadline_restarts_when_connectivity_changes() {
         let mut fixture = Fixture::new();
         fixture.append(0, 1, 1, 1);
         fixture.advance(1_000);
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_speak_append_entries_is_not_observed() {
+    fn election_deadline_is_not_checked_for_raft_with_a_custom_heartbeat_rpc() {
         let mut fixture = Fixture::new();
         let request = Request::Other("Raft.Beat");
         fixture.timer.on_handler_end(
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unread_message_excuses_only_the_time_in_which_it_came() {
+    fn unknown_rpc_suspends_the_election_deadline_only_temporarily() {
         let mut fixture = Fixture::new();
         let request = Request::Other("Raft.Hello");
         fixture.timer.on_handler_end(

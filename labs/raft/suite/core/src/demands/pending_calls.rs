@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_thread_of_the_call_is_meant_and_only_until_it_returns() {
+    fn checker_reports_a_start_method_that_waits_for_an_rpc_reply() {
         let mut calls = PendingCalls::default();
         assert!(!calls.may_cause_work());
         calls.on_call_start(7, 1, "start", Duration::ZERO);
@@ -191,14 +191,14 @@ mod tests {
     }
 
     #[test]
-    fn who_is_asked_for_its_state_may_ask_others() {
+    fn state_query_may_send_rpcs_to_other_servers() {
         let mut calls = PendingCalls::default();
         calls.on_call_start(7, 1, STATE_METHOD, Duration::ZERO);
         assert_eq!(simulate_rpc(&mut calls, 7, 1, true), None);
     }
 
     #[test]
-    fn a_call_that_takes_too_long_is_found_once_and_again_when_it_is_lost() {
+    fn blocked_call_is_reported_first_as_slow_then_as_hung() {
         let mut calls = PendingCalls::default();
         calls.on_call_start(7, 1, "start", Duration::ZERO);
         calls.on_call_start(8, 2, STATE_METHOD, HANG_TIMEOUT);

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_and_is_sent_for_ever_is_said_once() {
+    fn leader_that_keeps_resending_acknowledged_entries_gets_one_warning() {
         let mut repeats = detector_after_ack();
         let mut warnings = Vec::new();
         for _ in 0..20 {
@@ -168,14 +168,14 @@ mod tests {
     }
 
     #[test]
-    fn heartbeats_and_new_entries_are_not_in_vain() {
+    fn heartbeats_and_new_entries_cause_no_resend_warning() {
         assert!(causes_warning(&append(0, 3), acknowledge));
         assert!(!causes_warning(&append(3, 0), acknowledge));
         assert!(!causes_warning(&append(0, 4), acknowledge), "the fourth is new");
     }
 
     #[test]
-    fn who_has_heard_nothing_since_cannot_know_better() {
+    fn resending_entries_without_a_new_acknowledgement_causes_no_warning() {
         assert!(!causes_warning(&append(0, 3), |_| {}));
         assert!(!causes_warning(&append(0, 3), |repeats| repeats.on_append_reply(
             0,
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_a_reason_to_look_back() {
+    fn resending_entries_after_a_rejection_causes_no_warning() {
         assert!(!causes_warning(&append(0, 3), |repeats| {
             acknowledge(repeats);
             repeats.on_append_reply(0, 1, 2, None);
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_latest_leader_counts_and_a_new_one_knows_nothing() {
+    fn resend_detector_forgets_acknowledgements_when_the_leader_changes() {
         let mut repeats = detector_after_ack();
         let later = Append { term: 3, leader: 2, ..append(0, 3) };
         for _ in 0..20 {
