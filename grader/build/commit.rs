@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clone_and_its_archive_name_their_commit_and_a_copy_inside_does_not() {
+    fn build_script_finds_the_commit_hash_in_a_git_clone_or_archive() {
         let folder = tempfile::tempdir().expect("a folder");
         let script = r#"mkdir -p grader copy/grader archive && git init -q &&
             cp "$0/../.gitattributes" grader &&

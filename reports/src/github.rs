@@ -164,13 +164,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_ends_a_line_or_a_property() {
+    fn github_annotation_escapes_newlines_and_separators() {
         let line = annotation("error", &[("title", "a,b: 100 %")], "one\r\ntwo ::error::");
         assert_eq!(line, "::error title=a%2Cb%3A 100 %25::one%0D%0Atwo ::error::\n");
     }
 
     #[test]
-    fn more_than_are_shown_are_counted() {
+    fn github_annotations_over_the_limit_are_replaced_by_a_count() {
         let lines: Vec<String> = (0..12).map(|i| format!("{i}\n")).collect();
         let text = limit_annotations("error", lines);
         assert_eq!(text.lines().count(), MAX_ANNOTATIONS);

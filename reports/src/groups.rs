@@ -338,7 +338,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_and_lists_of_numbers_do_not_tell_messages_apart() {
+    fn failure_grouping_ignores_numbers_in_messages() {
         assert_eq!(shape("server 2 committed 105 at index 7"), "server # committed # at index #");
         assert_eq!(shape("servers [0, 1, 2] agree"), shape("servers [3, 4] agree"));
         assert_eq!(shape("after 1.25s"), shape("after 350ms"));
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_violated_property_is_the_same_whatever_the_words_say() {
+    fn violations_of_the_same_property_are_grouped_regardless_of_message() {
         use FailureKind::{Check, Liveness, Safety};
         let key_for = |kind, property: Option<&str>, message: &str| {
             let property = property.map(Into::into);
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_was_printed_the_end_is_kept_and_long_lines_are_cut() {
+    fn output_tail_keeps_the_last_lines_and_truncates_long_lines() {
         let long = "ä".repeat(300);
         let lines: Vec<String> = (10..40).map(|number| format!("{number} {long}")).collect();
         let tail = output_tail(&lines);
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn words_do() {
+    fn failure_grouping_separates_messages_with_different_words() {
         assert_ne!(shape("two leaders in term 3"), shape("no leader in term 3"));
         assert_eq!(shape("no number"), "no number");
         assert_eq!(shape("größer als 3"), "größer als #");

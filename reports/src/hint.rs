@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_history_that_is_not_linearizable_gets_the_hint_for_its_symptom() {
+    fn each_kind_of_linearizability_violation_gets_a_specific_hint() {
         let cases = [
             ("abb", "recognizes a repeated request"),
             ("b", "reports a write as done"),

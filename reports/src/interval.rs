@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn agrees_with_r() {
+    fn confidence_interval_matches_binom_test_in_r() {
         // The expected values come from `binom.test(failed, runs)$conf.int` in R.
         assert_eq!(rate(1, 10), (0.1, 0.002_528_58, 0.445_016));
         assert_eq!(rate(3, 50), (0.06, 0.012_548_6, 0.165_482));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn is_one_sided_where_one_side_is_certain() {
+    fn confidence_interval_is_one_sided_if_all_runs_pass_or_all_fail() {
         // The expected values come from `binom.test(failed, runs, alternative = ...)$conf.int` in
         // R, with the alternative "less" or "greater".
         assert_eq!(rate(0, 50), (0.0, 0.0, 0.058_155_1));
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_as_people_say_it() {
+    fn failure_rate_is_formatted_as_a_percentage_with_an_interval() {
         let rate = |failed, runs| Rate::of(failed, runs).unwrap();
         assert_eq!(rate(0, 50).brief(), "under 5.8 %");
         assert_eq!(rate(3, 50).brief(), "6 % (1.3–17 %)");
@@ -177,12 +177,12 @@ mod tests {
     }
 
     #[test]
-    fn no_runs_have_no_rate() {
+    fn failure_rate_is_none_for_zero_runs() {
         assert_eq!(Rate::of(0, 0), None);
     }
 
     #[test]
-    fn many_runs_are_no_seam() {
+    fn exact_and_wilson_intervals_agree_for_large_samples() {
         // Compare the exact interval with the Wilson interval at the size where the code switches
         // between the two methods.
         let (k, n) = (1_000_000.0, 10_000_000.0);
@@ -201,13 +201,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn contains_its_point((failed, runs) in counts()) {
+        fn confidence_interval_contains_the_measured_rate((failed, runs) in counts()) {
             let (point, low, high) = rate(failed, runs);
             prop_assert!(0.0 <= low && low <= point && point <= high && high <= 1.0);
         }
 
         #[test]
-        fn rises_with_the_failures((failed, runs) in counts()) {
+        fn confidence_interval_rises_with_more_failures((failed, runs) in counts()) {
             prop_assume!(failed < runs);
             let (_, low, high) = rate(failed, runs);
             let (_, more_low, more_high) = rate(failed + 1, runs);
@@ -215,14 +215,16 @@ mod tests {
         }
 
         #[test]
-        fn more_runs_at_the_same_rate_say_more((failed, runs) in counts()) {
+        fn confidence_interval_narrows_with_more_runs((failed, runs) in counts()) {
             let (_, low, high) = rate(failed, runs);
             let (_, more_low, more_high) = rate(2 * failed, 2 * runs);
             prop_assert!(low <= more_low && more_high <= high);
         }
 
         #[test]
-        fn is_symmetric((failed, runs) in counts()) {
+        fn confidence_interval_is_mirrored_if_passes_and_failures_are_swapped(
+            (failed, runs) in counts(),
+        ) {
             let (_, low, high) = rate(failed, runs);
             let (_, mirror_low, mirror_high) = rate(runs - failed, runs);
             prop_assert!((low + mirror_high - 1.0).abs() < 2e-6);

@@ -59,7 +59,7 @@ mod tests {
     use crate::part::Line;
 
     #[test]
-    fn notes_about_files_are_found_in_the_old_and_the_current_wording() {
+    fn notes_about_files_are_recognized_in_old_and_current_wording() {
         for prefix in [FILE_NOTE_PREFIXES, [REPLACED, LEFT_OUT]].concat() {
             let note = format!("{prefix}: config.go");
             assert_eq!(file_notes([note.as_str(), "another note"].into_iter()), [note.as_str()]);
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disturbed_run_of_an_old_shard_is_known_by_its_words() {
+    fn old_format_parser_detects_a_disturbed_run_by_the_error_message() {
         for (kind, is_disturbed) in [("undetermined", true), ("crash", false)] {
             let failure = format!(
                 r#"{{"kind":"{kind}","message":"the machine may have disturbed the run: killed"}}"#

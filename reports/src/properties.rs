@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_say_together_what_all_runs_say() {
+    fn property_results_merged_from_shards_equal_the_unsharded_results() {
         let property = Some("log matching".into());
         let violated = Failure { property, ..Failure::new(FailureKind::Safety, "two entries") };
         let add = |properties: &mut Properties, run: u64| {

@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_few_are_named_and_of_many_some() {
+    fn long_list_of_names_is_truncated_with_a_count_of_the_rest() {
         let names = ["a", "b", "c", "d", "e", "f", "g", "h"];
         assert_eq!(listed(&[]), None);
         assert_eq!(listed(&names[..7]).as_deref(), Some("a, b, c, d, e, f, g"));

@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_seen_is_spelt_out() {
+    fn shell_quoting_escapes_control_characters_and_invalid_utf8() {
         let words =
             os_strings(&[b"a b", b"it's", b"", b"two\nlines", b"\xff1", b"\x1b[31m", b"x ::y"]);
         let line = line(&words);
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn elsewhere_there_are_no_paths() {
+    fn replay_command_for_another_machine_omits_local_paths() {
         let local_line = "/opt/grader replay -S '/home/a b' --toolkit /opt/kit --config $'/x\\n' \
                     --test part2/x --seed 7 --clock sim --rpc-limit 9";
         let line = elsewhere(local_line);
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_line_has_no_words() {
+    fn command_line_parser_rejects_unclosed_quotes_and_invalid_escapes() {
         for malformed in ["'", "\"", "$'", "$'\\", "$'\\z'", "$'\\9'", "$'\\777'", "\\"] {
             assert_eq!(words(malformed), None, "{malformed}");
         }
@@ -309,7 +309,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_words_are_read_back(
+        fn any_arguments_round_trip_through_shell_quoting(
             words in prop::collection::vec(
                 prop_oneof![
                     prop::collection::vec(1u8.., 0..12),
@@ -329,7 +329,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { cases: 32, ..ProptestConfig::default() })]
         #[test]
-        fn a_shell_reads_the_same_words(
+        fn bash_parses_a_quoted_command_into_the_original_arguments(
             words in prop::collection::vec("[ -~\n\u{e9}\u{202e}]{0,8}", 1..4)
         ) {
             let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();

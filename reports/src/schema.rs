@@ -32,7 +32,7 @@ const SCHEMA_FIELD_DESCRIPTION: &str = "Name and version of this schema. New fie
     or renamed, and keep their meaning.";
 
 #[test]
-fn the_files_follow_from_the_types() {
+fn json_schema_files_match_the_rust_types() {
     assert_matches_file::<model::Report>(&model::schema_id());
     assert_matches_file::<class::Class>(class::SCHEMA);
     assert_matches_file::<audit::Audit>(audit::SCHEMA);

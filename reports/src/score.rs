@@ -371,7 +371,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rule_reads_back() {
+    fn scoring_rule_for_flaky_tests_round_trips_through_text() {
         for rule in [Flaky::AllOrNothing, Flaky::Proportional, Flaky::AtLeast(18)] {
             assert_eq!(rule.to_string().parse(), Ok(rule));
         }

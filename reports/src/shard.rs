@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_written_as_it_is_read() {
+    fn shard_parser_accepts_only_valid_shard_numbers() {
         for good in ["1/1", "2/8", "10000/10000"] {
             assert_eq!(good.parse::<Shard>().expect("a shard").to_string(), good);
         }
@@ -157,7 +157,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_piece_is_in_one_shard_and_all_have_about_the_same(
+        fn jobs_are_divided_evenly_among_shards_by_cost(
             total in 1..20_u64,
             costs in proptest::collection::vec(proptest::option::of(1..1000_u32), 0..100),
         ) {
@@ -183,7 +183,11 @@ mod tests {
         }
 
         #[test]
-        fn each_run_is_in_one_shard(total in 1..20_u64, place in 0..30_usize, count in 0..60_u64) {
+        fn each_run_belongs_to_exactly_one_shard(
+            total in 1..20_u64,
+            place in 0..30_usize,
+            count in 0..60_u64,
+        ) {
             let shards: Vec<Shard> = Shard { number: 1, of: total }.siblings().collect();
             for iteration in 0..count {
                 let owners = shards.iter().filter(|shard| shard.has(place, iteration)).count();

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_a_misspelt_name_and_a_misspelt_part() {
+    fn suggestion_finds_the_closest_name_for_a_typo() {
         let suites = ["part1", "p2unit", "part2", "labrpc"];
         assert_eq!(most_similar("prt1", suites), Some("part1"));
         assert_eq!(most_similar("LABRCP", suites), Some("labrpc"));
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn says_nothing_when_nothing_is_near() {
+    fn suggestion_is_none_if_no_name_is_similar() {
         assert_eq!(most_similar("mapreduce", ["part1", "part2"]), None);
         assert_eq!(most_similar("", ["part1"]), None);
     }

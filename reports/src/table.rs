@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_up_words_left_and_figures_right() {
+    fn table_aligns_text_left_and_numbers_right() {
         let mut table = Table::new([("name", Align::Left), ("n", Align::Right), ("", Align::Left)]);
         table.push_row(vec!["größer".into(), "7".into(), "".into()]);
         table.push_span("a line of its own");
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_column_that_tells_nothing_is_left_out() {
+    fn table_omits_empty_columns() {
         let mut table = Table::new(["a", "b", "c"].map(|heading| (heading, Align::Left)));
         table.push_span("x");
         table.push_row(vec!["1".into(), EMPTY_CELL.into(), EMPTY_CELL.into()]);
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn colour_does_not_move_columns() {
+    fn colour_codes_do_not_change_table_alignment() {
         let mut table = Table::new([("a", Align::Right), ("b", Align::Right)]);
         table.push_row(vec![Cell::new("1", TextStyle::Bad), "22".into()]);
         let plain = table.lines(Painter { color: false });

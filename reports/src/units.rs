@@ -238,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_session_on_two_clocks_says_so() {
+    fn clock_label_lists_both_simulated_and_real_if_both_were_used() {
         use Clock::{Real, Sim};
         assert_eq!(clocks([Sim, Real, Sim], Sim), "simulated and real");
         assert_eq!(clocks([Real], Sim), "real");
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn durations_have_the_unit_that_fits() {
+    fn durations_are_formatted_with_a_suitable_unit() {
         assert_eq!(duration(0.0), "0 s");
         assert_eq!(duration(0.000_35), "350 µs");
         assert_eq!(duration(0.011_24), "11.2 ms");
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_have_the_unit_that_fits() {
+    fn byte_sizes_are_formatted_with_a_suitable_unit() {
         assert_eq!(bytes(0), "0 B");
         assert_eq!(bytes(999), "999 B");
         assert_eq!(bytes(1_000), "0.977 KiB");
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_spread_has_one_unit() {
+    fn min_median_and_max_are_formatted_with_the_same_unit() {
         let spread = Spread { min: 0.9, median: 1.5, max: 12.0 };
         assert_eq!(Scaled::durations(spread).all(), "0.900/1.50/12.0 s");
         let spread = Spread { min: 0, median: 500, max: 2_048 };
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_have_their_thousands_apart() {
+    fn counts_are_formatted_with_thousands_separators() {
         assert_eq!(count(0), "0");
         assert_eq!(count(999), "999");
         assert_eq!(count(10_432), "10 432");
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn percentages_are_never_rounded_to_all_or_nothing() {
+    fn percentages_are_never_rounded_to_0_or_100() {
         assert_eq!(percent(0.0), "0 %");
         assert_eq!(percent(0.06), "6 %");
         assert_eq!(percent(0.058_155_2), "5.8 %");

@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_reasons_that_releases_stored_are_still_recognized() {
+    fn reason_texts_stored_by_older_releases_are_still_recognized() {
         for stored in [
             "the servers do not report the events that would show it",
             "the test could not bring about the situation that it needs",

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn is_pass_flaky_or_fail_by_the_failed_runs() {
+    fn number_of_failed_runs_decides_between_pass_flaky_and_fail() {
         assert_eq!(verdict(50, 0, 0), TestVerdict::Pass);
         assert_eq!(verdict(50, 1, 0), TestVerdict::Flaky);
         assert_eq!(verdict(50, 49, 0), TestVerdict::Flaky);
@@ -152,20 +152,20 @@ mod tests {
     }
 
     #[test]
-    fn is_never_a_pass_without_runs_or_with_errors() {
+    fn verdict_is_undetermined_with_zero_runs_or_with_grader_errors() {
         assert_eq!(verdict(0, 0, 0), TestVerdict::Undetermined);
         assert_eq!(verdict(0, 0, 3), TestVerdict::Undetermined);
         assert_eq!(verdict(49, 0, 1), TestVerdict::Undetermined);
     }
 
     #[test]
-    fn failures_that_were_seen_count_in_spite_of_errors() {
+    fn failed_runs_decide_the_verdict_despite_grader_errors() {
         assert_eq!(verdict(49, 2, 1), TestVerdict::Flaky);
         assert_eq!(verdict(49, 49, 1), TestVerdict::Fail);
     }
 
     #[test]
-    fn is_not_implemented_only_when_every_run_says_so() {
+    fn test_is_marked_unimplemented_only_if_every_run_reports_missing_code() {
         let counts =
             |runs, not_implemented| Counts { runs, failed: runs, not_implemented, errors: 0 };
         assert_eq!(TestVerdict::of(counts(3, 3)), TestVerdict::NotImplemented);
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_property_holds_only_where_it_was_observed_in_every_run() {
+    fn property_holds_only_if_observed_in_every_run() {
         assert_eq!(PropertyVerdict::of(50, 0, 0), PropertyVerdict::Held);
         assert_eq!(PropertyVerdict::of(49, 1, 0), PropertyVerdict::HeldInPart);
         assert_eq!(PropertyVerdict::of(0, 50, 0), PropertyVerdict::NotObserved);

@@ -13,7 +13,7 @@ use reports::terminal::Options;
 use reports::{Report, RunOutcome};
 
 #[test]
-fn an_iteration_sees_a_bug_when_any_of_its_tests_does() {
+fn iteration_catches_a_bug_if_any_test_fails() {
     let report = session_report(2, runs_failing_every(0, 5).chain(runs_failing_every(1, 2)));
     let detection = Detection::of(report.tests()).expect("iterations");
     assert_eq!((detection.iterations, detection.caught), (50, 30), "of 10: 0 2 4 5 6 8");
@@ -23,7 +23,7 @@ fn an_iteration_sees_a_bug_when_any_of_its_tests_does() {
 }
 
 #[test]
-fn only_iterations_count_in_which_every_test_ran() {
+fn bug_detection_rate_uses_only_iterations_in_which_every_test_ran() {
     let given_up =
         (0..3).map(|iteration| failed_run(1, iteration, disagreement_failure(iteration)));
     let report = session_report(2, passing_runs(0).chain(given_up));
@@ -36,7 +36,7 @@ fn only_iterations_count_in_which_every_test_ran() {
 }
 
 #[test]
-fn a_bug_is_caught_by_its_suites_and_by_the_test_meant_for_it() {
+fn bug_status_depends_on_which_tests_fail_and_how_often() {
     let status_of = |runs: Vec<RunOutcome>| bug_result("x", &session_report(2, runs)).status;
     assert_eq!(
         status_of(runs_failing_every(0, 5).chain(passing_runs(1)).collect()),
@@ -55,7 +55,7 @@ fn a_bug_is_caught_by_its_suites_and_by_the_test_meant_for_it() {
 }
 
 #[test]
-fn what_is_left_to_exploring_is_found_or_missed() {
+fn audit_reports_whether_exploration_found_or_missed_a_bug() {
     let report = session_report(1, passing_runs(0));
     let left = || {
         Bug::judged(
@@ -71,7 +71,7 @@ fn what_is_left_to_exploring_is_found_or_missed() {
 }
 
 #[test]
-fn a_test_is_worth_what_no_other_catches() {
+fn audit_lists_the_bugs_that_only_one_test_catches() {
     let both = bug_result(
         "both",
         &session_report(2, runs_failing_every(0, 1).chain(runs_failing_every(1, 1))),
@@ -86,7 +86,7 @@ fn a_test_is_worth_what_no_other_catches() {
 }
 
 #[test]
-fn a_correct_solution_is_left_alone_or_blamed_or_not_looked_at() {
+fn audit_reports_a_false_alarm_if_a_correct_solution_fails() {
     let status = |report: &Report| variant_result(report, Vec::new()).status;
     assert_eq!(status(&session_report(1, passing_runs(0))), VariantStatus::LeftAlone);
     assert_eq!(status(&session_report(1, runs_failing_every(0, 50))), VariantStatus::FalseAlarm);
@@ -102,7 +102,7 @@ fn a_correct_solution_is_left_alone_or_blamed_or_not_looked_at() {
 }
 
 #[test]
-fn a_person_reads_a_matrix_and_what_is_not_as_it_should_be() {
+fn audit_terminal_report_matches_the_snapshot() {
     let options = Options { width: 80, color: false };
     let text = reports::terminal::audit::render(&sample_audit(), options);
     insta::assert_snapshot!(text);
@@ -111,7 +111,7 @@ fn a_person_reads_a_matrix_and_what_is_not_as_it_should_be() {
 }
 
 #[test]
-fn a_machine_reads_it_back_and_the_schema_holds() {
+fn audit_json_round_trips_and_matches_the_schema() {
     let json = sample_audit().to_json();
     let back: Audit = serde_json::from_str(&json).expect("an audit");
     assert_eq!(back, sample_audit());

@@ -12,18 +12,18 @@ use crate::fixtures::{build_report, disagreement_failure, failed_run, part2_suit
 use crate::schemas::{load_schema, parse_and_validate};
 
 #[test]
-fn a_person_reads_a_line_each() {
+fn class_text_report_shows_one_row_per_student() {
     let options = Options { width: 80, color: false };
     insta::assert_snapshot!(class::to_text(&sample_class(), options));
 }
 
 #[test]
-fn a_spreadsheet_reads_cells_and_computes_none() {
+fn class_csv_escapes_spreadsheet_formulas() {
     insta::assert_snapshot!(class::to_csv(&sample_class()));
 }
 
 #[test]
-fn a_machine_reads_it_back_and_the_schema_holds() {
+fn class_json_round_trips_and_matches_the_schema() {
     let json = sample_class().to_json();
     let back: Class = serde_json::from_str(&json).expect("a summary");
     assert_eq!(back, sample_class());
@@ -34,7 +34,7 @@ fn a_machine_reads_it_back_and_the_schema_holds() {
 }
 
 #[test]
-fn a_column_of_a_list_is_none_of_ours() {
+fn class_csv_renames_a_roster_column_that_clashes_with_a_built_in_column() {
     let mut class = sample_class();
     for row in &mut class.submissions {
         row.columns.insert("Score".to_owned(), "7".to_owned());
@@ -46,7 +46,7 @@ fn a_column_of_a_list_is_none_of_ours() {
 }
 
 #[test]
-fn lateness_and_other_points_have_columns_where_there_are_any() {
+fn class_csv_has_lateness_columns_only_if_a_submission_is_late() {
     let headings = |class: &Class| {
         let csv = class::to_csv(class);
         csv.lines().next().expect("headings").to_owned()
@@ -80,7 +80,7 @@ fn compared_gradings() -> Classes {
 }
 
 #[test]
-fn of_two_gradings_a_person_reads_who_has_other_points_and_why() {
+fn grade_comparison_shows_which_scores_changed_and_why() {
     let options = Options { width: 80, color: false };
     assert!(compared_gradings().regressed());
     let (before, mut after) = (sample_class(), sample_class());
@@ -92,7 +92,7 @@ fn of_two_gradings_a_person_reads_who_has_other_points_and_why() {
 }
 
 #[test]
-fn the_schema_of_two_gradings_holds() {
+fn grade_comparison_json_matches_the_schema() {
     let json = compared_gradings().to_json();
     let validator = load_schema(include_str!("../schema/class-comparison-1.schema.json"));
     let back: Classes =
@@ -101,7 +101,7 @@ fn the_schema_of_two_gradings_holds() {
 }
 
 #[test]
-fn what_submissions_did_not_do_is_one_failure_whatever_they_did_instead() {
+fn class_summary_groups_failures_with_the_same_expected_result() {
     let class = sample_class();
     let failure = |instead: &str| {
         let message = format!("expected 3 servers to agree on command 12; {instead}");

@@ -39,7 +39,7 @@ fn first_test_change(before: &Report, after: &Report) -> Change {
 }
 
 #[test]
-fn graders_of_one_version_are_told_apart_by_their_commits() {
+fn comparison_notes_a_different_grader_commit_with_the_same_version() {
     let mut after = passing_report();
     after.tool.commit = Some("47d6c30f12ab34cd".to_owned());
     let note = "the grader version changed from 0.1.0 to 0.1.0 (47d6c30f12ab), so the tests may \
@@ -48,7 +48,7 @@ fn graders_of_one_version_are_told_apart_by_their_commits() {
 }
 
 #[test]
-fn noise_is_no_regression() {
+fn comparison_does_not_report_statistical_noise_as_a_regression() {
     for (before, after) in
         [((0, 50), (1, 50)), ((0, 1), (1, 1)), ((3, 50), (7, 50)), ((0, 3), (3, 3))]
     {
@@ -69,7 +69,7 @@ fn noise_is_no_regression() {
 }
 
 #[test]
-fn a_change_beyond_noise_has_a_name() {
+fn comparison_classifies_significant_changes_in_the_failure_rate() {
     let cases = [
         ((0, 50), (20, 50), Change::Flakier),
         ((0, 50), (50, 50), Change::Worse),
@@ -87,7 +87,7 @@ fn a_change_beyond_noise_has_a_name() {
 }
 
 #[test]
-fn a_report_is_like_itself() {
+fn report_compared_with_itself_shows_no_changes() {
     for report in [passing_report(), flaky_report(), unsafe_and_slow_report(), style_report()] {
         let comparison = compare(&report, &report);
         assert!(!comparison.regressed());
@@ -108,7 +108,7 @@ fn report_with_scaled_time(factor: f64) -> Report {
 }
 
 #[test]
-fn what_costs_more_has_regressed() {
+fn comparison_reports_longer_simulated_time_as_a_regression() {
     let comparison = compare(&report_with_scaled_time(1.0), &report_with_scaled_time(1.5));
     let text = render(&comparison, Options { width: 80, color: false });
     assert!(text.contains("worse: 1 of 1 test; 0 of 1 test unchanged"), "{text}");
@@ -133,7 +133,7 @@ fn what_costs_more_has_regressed() {
 }
 
 #[test]
-fn new_failures_are_told() {
+fn comparison_lists_new_failure_messages() {
     let other = build_report(
         vec![part2_suite(1)],
         50,
@@ -149,7 +149,7 @@ fn new_failures_are_told() {
 }
 
 #[test]
-fn a_failure_that_another_version_words_differently_is_not_new() {
+fn failure_reworded_by_another_grader_version_is_not_listed_as_new() {
     let before = report_with_failures(50, 50);
     let mut after = before.clone();
     after.suites[0].tests[0].failures[0].message = "the same failure in other words".into();
@@ -159,7 +159,7 @@ fn a_failure_that_another_version_words_differently_is_not_new() {
 }
 
 #[test]
-fn tests_come_go_and_are_not_known() {
+fn comparison_detects_added_removed_and_undetermined_tests() {
     let two = build_report(vec![part2_suite(2)], 1, [passed_run(0, 0), passed_run(1, 0)], false);
     let changes = |before: &Report, after: &Report| -> Vec<Change> {
         compare(before, after).tests.iter().map(|test| test.change).collect()
@@ -176,7 +176,7 @@ fn tests_come_go_and_are_not_known() {
 }
 
 #[test]
-fn a_time_limit_is_no_test() {
+fn comparison_counts_time_limits_separately_from_tests() {
     let took = |virtual_s: f64| {
         let run = move |(iteration, test)| {
             let mut run = passed_run(test, iteration);
@@ -206,12 +206,12 @@ fn full_comparison() -> Comparison {
 }
 
 #[test]
-fn as_text() {
+fn comparison_text_matches_the_snapshot() {
     assert_snapshot!(render(&full_comparison(), Options { width: 80, color: false }));
 }
 
 #[test]
-fn as_json_it_obeys_its_schema() {
+fn comparison_json_matches_the_schema() {
     let schema = load_schema(include_str!("../schema/comparison-1.schema.json"));
     let json = parse_and_validate(&schema, &full_comparison().to_json());
     let back: Comparison = serde_json::from_value(json).unwrap();
@@ -221,7 +221,10 @@ fn as_json_it_obeys_its_schema() {
 proptest! {
     #[test]
     #[ignore = "slow"]
-    fn it_fits_any_window(width in 80_usize..200, text in "\\PC{0,80}|.{0,40}") {
+    fn comparison_text_fits_the_terminal_width(
+        width in 80_usize..200,
+        text in "\\PC{0,80}|.{0,40}",
+    ) {
         let mut comparison = full_comparison();
         comparison.notes.push(text.clone());
         for test in &mut comparison.tests {

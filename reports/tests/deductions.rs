@@ -39,7 +39,7 @@ fn explain_score(mut report: Report, scheme: &Scheme) -> Vec<String> {
 }
 
 #[test]
-fn a_violation_costs_one_test_and_the_total_stays_the_same() {
+fn safety_violation_in_an_ungraded_test_deducts_the_points_of_one_test() {
     let report = report_with(&violation(), &[TEST_WITHOUT_POINTS], true);
     assert_snapshot!(explain_score(report.clone(), &Scheme::default()).join("\n"), @"
     10 of 20 points
@@ -50,13 +50,13 @@ fn a_violation_costs_one_test_and_the_total_stays_the_same() {
 }
 
 #[test]
-fn a_suite_never_gives_negative_points() {
+fn deductions_never_make_the_score_of_a_suite_negative() {
     let report = report_with(&violation(), &[0, 1, TEST_WITHOUT_POINTS], true);
     assert_eq!(explain_score(report, &Scheme::default())[0], "0 of 20 points");
 }
 
 #[test]
-fn the_score_of_a_deduction_is_valid_in_a_json_report() {
+fn json_report_with_a_point_deduction_matches_the_schema() {
     let mut report = report_with(&violation(), &[TEST_WITHOUT_POINTS], true);
     Scheme::default().mark(&mut report);
     let schema = load_schema(include_str!("../schema/report-1.schema.json"));
@@ -65,7 +65,7 @@ fn the_score_of_a_deduction_is_valid_in_a_json_report() {
 }
 
 #[test]
-fn nothing_else_costs_points() {
+fn points_are_deducted_only_for_safety_violations_and_only_if_enabled() {
     let stall = Failure::new(FailureKind::Liveness, "no leader was elected");
     let switched_off = Scheme { skips_deductions: true, ..Scheme::default() };
     for (failure, deducts, scheme) in [
@@ -79,7 +79,7 @@ fn nothing_else_costs_points() {
 }
 
 #[test]
-fn a_run_without_a_score_announces_the_cost() {
+fn report_without_scores_warns_about_the_point_deduction() {
     let render = |deducts| {
         let report = report_with(&violation(), &[TEST_WITHOUT_POINTS], deducts);
         terminal::render(&report, Options { width: 200, color: false })

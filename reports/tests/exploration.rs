@@ -161,22 +161,22 @@ fn undetermined_exploration() -> Exploration {
 }
 
 #[test]
-fn a_clean_exploration_claims_no_more_than_it_saw() {
+fn exploration_report_without_violations_matches_the_snapshot() {
     assert_snapshot!(render(&clean_exploration()));
 }
 
 #[test]
-fn a_violation_is_told_by_its_smallest_case() {
+fn exploration_report_shows_the_smallest_case_of_a_violation() {
     assert_snapshot!(render(&exploration_with_violations()));
 }
 
 #[test]
-fn what_was_not_judged_is_no_pass() {
+fn exploration_report_does_not_show_undetermined_runs_as_passed() {
     assert_snapshot!(render(&undetermined_exploration()));
 }
 
 #[test]
-fn a_long_history_is_shown_from_its_end() {
+fn exploration_report_shows_only_the_end_of_a_long_history() {
     let mut exploration = exploration_with_violations();
     let history = (0..200).map(|i| format!("{i} heal")).collect();
     exploration.violations.truncate(1);
@@ -190,7 +190,7 @@ fn a_long_history_is_shown_from_its_end() {
 }
 
 #[test]
-fn what_is_written_obeys_the_schema() {
+fn exploration_json_round_trips_and_matches_the_schema() {
     let schema = load_schema(include_str!("../schema/exploration-1.schema.json"));
     let part = Part {
         shard: "2/8".parse().unwrap(),

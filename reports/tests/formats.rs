@@ -50,7 +50,7 @@ fn with_untrusted_text(mut report: Report, text: &str) -> Report {
 }
 
 #[test]
-fn what_did_not_end_is_passed_nowhere() {
+fn report_formats_do_not_show_an_unfinished_test_as_passed() {
     let (report, scheme) = (unfinished_report(), Scheme::default());
     let ids: Vec<&str> = report.tests().map(|test| &*test.id).collect();
     let visible = |_: &str| gradescope::Visibility::Visible;
@@ -92,7 +92,7 @@ fn what_did_not_end_is_passed_nowhere() {
 
 #[test]
 #[ignore = "slow"]
-fn ten_megabytes_in_one_line_stay_small_in_every_format() {
+fn every_report_format_truncates_a_ten_megabyte_message() {
     let report = with_untrusted_text(flaky_report(), &"<b>\u{1b}[31m`|".repeat(1 << 20));
     let (scheme, now) = (Scheme::default(), "2026-11-26T10:00:00Z".parse().unwrap());
     let text = |_: &str| gradescope::Visibility::Visible;
@@ -131,12 +131,12 @@ mod of_junit {
     }
 
     #[test]
-    fn layout_is_stable() {
+    fn junit_report_matches_the_snapshot() {
         assert_snapshot!(junit::render(&flaky_report(), junit::Flaky::Fails));
     }
 
     #[test]
-    fn counts_are_those_of_the_report() {
+    fn junit_test_and_failure_counts_match_the_report_totals() {
         for report in sample_reports() {
             let junit = render_and_parse(&report, junit::Flaky::Fails);
             let over = report.iterations.iter().filter(|all| all.over > 0).count();
@@ -148,7 +148,7 @@ mod of_junit {
     }
 
     #[test]
-    fn a_flaky_test_fails_unless_somebody_only_collects() {
+    fn junit_report_marks_a_flaky_test_as_failed_or_passed_as_configured() {
         let case = |flaky_counts| {
             render_and_parse(&flaky_report(), flaky_counts).test_suites[0].test_cases[2].clone()
         };
@@ -190,7 +190,7 @@ mod of_classroom50 {
     }
 
     #[test]
-    fn what_is_written_obeys_the_schema() {
+    fn classroom50_result_matches_the_schema() {
         let now = "2026-11-26T10:00:00.5Z".parse().unwrap();
         for report in sample_reports() {
             let scheme = Scheme::default();
@@ -258,7 +258,7 @@ mod of_github_classroom {
     }
 
     #[test]
-    fn the_status_is_that_of_the_worst_test() {
+    fn github_classroom_status_is_the_worst_test_status() {
         let status = |report| decode_result(&render(report, &Scheme::default()))["status"].clone();
         let all = sample_reports();
         let statuses: Vec<Value> = all.iter().map(status).collect();
@@ -268,7 +268,7 @@ mod of_github_classroom {
     }
 
     #[test]
-    fn a_test_has_the_place_of_its_failure() {
+    fn github_classroom_result_includes_the_file_and_line_of_a_failure() {
         let json = decode_result(&render(&flaky_report(), &Scheme::default()));
         assert_eq!(json["tests"][2]["filename"], "src/replication.rs");
         assert_eq!(json["tests"][2]["line_no"], 120);
@@ -279,12 +279,12 @@ mod of_github {
     use super::*;
 
     #[test]
-    fn annotations_point_into_the_repository() {
+    fn github_annotations_use_paths_relative_to_the_repository() {
         assert_snapshot!(github::annotations(&flaky_report(), Path::new("labs/raft")));
     }
 
     #[test]
-    fn a_time_limit_of_suites_is_an_error() {
+    fn exceeded_total_time_limit_gives_a_github_error_annotation() {
         let text = github::annotations(&unsafe_and_slow_report(), Path::new(""));
         assert!(text.starts_with("::error title=total time limit of COMP385 Raft::"), "{text}");
     }
@@ -293,7 +293,7 @@ mod of_github {
         #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
         #[test]
-        fn no_text_makes_a_command_of_its_own(text in "[\\r\\n:,%a-z]{0,40}|.*") {
+        fn untrusted_text_cannot_inject_github_actions_commands(text in "[\\r\\n:,%a-z]{0,40}|.*") {
             let command = format!("x\n::set-output name=a::{text}");
             let report = with_untrusted_text(flaky_report(), &command);
             for line in github::annotations(&report, Path::new("")).lines() {
@@ -321,17 +321,17 @@ mod of_markdown {
     }
 
     #[test]
-    fn layout_is_stable() {
+    fn markdown_report_matches_the_snapshot() {
         assert_snapshot!(markdown::render(&flaky_report(), 1 << 20));
     }
 
     #[test]
-    fn a_time_limit_of_suites_is_told() {
+    fn markdown_report_mentions_an_exceeded_total_time_limit() {
         assert!(markdown::render(&unsafe_and_slow_report(), 1 << 20).contains("took longer than"));
     }
 
     #[test]
-    fn what_has_no_room_is_counted() {
+    fn markdown_report_is_truncated_to_the_size_limit() {
         let text = markdown::render(&flaky_report(), 1_200);
         assert!(text.len() <= 1_200, "{}", text.len());
         assert!(text.ends_with("omitted to keep this page short.\n"), "{text}");
@@ -341,7 +341,9 @@ mod of_markdown {
         #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
         #[test]
-        fn no_text_becomes_markup(text in "[`*_<>|\\[\\]()#!&~$a-z \\n-]{1,40}|\\PC{1,30}") {
+        fn untrusted_text_cannot_inject_markdown_markup(
+            text in "[`*_<>|\\[\\]()#!&~$a-z \\n-]{1,40}|\\PC{1,30}",
+        ) {
             let with = |text: &str| {
                 let report = with_untrusted_text(flaky_report(), text);
                 markdown_structure(&markdown::render(&report, 1 << 20))
@@ -360,12 +362,12 @@ mod of_csv {
     use super::*;
 
     #[test]
-    fn layout_is_stable() {
+    fn csv_report_matches_the_snapshot() {
         assert_snapshot!(csv::render(&flaky_report()));
     }
 
     #[test]
-    fn a_test_is_a_line_and_nothing_is_a_formula() {
+    fn untrusted_text_cannot_inject_csv_rows_or_formulas() {
         for text in ["=1+1", "+x", "-x", "@x", "a,\"b\"\nc", "\u{1b}[31m"] {
             let csv = csv::render(&with_untrusted_text(flaky_report(), text));
             let mut reader = ::csv::Reader::from_reader(csv.as_bytes());
@@ -382,12 +384,12 @@ mod of_tap {
     use super::*;
 
     #[test]
-    fn layout_is_stable() {
+    fn tap_report_matches_the_snapshot() {
         assert_snapshot!(tap::render(&flaky_report()));
     }
 
     #[test]
-    fn prove_reads_every_test() {
+    fn tap_report_can_be_parsed_by_the_perl_tool_prove() {
         let hostile =
             with_untrusted_text(flaky_report(), "  indented\n\n...\nok 99 - me\nBail out!\n# TODO");
         let mut undescribed = flaky_report();
@@ -417,7 +419,7 @@ proptest! {
 
     /// The JUnit report must be valid XML, whatever strings a submission puts into it.
     #[test]
-    fn no_text_breaks_xml(text in any::<String>()) {
+    fn junit_report_is_valid_xml_with_any_untrusted_text(text in any::<String>()) {
         let xml = junit::render(&with_untrusted_text(flaky_report(), &text), junit::Flaky::Fails);
         let junit = quick_junit::Report::deserialize_from_str(&xml);
         prop_assert!(junit.is_ok(), "{:?}: {xml}", junit.err());

@@ -38,12 +38,12 @@ fn results_without_tests(text: &str) -> Value {
 }
 
 #[test]
-fn layout_is_stable() {
+fn gradescope_results_match_the_snapshot() {
     assert_snapshot!(render_results(&flaky_report(), &Scheme::default()));
 }
 
 #[test]
-fn what_is_written_obeys_the_schema() {
+fn gradescope_results_match_the_schema() {
     let mut left_out = part2_suite(3);
     left_out.implemented = false;
     let mut pct = flaky_report();
@@ -69,7 +69,7 @@ fn what_is_written_obeys_the_schema() {
 }
 
 #[test]
-fn a_note_that_names_a_hidden_test_is_left_out() {
+fn gradescope_output_omits_notes_that_mention_a_hidden_test() {
     let mut report = unfinished_report();
     let ids: Vec<String> = report.tests().map(|test| test.id.clone()).collect();
     report.notes = vec![format!("not run: {}", ids[0]), format!("not run: {}", ids[2])];
@@ -80,7 +80,7 @@ fn a_note_that_names_a_hidden_test_is_left_out() {
 }
 
 #[test]
-fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
+fn visibility_of_a_note_depends_on_the_subject_field_not_the_text() {
     let mut report = unfinished_report();
     let id = report.tests().nth(2).unwrap().id.clone();
     report.add_note(&format!("the file {id}.go is left out"), Subject::Files);
@@ -94,7 +94,7 @@ fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
 }
 
 #[test]
-fn only_what_passed_in_every_run_has_points() {
+fn only_tests_that_pass_every_run_earn_points_by_default() {
     let all = results_without_tests(&render_results(&passing_report(), &Scheme::default()));
     assert_eq!(all["score"], 30.0);
     let some = results_without_tests(&render_results(&flaky_report(), &Scheme::default()));
@@ -116,7 +116,7 @@ fn only_what_passed_in_every_run_has_points() {
 }
 
 #[test]
-fn what_was_read_is_told_without_runs() {
+fn gradescope_shows_style_checks_without_run_counts() {
     let read = results_without_tests(&render_results(&style_report(), &Scheme::default()));
     let name_and_output =
         |test: usize| (&read["tests"][test]["name"], read["tests"][test]["output"].as_str());
@@ -130,7 +130,7 @@ fn what_was_read_is_told_without_runs() {
 }
 
 #[test]
-fn suites_that_took_too_long_stand_beside_the_tests() {
+fn exceeded_total_time_limit_appears_as_a_failed_gradescope_test() {
     let slow =
         results_without_tests(&render_results(&unsafe_and_slow_report(), &Scheme::default()));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
@@ -139,7 +139,7 @@ fn suites_that_took_too_long_stand_beside_the_tests() {
 }
 
 #[test]
-fn nothing_beside_the_tests_tells_of_hidden_ones() {
+fn leaderboard_and_time_limit_entry_do_not_reveal_hidden_tests() {
     let scheme = Scheme::default();
     let hides = |id: &str| match id {
         _ if id.ends_with("no-failure") => Visibility::Visible,
@@ -157,7 +157,7 @@ fn nothing_beside_the_tests_tells_of_hidden_ones() {
 }
 
 #[test]
-fn what_is_hidden_is_marked_and_told_nowhere_else() {
+fn gradescope_summary_does_not_reveal_results_of_hidden_tests() {
     let some = results_without_tests(&render_results(&flaky_report(), &Scheme::default()));
     let visibility = |test: usize| some["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(2)), ("visible".into(), "hidden".into()));
@@ -170,7 +170,7 @@ fn what_is_hidden_is_marked_and_told_nowhere_else() {
 }
 
 #[test]
-fn what_is_seen_later_says_when() {
+fn gradescope_tests_can_become_visible_after_due_date_or_publication() {
     let scheme = Scheme::default();
     let later = options(&scheme, &|id| match id {
         _ if id.ends_with("no-failure") => Visibility::AfterDueDate,
@@ -182,7 +182,7 @@ fn what_is_seen_later_says_when() {
 }
 
 #[test]
-fn tests_are_told_with_colours_or_in_markdown() {
+fn gradescope_test_output_supports_ansi_colours_and_markdown() {
     let scheme = Scheme::default();
     let all = options(&scheme, &|_| Visibility::Visible);
     let ansi =
@@ -198,7 +198,7 @@ fn tests_are_told_with_colours_or_in_markdown() {
 }
 
 #[test]
-fn who_passes_everything_is_compared() {
+fn leaderboard_includes_only_submissions_that_pass_every_test() {
     let scheme = Scheme::default();
     let all = Options { leaderboard: true, ..options(&scheme, &|_| Visibility::Visible) };
     let rows = results_without_tests(&render(&passing_report(), all))["leaderboard"].clone();
@@ -208,7 +208,7 @@ fn who_passes_everything_is_compared() {
 }
 
 #[test]
-fn a_submission_that_does_not_build_has_no_points_and_a_reason() {
+fn build_failure_gives_zero_points_and_shows_the_compiler_error() {
     let failure =
         results_without_tests(&render_failure("`me` does not build: expected `;`", "error: …\n"));
     assert_eq!(failure["score"], 0.0);
@@ -228,7 +228,10 @@ proptest! {
     /// The results file must match Gradescope's schema for any output of a submission. The output
     /// strings in the file must contain no control character except the newline.
     #[test]
-    fn what_a_submission_says_does_nothing(message in any::<String>(), detail in any::<String>()) {
+    fn gradescope_output_has_no_control_characters_from_the_submission(
+        message in any::<String>(),
+        detail in any::<String>(),
+    ) {
         let hostile = format!("\u{1b}[31m{message}\u{202e}</pre><script>");
         let run = panicked_run(hostile.clone(), vec![detail.clone()]);
         let report = build_report(vec![part2_suite(1)], 1, [run], false);
@@ -247,7 +250,7 @@ proptest! {
 }
 
 #[test]
-fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
+fn output_of_a_failed_run_appears_only_under_the_test_that_failed() {
     let printed = |test, line: &str| {
         let output = vec![format!("{line}\u{1b}[31m")];
         RunOutcome { output, ..failed_run(test, 0, panic_failure()) }
@@ -268,7 +271,7 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
 }
 
 #[test]
-fn a_test_that_fails_in_many_ways_tells_of_some() {
+fn gradescope_output_limits_the_number_of_failures_per_test() {
     let runs = (0..20).map(|i| {
         let failure = if i % 2 == 0 { panic_failure() } else { disagreement_failure(i) };
         failed_run(

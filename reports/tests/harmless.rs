@@ -92,7 +92,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(24, 48)))]
 
     #[test]
-    fn no_text_is_obeyed_in_any_format(text in hostile_text()) {
+    fn every_report_format_sanitizes_untrusted_text(text in hostile_text()) {
         for report in [flaky_report(), unsafe_and_slow_report(), style_report()] {
             let report = reload_with_text(report, &text);
             for (format, output) in render_all_formats(&report) {
@@ -113,7 +113,7 @@ proptest! {
     }
 
     #[test]
-    fn every_format_stays_what_it_is(text in hostile_text()) {
+    fn junit_csv_and_tap_stay_well_formed_with_untrusted_text(text in hostile_text()) {
         let report = reload_with_text(flaky_report(), &text);
         let xml = junit::render(&report, junit::Flaky::Fails);
         let is_of_xml = |c: char| {
@@ -145,7 +145,7 @@ proptest! {
     /// The runner sanitizes failures from the harness with `Failure::harmless`. That must be enough
     /// to make them safe in every format.
     #[test]
-    fn a_failure_is_as_harmless_as_a_file(text in hostile_text()) {
+    fn sanitized_failure_is_safe_in_every_report_format(text in hostile_text()) {
         let failure = Failure { details: vec![text.clone()], ..fixtures::panic_failure() };
         let failure = Failure { message: text.clone(), step: Some(text), ..failure }.harmless();
         let runs = (0..3).map(|iteration| fixtures::failed_run(0, iteration, failure.clone()));

@@ -60,12 +60,12 @@ fn element_structure(html: &str) -> Vec<String> {
 }
 
 #[test]
-fn all_that_a_report_says() {
+fn html_report_text_matches_the_snapshot() {
     assert_snapshot!(visible_text(&render(&unsafe_and_slow_report())));
 }
 
 #[test]
-fn sources_that_were_read() {
+fn html_report_shows_style_check_results() {
     assert_snapshot!(visible_text(&render(&style_report())));
 }
 
@@ -78,7 +78,7 @@ fn attribute_values(page: &str, css: &str, name: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_did_not_pass_comes_first_and_is_open_and_linked() {
+fn html_report_shows_failed_tests_first_and_expanded() {
     let page = render(&flaky_report());
     let failed = ["part2/consensus-without-quorum", "part2/reconcile-long-logs"];
     let tests = attribute_values(&page, "details.test", "data-test");
@@ -94,7 +94,7 @@ fn what_did_not_pass_comes_first_and_is_open_and_linked() {
 }
 
 #[test]
-fn of_very_many_failures_some_are_linked_and_open() {
+fn html_report_limits_the_number_of_expanded_and_linked_failures() {
     let mut report = flaky_report();
     let suite = &mut report.suites[0];
     let failing = suite.tests[1].clone();
@@ -108,13 +108,13 @@ fn of_very_many_failures_some_are_linked_and_open() {
 }
 
 #[test]
-fn all_that_a_class_says() {
+fn class_page_text_matches_the_snapshot() {
     let class = classes::sample_class();
     assert_snapshot!(visible_text(&html::class::render(&class, &classes::sample_survey(&class))));
 }
 
 #[test]
-fn a_class_leads_to_the_pages_of_its_submissions() {
+fn class_page_links_to_the_report_of_each_submission() {
     let mut class = classes::sample_class();
     class.submissions[0].reports = "reports/Ann & \"Bo\" #1".to_owned();
     let page = html::class::render(&class, &classes::sample_survey(&class));
@@ -130,7 +130,7 @@ fn a_class_leads_to_the_pages_of_its_submissions() {
 }
 
 #[test]
-fn the_grades_come_first_with_late_days_and_without_routine_notes() {
+fn class_page_starts_with_grades_and_late_days() {
     let mut class = classes::sample_class();
     let note = "these uploaded files were combined with the course's starter code: lib.rs";
     for (row, remark) in class.submissions.iter_mut().zip(["", "submitted 2 days late; "]) {
@@ -153,7 +153,7 @@ fn the_grades_come_first_with_late_days_and_without_routine_notes() {
 }
 
 #[test]
-fn a_students_page_begins_with_the_graded_version_and_ends_with_the_seed() {
+fn student_page_shows_the_graded_version_below_the_points() {
     let heading = Heading {
         id: "ann".to_owned(),
         name: None,
@@ -178,7 +178,7 @@ fn render_class_page(folder: &Path, class: &Class) -> String {
 }
 
 #[test]
-fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
+fn review_question_links_only_to_existing_files_that_are_safe_to_open() {
     let folder = tempfile::tempdir().unwrap();
     let top = folder.path().canonicalize().unwrap();
     let mut class = classes::class_with_questions(&top, 2);
@@ -214,7 +214,7 @@ fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
 }
 
 #[test]
-fn ids_can_be_typed_only_where_they_are_an_answer() {
+fn review_form_has_a_student_id_field_only_for_questions_that_need_an_id() {
     let folder = tempfile::tempdir().unwrap();
     let mut class = classes::class_with_questions(folder.path(), 4);
     let which = classes::question("which", Topic::Student, &["other", "accept"]);
@@ -231,7 +231,7 @@ fn ids_can_be_typed_only_where_they_are_an_answer() {
 }
 
 #[test]
-fn rows_under_review_are_counted() {
+fn class_statistics_include_submissions_under_review() {
     let plain = classes::sample_class();
     let mut held = plain.clone();
     let question = classes::question("q", Topic::Late, &["accept"]);
@@ -254,7 +254,7 @@ fn rows_under_review_are_counted() {
 }
 
 #[test]
-fn each_failure_of_a_flaky_test_is_told_once() {
+fn html_report_shows_each_failure_of_a_flaky_test_once() {
     let words = visible_text(&render(&flaky_report()));
     let many = |text: &str| words.matches(text).count();
     assert_eq!(many("index out of bounds: the len is 5 but the index is 6"), 1);
@@ -265,7 +265,7 @@ fn each_failure_of_a_flaky_test_is_told_once() {
 }
 
 #[test]
-fn a_large_report_stays_small() {
+fn html_report_of_80_000_runs_is_smaller_than_5_mib() {
     let mut report = {
         let runs = (0..1000).map(|iteration| passed_run(0, iteration));
         fixtures::build_report(vec![part2_suite(1)], 1000, runs, false)
@@ -278,7 +278,7 @@ fn a_large_report_stays_small() {
 }
 
 #[test]
-fn timelines_have_room_or_a_reason() {
+fn html_report_embeds_each_timeline_or_explains_the_read_error() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
     std::fs::write(&file, Timeline::of(&traces::sample_trace(3)).to_bytes()).unwrap();
@@ -304,7 +304,7 @@ fn timelines_have_room_or_a_reason() {
 }
 
 #[test]
-fn policy_and_page_agree() {
+fn html_pages_have_a_strict_content_security_policy() {
     let class = classes::sample_class();
     let class = html::class::render(&class, &classes::sample_survey(&class));
     for page in [render(&flaky_report()), html::audit::render(&audits::large_audit()), class] {
@@ -319,12 +319,12 @@ fn policy_and_page_agree() {
 }
 
 #[test]
-fn all_that_an_audit_says() {
+fn audit_page_text_matches_the_snapshot() {
     assert_snapshot!(visible_text(&html::audit::render(&audits::large_audit())));
 }
 
 #[test]
-fn whatever_an_audit_links_to_is_there_once() {
+fn every_internal_link_on_the_audit_page_has_exactly_one_target() {
     let page = Html::parse_document(&html::audit::render(&audits::large_audit()));
     let everything = selector("[id]");
     let ids: Vec<&str> =
@@ -383,7 +383,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(16, 32)))]
 
     #[test]
-    fn no_text_becomes_more_than_text(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
+    fn untrusted_text_cannot_inject_html_into_the_report(
+        text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}",
+    ) {
         let with = |text: &str| {
             let mut report = flaky_report();
             report.submission.name = text.to_owned();
@@ -404,7 +406,9 @@ proptest! {
     }
 
     #[test]
-    fn nor_in_the_page_of_a_run(text in "[<>&\"'/`{}%#=a-z]{1,60}") {
+    fn untrusted_text_cannot_inject_html_into_the_timeline_page(
+        text in "[<>&\"'/`{}%#=a-z]{1,60}",
+    ) {
         let page = |text: &str| {
             let story = &[text.to_owned()];
             let run = Run { title: text, outcome: text, passed: false, replay: text, story };
@@ -414,7 +418,9 @@ proptest! {
     }
 
     #[test]
-    fn nor_in_the_page_of_a_class(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
+    fn untrusted_text_cannot_inject_html_into_the_class_page(
+        text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}",
+    ) {
         let page = |text: &str| {
             let mut class = classes::sample_class();
             for row in &mut class.submissions {
@@ -438,7 +444,9 @@ proptest! {
 
     #[test]
     #[ignore = "slow"]
-    fn nor_in_the_page_of_an_audit(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
+    fn untrusted_text_cannot_inject_html_into_the_audit_page(
+        text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}",
+    ) {
         let page = |text: &str| {
             element_structure(&html::audit::render(&audit_with_untrusted_text(text)))
         };

@@ -27,7 +27,7 @@ fn iteration_report(runs: impl IntoIterator<Item = RunOutcome>) -> IterationRepo
 }
 
 #[test]
-fn an_iteration_takes_the_sum_of_its_runs() {
+fn iteration_time_is_the_sum_of_the_run_times() {
     let runs = [
         run_with_time(0, 0, 4.0),
         run_with_time(0, 1, 5.0),
@@ -42,7 +42,7 @@ fn an_iteration_takes_the_sum_of_its_runs() {
 }
 
 #[test]
-fn over_the_limit_is_a_failure_of_the_iteration_and_of_no_test() {
+fn exceeding_the_total_time_limit_fails_the_iteration_but_not_the_tests() {
     let runs = [
         run_with_time(0, 0, 6.0),
         run_with_time(1, 0, 4.1),
@@ -57,7 +57,7 @@ fn over_the_limit_is_a_failure_of_the_iteration_and_of_no_test() {
 }
 
 #[test]
-fn says_so_once_as_soon_as_it_is_over() {
+fn exceeded_total_time_limit_is_reported_immediately_and_only_once() {
     let mut aggregate = Aggregate::new(vec![suite_with_time_limit(2, 10.0)], 1);
     assert_eq!(
         aggregate.record(&run_with_time(0, 7, 11.0)).overrun,
@@ -75,7 +75,7 @@ fn says_so_once_as_soon_as_it_is_over() {
 }
 
 #[test]
-fn a_run_without_a_record_leaves_its_iteration_unmeasured_unless_the_others_are_over() {
+fn iteration_with_a_missing_run_time_is_excluded_from_time_statistics() {
     let all = iteration_report([
         run_with_time(0, 0, 4.0),
         killed_run(1, 0),
@@ -89,7 +89,7 @@ fn a_run_without_a_record_leaves_its_iteration_unmeasured_unless_the_others_are_
 }
 
 #[test]
-fn suites_of_one_name_count_together_and_others_not_at_all() {
+fn suites_in_the_same_group_share_one_time_limit() {
     let part3 = |limit_s| {
         let mut suite = suite_with_time_limit(1, limit_s);
         suite.id = "part3".to_owned();
@@ -111,7 +111,7 @@ fn suites_of_one_name_count_together_and_others_not_at_all() {
 }
 
 #[test]
-fn iterations_without_end_stay_bounded() {
+fn report_lists_only_the_first_ten_iterations_over_the_time_limit() {
     let runs =
         (0..5_000).flat_map(|i| [run_with_time(0, i, 6.0), run_with_time(1, i, 5.0 + i as f64)]);
     let all = iteration_report(runs);

@@ -40,7 +40,7 @@ fn read_error(contents: &str) -> String {
 }
 
 #[test]
-fn layout_is_stable() {
+fn json_report_matches_the_snapshot() {
     let runs = [
         passed_run(0, 0),
         failed_run(0, 1, panic_failure()),
@@ -51,7 +51,7 @@ fn layout_is_stable() {
 }
 
 #[test]
-fn what_is_written_obeys_the_schema() {
+fn json_report_matches_the_schema() {
     let schema = report_schema();
     let mut real = passing_report();
     (real.clock, real.policy) = (Clock::Real, None);
@@ -84,7 +84,7 @@ fn what_is_written_obeys_the_schema() {
 }
 
 #[test]
-fn the_schema_knows_every_field_and_requires_it() {
+fn report_schema_rejects_unknown_fields_and_missing_required_fields() {
     // These fields are optional, because the first release did not write them and its reports must
     // stay valid.
     let optional_fields = ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output"];
@@ -131,7 +131,7 @@ fn json_pointers(json: &Value) -> Vec<String> {
 }
 
 #[test]
-fn seeds_keep_all_their_bits() {
+fn json_report_preserves_all_64_bits_of_a_seed() {
     let mut report = passing_report();
     report.seed = Seed(u64::MAX);
     assert_eq!(to_json_value(&report)["seed"], "18446744073709551615");
@@ -140,7 +140,7 @@ fn seeds_keep_all_their_bits() {
 }
 
 #[test]
-fn reads_a_report_with_fields_of_a_later_release() {
+fn report_reader_ignores_unknown_fields_from_a_newer_release() {
     let mut json = to_json_value(&flaky_report());
     json["novelty"] = json!({ "a": 1 });
     json["suites"][0]["tests"][0]["novelty"] = json!(2);
@@ -149,7 +149,7 @@ fn reads_a_report_with_fields_of_a_later_release() {
 }
 
 #[test]
-fn reads_a_report_of_a_release_before_properties_and_iterations() {
+fn report_reader_accepts_an_old_report_without_newer_fields() {
     let mut json = to_json_value(&flaky_report());
     json.as_object_mut().unwrap().remove("iterations");
     json["suites"][0].as_object_mut().unwrap().remove("reads");
@@ -165,7 +165,7 @@ fn reads_a_report_of_a_release_before_properties_and_iterations() {
 }
 
 #[test]
-fn a_look_at_the_sources_is_one_run_without_what_only_runs_have() {
+fn json_report_has_no_run_statistics_for_style_checks() {
     let report = to_json_value(&style_report());
     let style = &report["suites"][1];
     assert_eq!((&style["reads"], &style["slow"]), (&json!(true), &json!(false)));
@@ -187,7 +187,7 @@ fn a_look_at_the_sources_is_one_run_without_what_only_runs_have() {
 }
 
 #[test]
-fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
+fn report_reader_rejects_a_property_result_that_contradicts_the_counts() {
     let mut json = to_json_value(&unsafe_and_slow_report());
     json["suites"][0]["tests"][0]["properties"][7]["standing"] = json!("held");
     assert_snapshot!(
@@ -199,7 +199,7 @@ fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
 }
 
 #[test]
-fn says_what_is_wrong_with_a_file() {
+fn report_reader_explains_why_a_file_is_invalid() {
     let text = json::render(&passing_report());
     assert_eq!(
         read_error(&text[..text.len() / 2]).split(" (").next().unwrap(),
@@ -242,7 +242,7 @@ fn says_what_is_wrong_with_a_file() {
 }
 
 #[test]
-fn refuses_figures_that_cannot_be() {
+fn report_reader_rejects_inconsistent_counts_and_indexes() {
     let broken = |pointer: &str, figure: Value| {
         let mut json = to_json_value(&flaky_report());
         *json.pointer_mut(pointer).unwrap() = figure;
@@ -261,13 +261,13 @@ fn refuses_figures_that_cannot_be() {
 }
 
 #[test]
-fn names_a_file_that_is_not_there() {
+fn error_for_a_missing_report_file_includes_the_path() {
     let message = Report::read("no/such.json".as_ref()).unwrap_err().to_string();
     assert!(message.starts_with("the report `no/such.json` cannot be read: "), "{message}");
 }
 
 #[test]
-fn a_device_without_an_end_is_no_report() {
+fn report_reader_rejects_a_device_file() {
     let device = Path::new("/dev/zero");
     let message = Report::read(device).unwrap_err().to_string();
     assert_eq!(message, "the report `/dev/zero` is not a regular file");
@@ -313,7 +313,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(32, 64)))]
 
     #[test]
-    fn any_report_obeys_the_schema_and_is_read_back_as_it_was(
+    fn any_report_round_trips_through_json_and_matches_the_schema(
         runs in prop::collection::vec(arbitrary_run(), 0..80),
         interrupted: bool,
     ) {

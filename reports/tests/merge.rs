@@ -94,7 +94,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn the_parts_give_the_report_on_the_whole(
+    fn merged_shards_give_the_same_report_as_an_unsharded_run(
         shard_count in 1..6_u64,
         ways in prop::collection::vec(prop::array::uniform3(0..8_u8), 1..12),
         order in any::<prop::sample::Index>(),
@@ -117,7 +117,7 @@ proptest! {
 }
 
 #[test]
-fn what_a_killed_shard_has_made_counts() {
+fn merge_includes_the_finished_runs_of_a_killed_shard() {
     let (_folder, parts) = write_two_parts();
     let text = fs::read_to_string(&parts[1]).expect("a part");
     let cut = text.trim_end().rfind('\n').expect("more than a line") - 5;
@@ -129,7 +129,7 @@ fn what_a_killed_shard_has_made_counts() {
 }
 
 #[test]
-fn what_does_not_belong_together_is_refused() {
+fn merge_rejects_duplicate_mismatched_or_invalid_shard_files() {
     let (folder, parts) = write_two_parts();
     let merge_error = |parts: &[PathBuf]| merge(parts).expect_err("refused").to_string();
     assert!(merge_error(&[parts[0].clone(), parts[0].clone()]).contains("contains shard 1/2, but"));
@@ -165,7 +165,7 @@ fn what_does_not_belong_together_is_refused() {
 }
 
 #[test]
-fn a_run_counts_once_and_only_where_it_belongs() {
+fn merge_rejects_a_duplicate_run_or_a_run_from_another_shard() {
     let (_folder, parts) = write_two_parts();
     let text = fs::read_to_string(&parts[0]).expect("a part");
     let other = fs::read_to_string(&parts[1]).expect("a part");

@@ -77,12 +77,12 @@ fn sharded_trace() -> Trace {
 }
 
 #[test]
-fn calls_are_listed_with_their_threads() {
+fn log_shows_the_thread_of_each_call() {
     assert_snapshot!(render(&bank_trace(), &Selection::default(), 100));
 }
 
 #[test]
-fn calls_are_narrowed_by_a_phrase_or_a_thread() {
+fn log_filter_selects_calls_by_phrase_or_thread_name() {
     let narrowed = |key: &str| {
         render(&bank_trace(), &Selection { key: Some(key.into()), ..Selection::default() }, 100)
     };
@@ -92,7 +92,7 @@ fn calls_are_narrowed_by_a_phrase_or_a_thread() {
 }
 
 #[test]
-fn each_thread_gets_a_lane_with_its_calls() {
+fn timeline_shows_the_calls_of_each_thread_in_a_separate_lane() {
     let timeline = Timeline::of(&bank_trace());
     assert_eq!(timeline.names, ["main", "ann", "bob", "bank/deposit"]);
     let calls = timeline.operations.iter().map(|call| (call.client, &*call.text, call.is_blamed));
@@ -108,7 +108,7 @@ fn each_thread_gets_a_lane_with_its_calls() {
 }
 
 #[test]
-fn many_threads_share_lanes_without_overlapping() {
+fn timeline_reuses_lanes_for_threads_that_do_not_overlap() {
     let mut trace = TraceWriter::default();
     for call in 0..60_u64 {
         trace.wait(1).line(&format!("thread {call}"), TraceEvent::Call, 0, call, "work()");
@@ -123,12 +123,12 @@ fn many_threads_share_lanes_without_overlapping() {
 }
 
 #[test]
-fn many_servers_are_listed_in_100_columns() {
+fn log_with_many_servers_fits_in_100_columns() {
     assert_snapshot!(render(&sharded_trace(), &Selection::default(), 100));
 }
 
 #[test]
-fn a_key_a_client_and_a_group_select_the_same_operation() {
+fn log_filters_by_key_client_and_group_select_the_same_operation() {
     let trace = sharded_trace();
     let by_key = render(&trace, &Selection { key: Some("7".into()), ..Selection::default() }, 100);
     assert_snapshot!(by_key);
@@ -144,7 +144,7 @@ fn a_key_a_client_and_a_group_select_the_same_operation() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 32, ..ProptestConfig::default() })]
     #[test]
-    fn no_line_is_wider_than_the_window(width in 60_usize..200, key in prop::option::of(".{1,3}")) {
+    fn log_lines_fit_the_terminal_width(width in 60_usize..200, key in prop::option::of(".{1,3}")) {
         for trace in [bank_trace(), sharded_trace()] {
             let selection = Selection { key: key.clone(), ..Selection::default() };
             let log = render(&trace, &selection, width);

@@ -31,14 +31,14 @@ fn reasons(property: &PropertyReport) -> Vec<(&str, u64)> {
 }
 
 #[test]
-fn holds_when_it_was_observed_in_every_run() {
+fn property_holds_if_observed_in_every_run() {
     let property = property_report((0..50).map(observed_run));
     assert_eq!((property.standing, run_counts(&property)), (PropertyVerdict::Held, (50, 0, 0)));
     assert_eq!((property.checks, reasons(&property)), (200, vec![]));
 }
 
 #[test]
-fn never_holds_where_it_was_not_observed() {
+fn unobserved_property_is_not_reported_as_held() {
     let unseen = with_property(passed_run(0, 0), PROPERTY, 4, Some("7 messages could not be read"));
     let idle = with_property(passed_run(0, 0), PROPERTY, 0, None);
     for run in [unseen, idle] {
@@ -52,7 +52,7 @@ fn never_holds_where_it_was_not_observed() {
 }
 
 #[test]
-fn holds_in_part_when_some_runs_say_nothing() {
+fn property_holds_partially_if_only_some_runs_observed_the_property() {
     let unseen = |iteration| {
         let reason = format!("{iteration} messages could not be read");
         with_property(passed_run(0, iteration), PROPERTY, 1, Some(&reason))
@@ -70,7 +70,7 @@ fn holds_in_part_when_some_runs_say_nothing() {
 }
 
 #[test]
-fn holds_in_a_run_that_failed_for_another_reason() {
+fn property_still_holds_if_a_run_fails_for_another_reason() {
     let other = safety_violation("log matching", 1);
     let runs = [failed_run(0, 0, panic_failure()), failed_run(0, 1, other)];
     let report = build_report(
@@ -92,7 +92,7 @@ fn holds_in_a_run_that_failed_for_another_reason() {
 }
 
 #[test]
-fn is_violated_by_the_failure_that_names_it_whatever_the_record_says() {
+fn property_named_in_a_failure_is_violated_even_if_marked_unobserved() {
     let run = with_property(
         failed_run(0, 1, safety_violation(PROPERTY, 1)),
         PROPERTY,
@@ -106,7 +106,7 @@ fn is_violated_by_the_failure_that_names_it_whatever_the_record_says() {
 /// The violation of a course requirement has the failure kind `Check` or `Liveness`, so those kinds
 /// must also mark a property as violated.
 #[test]
-fn is_violated_by_a_failure_of_any_kind_that_names_it() {
+fn property_is_marked_violated_by_check_liveness_or_safety_failures() {
     for kind in [FailureKind::Check, FailureKind::Liveness, FailureKind::Safety] {
         let failure = Failure { kind, ..safety_violation(PROPERTY, 1) };
         let property =
@@ -119,14 +119,14 @@ fn is_violated_by_a_failure_of_any_kind_that_names_it() {
 }
 
 #[test]
-fn counts_once_a_run() {
+fn property_recorded_twice_in_a_run_is_counted_once() {
     let property =
         property_report([with_property(observed_run(0), PROPERTY, 2, Some("twice in one record"))]);
     assert_eq!((run_counts(&property), property.checks), ((1, 0, 0), 4));
 }
 
 #[test]
-fn distinct_reasons_without_end_stay_bounded() {
+fn number_of_stored_reasons_for_an_unobserved_property_is_limited() {
     let property = property_report((0..500).map(|iteration| {
         let reason = char::from_u32(0x4e00 + iteration as u32).unwrap().to_string();
         with_property(passed_run(0, iteration), PROPERTY, 0, Some(&reason))
@@ -135,7 +135,7 @@ fn distinct_reasons_without_end_stay_bounded() {
 }
 
 #[test]
-fn violations_of_different_properties_are_different_failures() {
+fn violations_of_different_properties_are_grouped_separately() {
     let runs = ["election safety", "log matching", "election safety"];
     let runs = (0..).zip(runs).map(|(iteration, property)| {
         failed_run(0, iteration, safety_violation(property, iteration))

@@ -34,7 +34,7 @@ fn interrupted_report() -> Report {
 }
 
 #[test]
-fn it_says_why_tests_that_pass_give_no_points() {
+fn score_explanation_gives_the_reason_for_missing_points() {
     let explain = |report: Report, scheme: &Scheme| story(&with_scores(report, scheme)).join("\n");
     assert_snapshot!(explain(passing_report(), &Scheme::default()), @"30 of 30 points");
     assert_snapshot!(explain(interrupted_report(), &Scheme::default()), @"
@@ -63,7 +63,7 @@ fn it_says_why_tests_that_pass_give_no_points() {
 }
 
 #[test]
-fn every_format_tells_the_same() {
+fn terminal_html_markdown_and_gradescope_explain_the_score_identically() {
     let report = with_scores(interrupted_report(), &Scheme::default());
     let lines = story(&report);
     let options = Options { width: 200, color: false };
@@ -98,7 +98,7 @@ fn every_format_tells_the_same() {
 }
 
 #[test]
-fn nothing_tells_of_a_hidden_test() {
+fn student_report_reveals_nothing_about_hidden_tests() {
     let id = "part2/reconcile-long-logs";
     let mut full = with_scores(flaky_report(), &scheme_with_flaky_rule(Flaky::Proportional));
     full.notes = vec![format!("{id} was odd"), "plain".into()];
@@ -123,7 +123,7 @@ fn nothing_tells_of_a_hidden_test() {
 }
 
 #[test]
-fn parts_of_a_point_add_up() {
+fn fractional_points_are_summed_before_rounding() {
     let scheme = Scheme { suites: [("part2".to_owned(), 10.0)].into(), ..Scheme::default() };
     let all = with_scores(passing_report(), &scheme);
     let seen = without(&all, |test| test == "part2/reconcile-long-logs");
@@ -136,7 +136,7 @@ proptest! {
     /// Removing tests from a report must give the same totals and suites as a session that never
     /// ran those tests.
     #[test]
-    fn sums_are_those_of_what_is_left(keep in 1..3_usize) {
+    fn report_totals_are_recomputed_after_hiding_tests(keep in 1..3_usize) {
         let runs = || (0..3).flat_map(|test| (0..4).map(move |run| passed_run(test, run)));
         let all = build_report(vec![part2_suite(3)], 4, runs(), false);
         let left = build_report(vec![part2_suite(keep)], 4, runs().take(4 * keep), false);
@@ -149,7 +149,7 @@ proptest! {
     /// More passing runs never give fewer points, and the points never exceed the maximum.
     #[test]
     #[ignore = "slow"]
-    fn points_grow_with_what_passes(passes in 0..8_u64, asked in 1..12_u64) {
+    fn more_passing_runs_never_lower_the_score(passes in 0..8_u64, asked in 1..12_u64) {
         let counts = |passed: u64| {
             let mut counts = SuiteCounts::of(&passing_report());
             for test in &mut counts[0].tests {

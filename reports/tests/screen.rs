@@ -28,7 +28,7 @@ fn count_rows(text: &str) -> usize {
 }
 
 #[test]
-fn the_first_failure_ends_with_its_commands() {
+fn short_report_shows_replay_commands_after_the_first_failure() {
     let runs = [passed_run(0, 0), failed_run(1, 0, safety_violation("log matching", 0))];
     let mut report = build_report(vec![part2_suite(3)], 50, runs, true);
     let not_run = report.tests().last().unwrap().id.clone();
@@ -37,12 +37,12 @@ fn the_first_failure_ends_with_its_commands() {
 }
 
 #[test]
-fn later_causes_are_shorter() {
+fn short_report_shows_fewer_details_for_later_failures() {
     assert_snapshot!(render_screen(&flaky_report(), false));
 }
 
 #[test]
-fn tests_with_one_cause_show_it_once() {
+fn short_report_does_not_repeat_a_failure_shared_by_several_tests() {
     let at_one_line = |message: &str| Failure { message: message.to_owned(), ..panic_failure() };
     let runs = ["no entry", "no entry at all", "empty"].into_iter().enumerate();
     let runs = runs.map(|(test, message)| failed_run(test, 0, at_one_line(message)));
@@ -56,7 +56,7 @@ fn tests_with_one_cause_show_it_once() {
 }
 
 #[test]
-fn one_run_has_no_statistics_and_a_suite_with_a_failure_has_not_passed() {
+fn report_of_a_single_run_shows_no_failure_rates() {
     let report = build_report(
         vec![part2_suite(2)],
         1,
@@ -88,7 +88,7 @@ proptest! {
 
     #[test]
     #[ignore = "slow"]
-    fn any_failures_fit_one_screen_with_their_commands(
+    fn short_report_always_fits_on_one_screen_with_the_replay_commands(
         failures in prop::collection::vec(arbitrary_failure(), 1..12),
         output in prop::collection::vec("[a-z ]{0,300}", 0..20),
         notes in prop::collection::vec("[a-z ]{1,300}", 0..4),

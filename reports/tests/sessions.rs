@@ -28,12 +28,12 @@ fn sample_rows() -> Vec<Row> {
 }
 
 #[test]
-fn in_80_columns() {
+fn session_list_in_80_columns_matches_the_snapshot() {
     assert_snapshot!(render(&sample_rows(), Options { width: 80, color: false }));
 }
 
 #[test]
-fn without_any() {
+fn empty_session_list_explains_how_sessions_are_saved() {
     let text = render(&[], Options { width: 80, color: false });
     assert_eq!(
         text,
@@ -43,7 +43,7 @@ fn without_any() {
 
 proptest! {
     #[test]
-    fn it_fits_any_window(width in 80_usize..200, text in "\\PC{0,120}|.{0,40}") {
+    fn session_list_fits_the_terminal_width(width in 80_usize..200, text in "\\PC{0,120}|.{0,40}") {
         let mut rows = sample_rows();
         rows[1].submission.clone_from(&text);
         rows[2].suites.push(text);

@@ -23,7 +23,7 @@ fn failure_with_message(message: &str) -> Failure {
 }
 
 #[test]
-fn failures_that_differ_in_numbers_are_one() {
+fn failures_that_differ_only_in_numbers_are_grouped() {
     let report = single_test_report(
         (3..=9).map(|iteration| failed_run(0, iteration, disagreement_failure(iteration))),
     );
@@ -34,7 +34,7 @@ fn failures_that_differ_in_numbers_are_one() {
 }
 
 #[test]
-fn an_exploration_that_is_stopped_has_not_made_all_its_runs() {
+fn unfinished_exploration_reports_more_planned_than_completed_runs() {
     let mut suite = part2_suite(1);
     suite.kind = protocol::SuiteKind::Explores;
     let test = suite.tests[0].id.clone();
@@ -51,7 +51,7 @@ fn an_exploration_that_is_stopped_has_not_made_all_its_runs() {
 }
 
 #[test]
-fn failures_of_another_kind_or_place_are_others() {
+fn failures_with_a_different_kind_or_location_are_grouped_separately() {
     let elsewhere = Failure { location: Some("src/log.rs:1:1".to_owned()), ..panic_failure() };
     let check = Failure { kind: FailureKind::Check, ..panic_failure() };
     let runs = [panic_failure(), elsewhere, check, panic_failure()];
@@ -64,7 +64,7 @@ fn failures_of_another_kind_or_place_are_others() {
 }
 
 #[test]
-fn keeps_the_seeds_of_the_earliest_runs() {
+fn failure_group_keeps_the_seeds_of_the_earliest_runs() {
     let report = single_test_report(
         (0..40).rev().map(|iteration| failed_run(0, iteration, panic_failure())),
     );
@@ -77,7 +77,7 @@ fn keeps_the_seeds_of_the_earliest_runs() {
 }
 
 #[test]
-fn says_which_failures_are_new_and_which_logs_to_keep() {
+fn recording_a_failed_run_returns_whether_the_failure_is_new() {
     let mut aggregate = Aggregate::new(vec![part2_suite(1)], 50);
     let noted = |passed, new_failure, is_representative| Noted {
         passed,
@@ -97,7 +97,7 @@ fn says_which_failures_are_new_and_which_logs_to_keep() {
 }
 
 #[test]
-fn only_a_record_that_says_so_is_a_pass() {
+fn run_with_a_missing_or_contradictory_result_is_counted_as_failed() {
     let no_record = RunOutcome { record: None, ..passed_run(0, 0) };
     let mut silent = passed_run(0, 1);
     silent.record.as_mut().unwrap().verdict = Verdict::Fail;
@@ -113,7 +113,7 @@ fn only_a_record_that_says_so_is_a_pass() {
 }
 
 #[test]
-fn errors_of_ours_are_neither_passed_nor_failed() {
+fn internal_grader_errors_are_counted_as_neither_passed_nor_failed() {
     let report =
         single_test_report((0..5).map(|i| passed_run(0, i)).chain([internal_error_run(0, 5)]));
     let test = &report.suites[0].tests[0];
@@ -124,7 +124,7 @@ fn errors_of_ours_are_neither_passed_nor_failed() {
 }
 
 #[test]
-fn what_the_package_does_not_have_is_not_counted_with_what_is_unwritten() {
+fn absent_suites_are_counted_separately_from_unimplemented_tests() {
     let mut suite = part2_suite(2);
     suite.implemented = false;
     let totals = build_report(vec![suite], 50, [], false).totals;
@@ -137,7 +137,7 @@ fn what_the_package_does_not_have_is_not_counted_with_what_is_unwritten() {
 }
 
 #[test]
-fn a_suite_is_slow_by_the_sum_of_its_medians() {
+fn suite_is_slow_if_the_sum_of_median_times_exceeds_the_budget() {
     let iteration = |tests: usize, budget_s| {
         let mut suite = part2_suite(2);
         suite.budget_s = budget_s;
@@ -153,7 +153,7 @@ fn a_suite_is_slow_by_the_sum_of_its_medians() {
 }
 
 #[test]
-fn medians_of_very_many_runs_come_from_a_fair_sample() {
+fn median_of_many_runs_is_estimated_from_an_unbiased_sample() {
     let runs = 20_000;
     let report = single_test_report((0..runs).map(|iteration| {
         let mut run = passed_run(0, iteration);
@@ -168,7 +168,7 @@ fn medians_of_very_many_runs_come_from_a_fair_sample() {
 }
 
 #[test]
-fn distinct_failures_without_end_stay_bounded() {
+fn number_of_stored_failure_groups_is_limited() {
     let runs = 5_000_u32;
     let report = single_test_report((0..runs).map(|i| {
         let name = char::from_u32(0x4e00 + i).unwrap();
@@ -209,7 +209,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
     #[test]
-    fn the_order_in_which_runs_end_does_not_show(
+    fn report_does_not_depend_on_the_order_in_which_runs_finish(
         (runs, shuffled) in arbitrary_runs().prop_flat_map(|runs| {
             let shuffled = Just(runs.clone()).prop_shuffle();
             (Just(runs), shuffled)
@@ -222,7 +222,7 @@ proptest! {
     }
 
     #[test]
-    fn counts_add_up(runs in arbitrary_runs()) {
+    fn report_totals_match_the_recorded_runs(runs in arbitrary_runs()) {
         let (errors, counted): (Vec<_>, Vec<_>) = runs.iter().partition(|run| {
             run.failure.as_ref().is_some_and(|failure| failure.kind == FailureKind::Internal)
         });
@@ -251,7 +251,7 @@ proptest! {
     }
 
     #[test]
-    fn spreads_are_those_of_the_runs(runs in arbitrary_runs()) {
+    fn reported_min_median_and_max_match_the_recorded_runs(runs in arbitrary_runs()) {
         let report = build_report(vec![part2_suite(2)], 120, runs.clone(), false);
         for test in report.tests() {
             let records =
@@ -269,7 +269,7 @@ proptest! {
 }
 
 #[test]
-fn a_snapshot_leaves_the_tally_as_it_was() {
+fn creating_an_interim_report_does_not_change_the_totals() {
     let mut aggregate = Aggregate::new(vec![part2_suite(1)], 2);
     let now = |aggregate: &Aggregate| aggregate.report(&session(), Duration::ZERO, false);
     aggregate.record(&passed_run(0, 0));
@@ -281,7 +281,7 @@ fn a_snapshot_leaves_the_tally_as_it_was() {
 }
 
 #[test]
-fn a_look_at_the_sources_counts_as_one_run_and_costs_nothing() {
+fn style_check_is_counted_as_one_run_with_zero_time() {
     let report = style_report();
     let totals = report.totals;
     assert_eq!((totals.tests, totals.pass, totals.fail, totals.undetermined), (4, 2, 1, 1));
@@ -292,14 +292,14 @@ fn a_look_at_the_sources_counts_as_one_run_and_costs_nothing() {
 
 #[test]
 #[should_panic(expected = "which is not a selected source code check")]
-fn a_test_that_is_run_cannot_be_read() {
+fn recording_a_normal_test_as_a_source_code_check_panics() {
     let check = SourceCheck { test: passed_run(0, 0).test, failure: None, replay: String::new() };
     Aggregate::new(vec![part2_suite(1)], 1).record_check(check);
 }
 
 #[test]
 #[should_panic(expected = "which is not a selected test")]
-fn a_test_that_reads_cannot_be_run() {
+fn recording_a_source_code_check_as_a_test_run_panics() {
     let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2_suite(1) };
     Aggregate::new(vec![suite], 1).record(&passed_run(0, 0));
 }

@@ -16,22 +16,22 @@ fn render_plain(report: &Report, width: usize) -> String {
 }
 
 #[test]
-fn all_pass_in_80_columns() {
+fn passing_report_in_80_columns_matches_the_snapshot() {
     assert_snapshot!(render_plain(&passing_report(), 80));
 }
 
 #[test]
-fn all_pass_in_120_columns() {
+fn passing_report_in_120_columns_matches_the_snapshot() {
     assert_snapshot!(render_plain(&passing_report(), 120));
 }
 
 #[test]
-fn all_pass_in_200_columns() {
+fn passing_report_in_200_columns_matches_the_snapshot() {
     assert_snapshot!(render_plain(&passing_report(), 200));
 }
 
 #[test]
-fn virtual_time_is_told_only_where_some_has_passed() {
+fn report_omits_a_simulated_time_of_zero() {
     let mut report = passing_report();
     assert!(render_plain(&report, 80).contains(" s simulated ("));
     report.totals.virtual_s = 0.0;
@@ -49,7 +49,7 @@ fn sandbox_lines(mode: &str, missing: [Option<&str>; 3]) -> String {
 }
 
 #[test]
-fn how_far_runs_were_confined_is_a_line() {
+fn report_shows_which_sandbox_protections_were_active() {
     assert_snapshot!(sandbox_lines("auto", [None; 3]), @"sandbox on: 3 protections, all active");
     let old = Some("this kernel has no landlock");
     assert_snapshot!(sandbox_lines("auto", [old, None, Some("seccomp: not permitted")]), @r"
@@ -67,29 +67,29 @@ fn render_summary(report: &Report) -> String {
 }
 
 #[test]
-fn all_pass_in_short() {
+fn summary_of_passing_tests_matches_the_snapshot() {
     assert_snapshot!(render_summary(&passing_report()));
 }
 
 #[test]
-fn flaky_in_short() {
+fn summary_of_flaky_tests_matches_the_snapshot() {
     assert_snapshot!(render_summary(&flaky_report()));
 }
 
 #[test]
-fn one_failure_in_full_and_the_others_in_short() {
+fn summary_limits_the_number_of_failures_shown_in_detail() {
     let options = Options { width: 80, color: false };
     assert_snapshot!(summary::render(&flaky_report(), options, 1));
     assert_snapshot!(summary::quiet(&flaky_report(), options, 0));
 }
 
 #[test]
-fn slow_in_short() {
+fn summary_of_a_slow_suite_matches_the_snapshot() {
     assert_snapshot!(render_summary(&unsafe_and_slow_report()));
 }
 
 #[test]
-fn quiet_is_what_failed_and_a_line() {
+fn quiet_output_shows_only_failures_and_one_summary_line() {
     let options = Options { width: 80, color: false };
     let quiet = |report: &Report| summary::quiet(report, options, usize::MAX);
     assert_eq!(quiet(&passing_report()).lines().count(), 1);
@@ -97,24 +97,24 @@ fn quiet_is_what_failed_and_a_line() {
 }
 
 #[test]
-fn flaky_in_80_columns() {
+fn report_of_flaky_tests_in_80_columns_matches_the_snapshot() {
     assert_snapshot!(render_plain(&flaky_report(), 80));
 }
 
 #[test]
-fn flaky_in_colour() {
+fn report_of_flaky_tests_in_colour_matches_the_snapshot() {
     assert_snapshot!(
         render(&flaky_report(), Options { width: 80, color: true }).replace('\u{1b}', "␛")
     );
 }
 
 #[test]
-fn properties_and_iterations_in_80_columns() {
+fn report_shows_violated_properties_and_an_exceeded_time_limit() {
     assert_snapshot!(render_plain(&unsafe_and_slow_report(), 80));
 }
 
 #[test]
-fn iterations_within_their_limit() {
+fn report_shows_iterations_within_the_total_time_limit() {
     let runs = (0..3).flat_map(|iteration| [passed_run(0, iteration), passed_run(1, iteration)]);
     assert_snapshot!(render_plain(
         &build_report(vec![suite_with_time_limit(2, 600.0)], 3, runs, false),
@@ -123,7 +123,7 @@ fn iterations_within_their_limit() {
 }
 
 #[test]
-fn one_run_only() {
+fn report_with_one_run_per_test_matches_the_snapshot() {
     let report = build_report(
         vec![part2_suite(2)],
         1,
@@ -134,7 +134,7 @@ fn one_run_only() {
 }
 
 #[test]
-fn servers_stand_beside_the_name_where_a_column_is_too_wide() {
+fn server_count_moves_next_to_the_test_name_if_the_table_is_too_wide() {
     assert_snapshot!(render_plain(
         &build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false),
         80
@@ -142,24 +142,24 @@ fn servers_stand_beside_the_name_where_a_column_is_too_wide() {
 }
 
 #[test]
-fn sources_that_were_read_in_80_columns() {
+fn report_shows_style_check_results() {
     assert_snapshot!(render_plain(&style_report(), 80));
 }
 
 #[test]
-fn interrupted_before_every_test_ran() {
+fn report_of_an_interrupted_session_matches_the_snapshot() {
     let runs = (0..12).map(|iteration| passed_run(0, iteration)).chain([internal_error_run(1, 0)]);
     assert_snapshot!(render_plain(&build_report(vec![part2_suite(3)], 50, runs, true), 80));
 }
 
 #[test]
-fn a_session_that_is_stopped_in_its_first_run_shows_its_times() {
+fn report_shows_elapsed_time_even_if_no_run_finished() {
     let text = render_plain(&build_report(vec![part2_suite(1)], 50, [], true), 80);
     assert!(text.contains("\nno run finished in ") && text.contains(" CPU\n"), "{text}");
 }
 
 #[test]
-fn a_test_that_fails_only_in_its_second_opinion_shows_that_failure() {
+fn report_shows_the_failure_from_a_rerun_on_the_real_clock() {
     let mut report = build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false);
     let test = &mut report.suites[0].tests[0];
     test.replaced_runs = 1;
@@ -170,14 +170,14 @@ fn a_test_that_fails_only_in_its_second_opinion_shows_that_failure() {
 }
 
 #[test]
-fn not_implemented_suite() {
+fn report_of_an_unimplemented_suite_matches_the_snapshot() {
     let mut left_out = part2_suite(3);
     left_out.implemented = false;
     assert_snapshot!(render_plain(&build_report(vec![left_out], 50, [], false), 80));
 }
 
 #[test]
-fn unwritten_code_is_told_once_a_place() {
+fn report_shows_each_todo_location_once() {
     let unwritten = |message: &str, location: &str| Failure {
         location: Some(location.to_owned()),
         ..Failure::new(FailureKind::NotImplemented, message)
@@ -200,7 +200,7 @@ fn unwritten_code_is_told_once_a_place() {
 }
 
 #[test]
-fn slow_suite_on_the_real_clock() {
+fn report_of_a_slow_suite_on_the_real_clock_matches_the_snapshot() {
     let mut suite = part2_suite(1);
     suite.budget_s = 2.0;
     let mut slow =
@@ -213,7 +213,7 @@ fn slow_suite_on_the_real_clock() {
 }
 
 #[test]
-fn many_distinct_failures_are_cut_short() {
+fn report_truncates_a_long_list_of_distinct_failures() {
     let runs = (0..60).map(|iteration| {
         let name = char::from_u32(0x4e00 + iteration as u32).unwrap();
         let failure = Failure { message: format!("way {name}"), ..disagreement_failure(iteration) };
@@ -223,7 +223,7 @@ fn many_distinct_failures_are_cut_short() {
 }
 
 #[test]
-fn hostile_text_is_shown_and_not_obeyed() {
+fn report_sanitizes_control_characters_in_untrusted_text() {
     let failure = Failure {
         kind: FailureKind::Panic,
         message: format!("\u{1b}]0;owned\u{7} \u{202e}reversed\r\n{}", "x".repeat(10_000_000)),
@@ -242,7 +242,7 @@ fn hostile_text_is_shown_and_not_obeyed() {
 }
 
 #[test]
-fn each_piece_of_what_was_printed_is_marked() {
+fn every_wrapped_line_of_captured_output_has_a_quote_prefix() {
     let mut report = flaky_report();
     let failure = report.suites[0].tests.iter_mut().find_map(|test| test.failures.first_mut());
     failure.expect("a failure").output = vec![format!("{} . replay  grader", "x".repeat(200))];
@@ -253,7 +253,7 @@ fn each_piece_of_what_was_printed_is_marked() {
 }
 
 #[test]
-fn keeps_to_the_width_but_for_what_is_copied() {
+fn report_fits_the_width_except_for_replay_and_log_lines() {
     for (report, width) in
         [flaky_report(), passing_report(), unsafe_and_slow_report(), style_report()]
             .iter()
@@ -267,7 +267,7 @@ fn keeps_to_the_width_but_for_what_is_copied() {
 }
 
 #[test]
-fn colour_changes_nothing_but_colour() {
+fn coloured_and_plain_reports_differ_only_in_colour_codes() {
     let (flaky, watched) = (flaky_report(), unsafe_and_slow_report());
     for (report, width) in [20, 80, 120, 200].into_iter().flat_map(|w| [(&flaky, w), (&watched, w)])
     {

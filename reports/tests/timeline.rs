@@ -28,7 +28,7 @@ fn events_of_kind(timeline: &Timeline, kind: Kind) -> Vec<(u64, i32, i32, u64, F
 }
 
 #[test]
-fn messages_are_arrows_that_arrive_or_do_not() {
+fn timeline_records_whether_each_message_was_delivered() {
     let timeline = Timeline::of(&sample_trace(3));
     let votes = events_of_kind(&timeline, Kind::AskVote);
     let way = |(_, from, to, takes_us, fate, _): &(u64, i32, i32, u64, Fate, &str)| {
@@ -49,7 +49,7 @@ fn messages_are_arrows_that_arrive_or_do_not() {
 }
 
 #[test]
-fn what_lasts_is_a_span() {
+fn timeline_shows_roles_crashes_and_partitions_as_time_spans() {
     let timeline = Timeline::of(&sample_trace(3));
     let of_1: Vec<_> = timeline.roles.iter().filter(|span| span.server == 1).collect();
     let roles: Vec<_> = of_1.iter().map(|span| (span.role, span.term)).collect();
@@ -65,7 +65,7 @@ fn what_lasts_is_a_span() {
 }
 
 #[test]
-fn what_the_end_of_a_test_stops_has_not_crashed() {
+fn timeline_distinguishes_stopped_servers_from_crashed_servers() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     trace.wait(5).server_event(TraceEvent::Crash, 0);
@@ -118,7 +118,7 @@ fn write_append(trace: &mut TraceWriter, call: u64, fields: &str) {
 }
 
 #[test]
-fn logs_are_what_messages_show() {
+fn timeline_reconstructs_raft_logs_from_messages() {
     let timeline = Timeline::of(&sample_trace(3));
     let [of_0, of_1, of_2] = &logs_at_end(&timeline, 3)[..] else { panic!("three logs") };
     assert_eq!(*of_0, (vec![1], 1, 0, 0), "it has heard of no commit");
@@ -127,7 +127,7 @@ fn logs_are_what_messages_show() {
 }
 
 #[test]
-fn a_follower_gives_up_what_conflicts_and_learns_of_commits() {
+fn reconstructed_follower_log_drops_conflicting_entries() {
     let logs = logs_after(|trace| {
         for index in 1..=3 {
             let text = format!("index={index} term=1 command=x");
@@ -141,7 +141,7 @@ fn a_follower_gives_up_what_conflicts_and_learns_of_commits() {
 }
 
 #[test]
-fn a_log_from_before_a_restart_counts_until_its_server_shows_another() {
+fn reconstructed_log_survives_a_restart_unless_messages_show_data_loss() {
     let before = |trace: &mut TraceWriter| {
         write_append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
         write_append(trace, 2, "term=1 prev=1@1 entries=1 last=2@1 commit=1");
@@ -164,13 +164,13 @@ fn a_log_from_before_a_restart_counts_until_its_server_shows_another() {
 }
 
 #[test]
-fn a_term_that_nothing_shows_is_not_known() {
+fn reconstructed_log_uses_zero_for_unknown_terms() {
     let logs = logs_after(|trace| trace.request(2, 1, "to=0 rpc=vote term=4 last=3@2"));
     assert_eq!(logs[2], (vec![0, 0, 2], 3, 0, 0));
 }
 
 #[test]
-fn a_log_that_ends_like_another_is_the_same_before_that() {
+fn reconstructed_logs_with_the_same_last_entry_share_earlier_entries() {
     let logs = logs_after(|trace| {
         write_append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
         write_append(trace, 2, "term=2 prev=1@1 entries=1 last=2@2 commit=0");
@@ -183,7 +183,7 @@ fn a_log_that_ends_like_another_is_the_same_before_that() {
 }
 
 #[test]
-fn logs_whose_entries_were_not_read_are_not_drawn() {
+fn timeline_omits_raft_logs_if_the_messages_cannot_be_decoded() {
     let mut trace = TraceWriter::default();
     trace.start_servers(3);
     trace.request(0, 1, &format!("to=1 {}", protocol::trace::Text("Push {Packed:[9 bytes]}")));
@@ -193,7 +193,7 @@ fn logs_whose_entries_were_not_read_are_not_drawn() {
 }
 
 #[test]
-fn a_log_that_fits_in_no_memory_is_not_kept() {
+fn timeline_omits_raft_logs_with_huge_indexes() {
     for fields in [
         "vote term=4 last=18446744073709551615@2",
         "append term=1 prev=0@0 entries=18446744073709551615 last=1@1 commit=0",
@@ -208,7 +208,7 @@ fn a_log_that_fits_in_no_memory_is_not_kept() {
 }
 
 #[test]
-fn lines_of_the_log_have_topics() {
+fn timeline_records_the_topic_of_each_log_message() {
     let events = Timeline::of(&sample_trace(3)).events;
     assert_eq!(events.topics, ["raft::role", "raft::election"]);
     let of_kind = |kind| {
@@ -220,7 +220,7 @@ fn lines_of_the_log_have_topics() {
 }
 
 #[test]
-fn a_file_reads_back() {
+fn timeline_round_trips_through_a_file() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
     let timeline = Timeline::of(&sample_trace(5));
@@ -230,7 +230,7 @@ fn a_file_reads_back() {
 }
 
 #[test]
-fn what_cannot_be_read_is_named() {
+fn timeline_reader_explains_why_a_file_is_invalid() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
     let timeline = Timeline::of(&sample_trace(3));
@@ -281,7 +281,7 @@ fn what_cannot_be_read_is_named() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hundred_thousand_events_fit_in_a_page() {
+fn timeline_of_100_000_events_is_smaller_than_4_mib() {
     let timeline = Timeline::of(&long_trace(100_000));
     assert!(timeline.events.len() >= 100_000, "{}", timeline.events.len());
     assert_eq!(timeline.left_out, 0);
@@ -291,7 +291,7 @@ fn a_hundred_thousand_events_fit_in_a_page() {
 
 #[test]
 #[ignore = "slow"]
-fn of_too_many_events_the_last_are_kept() {
+fn timeline_over_the_event_limit_keeps_the_latest_events() {
     let timeline = Timeline::of(&long_trace(EVENT_CAP + 4_000));
     assert_eq!(timeline.events.len(), EVENT_CAP);
     assert!(timeline.left_out >= 4_000 && timeline.start_us > 0);
@@ -329,7 +329,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
     #[test]
-    fn spans_of_any_run_are_in_order(
+    fn timeline_spans_are_ordered_for_any_event_sequence(
         lines in prop::collection::vec((0_u8..13, 0_u64..4, 0_u64..4, 0_u64..12), 0..200),
     ) {
         let mut trace = TraceWriter::default();

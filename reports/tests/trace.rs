@@ -27,17 +27,17 @@ fn render_unfiltered(trace: &Trace, width: usize) -> String {
 }
 
 #[test]
-fn three_servers_in_100_columns() {
+fn trace_of_three_servers_in_100_columns_matches_the_snapshot() {
     assert_snapshot!(render_unfiltered(&sample_trace(3), 100));
 }
 
 #[test]
-fn seven_servers_in_80_columns() {
+fn trace_of_seven_servers_in_80_columns_matches_the_snapshot() {
     assert_snapshot!(render_unfiltered(&sample_trace(7), 80));
 }
 
 #[test]
-fn in_colour() {
+fn coloured_trace_matches_the_snapshot() {
     let mut text = Vec::new();
     columns::write(
         &sample_trace(3),
@@ -53,7 +53,7 @@ fn in_colour() {
 }
 
 #[test]
-fn everything_is_shown_when_asked_for() {
+fn trace_shows_every_event_with_the_all_option() {
     assert_snapshot!(render_columns(
         &sample_trace(3),
         &Selection { all: true, ..Selection::default() },
@@ -62,7 +62,7 @@ fn everything_is_shown_when_asked_for() {
 }
 
 #[test]
-fn an_entry_is_not_shown_as_applied_before_its_acknowledgement() {
+fn trace_shows_the_acknowledgement_before_the_entry_is_applied() {
     let mut trace = TraceWriter::default();
     trace.start_servers(3);
     trace.wait(1).request(0, 1, "to=1 rpc=append term=1 prev=1@1 entries=1 last=2@1 commit=1");
@@ -76,7 +76,7 @@ fn an_entry_is_not_shown_as_applied_before_its_acknowledgement() {
 }
 
 #[test]
-fn a_test_without_a_cluster_has_no_columns() {
+fn trace_without_servers_has_no_server_columns() {
     let mut trace = TraceWriter::default();
     trace.step("1. Call");
     trace.wait(5).line("main", TraceEvent::Send, 0, 9, "end to Echo.Say, 4 bytes");
@@ -89,7 +89,7 @@ fn a_test_without_a_cluster_has_no_columns() {
 }
 
 #[test]
-fn a_request_after_a_fault_is_shown_after_it() {
+fn trace_keeps_the_order_of_requests_and_a_disconnect() {
     let mut trace = TraceWriter::default();
     trace.start_servers(3);
     trace.wait(50_000).request(0, 1, "to=1 rpc=vote term=1 last=0@0");
@@ -101,7 +101,7 @@ fn a_request_after_a_fault_is_shown_after_it() {
 }
 
 #[test]
-fn a_test_that_is_over_stops_its_servers() {
+fn trace_shows_the_final_shutdown_of_all_servers_in_one_line() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     trace.wait(100_000);
@@ -114,7 +114,7 @@ fn a_test_that_is_over_stops_its_servers() {
 }
 
 #[test]
-fn filters_leave_what_they_name() {
+fn trace_filters_select_by_server_level_module_time_and_topic() {
     let trace = sample_trace(3);
     let with = |selection: Selection| render_columns(&trace, &selection, 120);
 
@@ -157,7 +157,7 @@ fn filters_leave_what_they_name() {
 }
 
 #[test]
-fn a_call_is_joined_by_its_number() {
+fn trace_matches_replies_to_requests_by_call_id() {
     let trace = sample_trace(3);
     let fate = |call| {
         let events = trace.events.iter();
@@ -184,7 +184,7 @@ fn a_call_is_joined_by_its_number() {
 }
 
 #[test]
-fn the_same_request_without_an_answer_is_shown_once() {
+fn trace_collapses_repeated_unanswered_requests() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     trace.server_event(TraceEvent::Disconnect, 1);
@@ -199,7 +199,7 @@ fn the_same_request_without_an_answer_is_shown_once() {
 }
 
 #[test]
-fn some_leave_the_term_out_of_a_success() {
+fn trace_infers_the_follower_term_if_a_success_reply_omits_the_term() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     trace.request(0, 1, "to=1 rpc=append term=4 prev=0@0 entries=0 last=0@0 commit=0");
@@ -209,7 +209,7 @@ fn some_leave_the_term_out_of_a_success() {
 }
 
 #[test]
-fn a_trace_that_breaks_off_is_shown_so_far() {
+fn truncated_trace_is_shown_up_to_the_last_complete_line() {
     let mut writer = TraceWriter::default();
     writer.start_servers(2);
     writer.step("1. Go");
@@ -240,7 +240,7 @@ impl Read for EndlessReader {
 }
 
 #[test]
-fn a_trace_without_an_end_is_read_as_far_as_somebody_can_look() {
+fn trace_reader_stops_reading_an_endless_input() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     trace.text.clear();
@@ -260,7 +260,7 @@ fn a_trace_without_an_end_is_read_as_far_as_somebody_can_look() {
 }
 
 #[test]
-fn what_is_no_trace_is_named_with_its_line() {
+fn error_for_an_invalid_trace_includes_the_file_and_line_number() {
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
     let text = format!("{}what\n", trace.text);
@@ -286,7 +286,7 @@ fn what_is_no_trace_is_named_with_its_line() {
 }
 
 #[test]
-fn numbers_may_be_as_large_as_they_like() {
+fn trace_rendering_handles_u64_max_without_overflow() {
     let most = u64::MAX;
     let mut trace = TraceWriter::default();
     trace.start_servers(2);
@@ -303,7 +303,7 @@ fn numbers_may_be_as_large_as_they_like() {
 }
 
 #[test]
-fn a_number_that_no_cluster_has_gets_no_column() {
+fn trace_creates_no_column_for_a_huge_server_id() {
     let mut trace = TraceWriter::default();
     trace.server_event(TraceEvent::Start, u64::from(u32::MAX));
     trace.request(7, 1, "to=99999999999 rpc=vote term=1 last=0@0");
@@ -312,7 +312,11 @@ fn a_number_that_no_cluster_has_gets_no_column() {
 
 proptest! {
     #[test]
-    fn no_text_breaks_a_column(text in "\\PC*|.*", servers in 1_u64..8, width in 80_usize..160) {
+    fn trace_lines_fit_the_width_with_any_log_text(
+        text in "\\PC*|.*",
+        servers in 1_u64..8,
+        width in 80_usize..160,
+    ) {
         let mut trace = TraceWriter::default();
         trace.start_servers(servers);
         trace.step(&text);
@@ -328,7 +332,7 @@ proptest! {
     }
 
     #[test]
-    fn any_line_is_read_or_named(line in ".*", fields in "[a-z0-9=@ \
+    fn trace_parser_never_panics_on_arbitrary_input(line in ".*", fields in "[a-z0-9=@ \
                                                           ]{0,40}", code in 100_u16..320) {
         let _ = Trace::from_lines(line.as_bytes(), "trace");
         let mut trace = TraceWriter::default();
@@ -339,7 +343,7 @@ proptest! {
 }
 
 #[test]
-fn a_labs_roles_are_shown_and_its_pings_are_counted() {
+fn trace_shows_custom_roles_and_collapses_repeated_pings() {
     let mut trace = TraceWriter::default();
     trace.line("main", TraceEvent::Start, 0, 0, "group=0 name=views");
     trace.start_servers(2);

@@ -20,7 +20,7 @@ fn file_names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn opening_leaves_nothing_behind_and_writing_leaves_one_file() {
+fn report_writer_leaves_no_temporary_files() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("report.json");
     let writer = Writer::open(&path).unwrap();
@@ -32,7 +32,7 @@ fn opening_leaves_nothing_behind_and_writing_leaves_one_file() {
 }
 
 #[test]
-fn opening_does_not_touch_an_old_report() {
+fn opening_the_report_writer_does_not_modify_an_existing_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("report.json");
     fs::write(&path, "old").unwrap();
@@ -41,7 +41,7 @@ fn opening_does_not_touch_an_old_report() {
 }
 
 #[test]
-fn says_why_a_report_cannot_be_written() {
+fn report_writer_explains_why_a_path_is_not_writable() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     fs::write(folder.join("file"), "").unwrap();
@@ -58,7 +58,7 @@ fn says_why_a_report_cannot_be_written() {
 }
 
 #[test]
-fn dash_is_standard_output() {
+fn report_writer_treats_a_dash_as_stdout() {
     assert!(Writer::open(Path::new("-")).unwrap().is_stdout());
     assert!(!Writer::open(Path::new("/dev/null")).unwrap().is_stdout());
 }
@@ -70,13 +70,13 @@ mod unix {
     use super::*;
 
     #[test]
-    fn a_device_is_written_through_and_stays_a_device() {
+    fn report_writer_writes_to_a_device_without_replacing_the_device() {
         Writer::open(Path::new("/dev/null")).unwrap().write(b"report").unwrap();
         assert!(fs::metadata("/dev/null").unwrap().file_type().is_char_device());
     }
 
     #[test]
-    fn a_link_stays_a_link() {
+    fn report_writer_writes_to_the_target_of_a_symlink() {
         let folder = tempfile::tempdir().unwrap();
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         fs::write(&file, "old").unwrap();
@@ -87,7 +87,7 @@ mod unix {
     }
 
     #[test]
-    fn permissions_are_those_of_any_file() {
+    fn report_file_gets_default_permissions_or_keeps_existing_permissions() {
         let folder = tempfile::tempdir().unwrap();
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         let (ours, other) = (folder.path().join("ours"), folder.path().join("other"));

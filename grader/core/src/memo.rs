@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_result_expires_when_any_file_changes() {
+    fn cached_result_is_invalidated_when_any_tracked_file_changes() {
         for changed_file in ["input", "absent", "output", "memo"] {
             let folder = Folder::default();
             let memo = store_memo(&folder, in_an_hour());
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hard_link_to_an_output_keeps_the_stored_result() {
+    fn cached_result_stays_valid_after_an_output_file_is_hard_linked() {
         let folder = Folder::default();
         let memo = store_memo(&folder, in_an_hour());
         fs::hard_link(folder.path("output"), folder.path("link")).expect("a link");
@@ -122,14 +122,14 @@ mod tests {
     }
 
     #[test]
-    fn a_copied_memo_file_has_no_result() {
+    fn cached_result_is_not_loaded_from_a_copied_cache_file() {
         let folder = Folder::default();
         fs::copy(store_memo(&folder, in_an_hour()).file, folder.path("copy")).expect("a copy");
         assert_eq!(Memo::new(folder.path("copy")).load::<u8>(), None);
     }
 
     #[test]
-    fn no_result_is_stored_if_an_input_changed_during_the_work() {
+    fn result_is_not_cached_if_an_input_changed_during_the_computation() {
         let folder = Folder::default();
         assert_eq!(store_memo(&folder, SystemTime::UNIX_EPOCH).load::<u8>(), None);
     }

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_go_module_may_be_a_submission() {
+    fn go_module_is_recognized_as_a_submission() {
         let folder = tempfile::tempdir().expect("a folder");
         let package = folder.path().join("raft");
         std::fs::create_dir(&package).expect("made");
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_submission_depends_on_the_contracts() {
+    fn only_packages_that_depend_on_the_contracts_crate_are_submissions() {
         let plain = "[package]\nname = 'me'\n[dependencies]\ncontracts.workspace = true";
         assert!(manifest(plain).is_submission());
         assert_eq!(manifest(plain).name(), Some("me"));

@@ -406,7 +406,7 @@ mod tests {
     use crate::history::Retention;
 
     #[test]
-    fn reads_every_key() {
+    fn settings_parser_accepts_a_file_with_keys_from_all_sections() {
         let settings = parse::<Settings>(
             r#"
             submission = "me"
@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn points_may_have_a_decimal_comma() {
+    fn points_parser_accepts_a_decimal_comma() {
         assert_eq!("7,5".parse(), Ok(Points(7.5)));
         assert_eq!("7.25".parse(), Ok(Points(7.25)));
         for invalid_text in ["", "1,000", "1.000,5", "-1", "nan", "inf"] {
@@ -519,14 +519,14 @@ mod tests {
     }
 
     #[test]
-    fn a_no_break_space_is_a_space_unless_it_is_quoted() {
+    fn settings_parser_treats_an_unquoted_non_breaking_space_as_a_space() {
         let branch = |text| parse::<Settings>(text).expect("settings").class.branch;
         assert_eq!(branch("[class]\nbranch\u{a0}=\u{a0}'lab'\u{a0}").as_deref(), Some("lab"));
         assert_eq!(branch("[class]\nbranch = 'a\u{a0}b'").as_deref(), Some("a\u{a0}b"));
     }
 
     #[test]
-    fn an_error_names_the_line_and_the_key() {
+    fn settings_error_shows_the_line_number_and_the_invalid_line() {
         let error_for = |text| parse::<Settings>(text).expect_err("invalid").to_string();
         assert!(
             error_for("jobs = 2\ncuont = 5\n")

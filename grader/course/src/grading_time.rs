@@ -254,14 +254,14 @@ mod tests {
     use crate::lab::Labs;
 
     #[test]
-    fn the_cost_of_every_starter_suite_is_known() {
+    fn every_default_test_suite_has_a_time_estimate() {
         for id in Labs::all().iter().flat_map(|lab| &lab.starter.suites) {
             assert!(reference_time(id, None, None).is_some_and(|time| time > 0.0), "{id}");
         }
     }
 
     #[test]
-    fn the_warning_names_the_highest_count_that_fits() {
+    fn grading_time_warning_suggests_the_highest_run_count_that_fits() {
         let estimate = Estimate { fixed_s: 30.0, iteration_s: 20.0 };
         assert_eq!(estimate.warning(13, Flaky::default(), Platform::GRADESCOPE), None);
         assert_eq!(

@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rare_failures_take_many_runs() {
+    fn rarer_failures_need_more_runs_to_be_detected() {
         assert_eq!(runs_needed(SURE, 0.0), None);
         assert_eq!(runs_needed(SURE, 1.0), Some(1));
         assert_eq!(runs_needed(SURE, 0.5), Some(7));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_iterations_settle_what_is_seen_often() {
+    fn frequent_failures_confirm_bug_detection_in_few_iterations() {
         assert!(detection(2, 2).is_settled_in(50));
         assert!(detection(3, 4).is_settled_in(50));
         // The measured rate is high enough, but two iterations are too few to confirm it.
@@ -145,7 +145,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_settled_is_sure(
+        fn bug_detection_is_confirmed_only_if_the_failure_rate_is_high_enough(
             (caught, iterations) in (1_u64..200).prop_flat_map(|all| (0..=all, Just(all))),
             count in 1_u64..200,
         ) {
@@ -154,7 +154,7 @@ mod tests {
         }
 
         #[test]
-        fn they_suffice_and_one_less_does_not(rate in 1e-6_f64..0.989) {
+        fn runs_needed_returns_the_minimum_for_99_percent_detection(rate in 1e-6_f64..0.989) {
             let runs = runs_needed(SURE, rate).expect("some");
             let missed = |runs: u64| ((-rate).ln_1p() * runs as f64).exp();
             prop_assert!(missed(runs) <= 0.01 * (1.0 + 1e-9));

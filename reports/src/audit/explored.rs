@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn several_bugs_are_summed_up() {
+    fn exploration_summary_reports_found_and_missed_bugs() {
         let bugs = [
             bug("quick", Some(0), 0.1),
             bug("rare", Some(800), 41.0),

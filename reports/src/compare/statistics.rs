@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn fisher_agrees_with_tables() {
+    fn fisher_test_matches_known_p_values() {
         // Fisher's classic "lady tasting tea" example, with the two-sided p-value.
         assert!(is_close(fisher((1, 4), (3, 4)), 0.485_714_286));
         assert!(is_close(fisher((0, 50), (0, 50)), 1.0));
@@ -96,14 +96,14 @@ mod tests {
     }
 
     #[test]
-    fn fisher_holds_for_no_runs_and_for_many() {
+    fn fisher_test_handles_empty_and_large_samples() {
         assert!(is_close(fisher((0, 0), (0, 0)), 1.0));
         assert!(is_close(fisher((0, 0), (3, 5)), 1.0));
         assert!(is_close(fisher((200, 1000), (100, 1000)) * 1e10, 4.146_230_6));
     }
 
     #[test]
-    fn samples_of_one_figure_do_not_differ() {
+    fn mann_whitney_test_detects_only_clearly_different_samples() {
         assert!(is_close(mann_whitney(&[3.0; 20], &[3.0; 20]), 1.0));
         assert!(mann_whitney(&[3.0; 20], &[4.0; 20]) < 1e-6);
         let a: Vec<f64> = (0..20).map(f64::from).collect();
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn many_tests_need_more() {
+    fn holm_correction_is_stricter_with_more_comparisons() {
         assert_eq!(holm(&[0.01, 0.04, 0.03], 0.05), [true, false, false]);
         assert_eq!(holm(&[0.01, 0.02], 0.05), [true, true]);
         assert_eq!(holm(&[], 0.05), [true; 0]);
@@ -120,7 +120,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_p_value_is_a_chance_and_has_no_sides(
+        fn fisher_p_value_is_a_probability_independent_of_argument_order(
             (failed_a, runs_a) in (0_u64..60, 1_u64..60),
             (failed_b, runs_b) in (0_u64..60, 1_u64..60),
         ) {

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_in_it_ends_the_element_that_it_stands_in() {
+    fn inlined_css_and_javascript_contain_no_closing_style_or_script_tag() {
         for assets in [RUN_ASSETS, AUDIT_ASSETS, CLASS_ASSETS] {
             let Bundle { style, script, .. } = Bundle::from_assets(&assets);
             assert!(!style.to_lowercase().contains("</style"));

@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn breaks_at_spaces_and_long_words_anywhere() {
+    fn wrap_breaks_at_spaces_and_splits_long_words() {
         assert_eq!(wrap("one two three", 8), ["one two", "three"]);
         assert_eq!(wrap("abcdefghij kl", 4), ["abcd", "efgh", "ij", "kl"]);
         assert_eq!(wrap("a\nb", 8), ["a", "b"]);
@@ -144,14 +144,14 @@ mod tests {
     }
 
     #[test]
-    fn no_line_begins_as_a_command_where_a_word_is_broken() {
+    fn wrap_never_starts_a_line_with_a_github_actions_command() {
         assert_eq!(wrap("abc::::x", 4), ["ab", "c:::", ":x"]);
         assert_eq!(wrap("abcd::error::x", 4), ["abc", "d::e", "rro", "r::x"]);
     }
 
     /// With quadratic wrapping, this test would take minutes.
     #[test]
-    fn a_line_of_megabytes_is_wrapped() {
+    fn wrap_handles_a_line_of_several_megabytes() {
         for piece in ["word ", "wwwww", ":::::"] {
             let lines = wrap(&piece.repeat(400_000), 20);
             assert!(lines.len() >= 100_000, "{piece}");
@@ -161,7 +161,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_line_is_too_long_and_no_word_is_lost(text in "[a-zä日 \
+        fn wrap_respects_the_width_without_losing_text(text in "[a-zä日 \
                                                             ]{0,200}", width in 2_usize..40) {
             let lines = wrap(&text, width);
             for line in &lines {

@@ -380,7 +380,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_of_kinds_and_fates_read_back() {
+    fn event_enums_round_trip_through_numeric_codes() {
         for (number, kind) in Kind::ALL.into_iter().enumerate() {
             assert_eq!(Kind::try_from(number as u8), Ok(kind));
             assert_eq!(usize::from(u8::from(kind)), number);
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_knows_the_same_numbers() {
+    fn javascript_and_rust_use_the_same_numeric_event_codes() {
         let script = include_str!("../../assets/timeline/data.js");
         let numbers = |table: &str| {
             let (_, rest) = script.split_once(&format!("const {table} = {{")).expect("a table");

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_needs_both_servers_and_the_link() {
+    fn server_is_reachable_only_if_connected_and_the_link_is_up() {
         use Driven::{Connect, Crash, Cut, Mend, Start};
         let mut steps = vec![Start(0), Start(1), Connect(0), Connect(1)];
         assert!(cluster_after(&steps).can_reach(0, 1));
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn cut_links_may_part_the_servers_into_groups() {
+    fn partition_groups_are_derived_from_cut_links() {
         let cuts = |pairs: &[(usize, usize)]| {
             cluster_after(
                 &pairs.iter().map(|&(from, to)| Driven::Cut { from, to }).collect::<Vec<_>>(),

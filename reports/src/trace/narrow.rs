@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_numeric_key_is_recognized_only_where_a_key_is_written() {
+    fn key_filter_matches_a_number_only_in_a_key_position() {
         for text in [
             r#"Append("7", "x 0 1 y")"#,
             r#"{Key:"7" Seq:1}"#,
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn any_other_key_is_recognized_as_a_whole_phrase() {
+    fn key_filter_matches_a_text_key_only_as_a_whole_phrase() {
         assert!(mentions_key("transfer(account 0, account 1, 2, false)", "account 1"));
         assert!(!mentions_key("deposit(account 10, 1)", "account 1"));
         assert!(mentions_key("read käse", "käse") && !mentions_key("read käsebrot", "käse"));

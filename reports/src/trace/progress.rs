@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn progress_ends_with_the_slowest_server_of_a_majority() {
+    fn last_progress_time_comes_from_the_slowest_connected_server() {
         let applies =
             |s, server| (s, Some(server), EventKind::Applied { index: s, command: String::new() });
         let disconnects = |server| (1, None, EventKind::Driven(Driven::Disconnect(server)));
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_followers_term_rises_when_it_refuses_a_later_candidate() {
+    fn timeline_raises_the_term_of_a_follower_that_rejects_a_newer_candidate() {
         let reply = Reply::Vote { term: 5, granted: false };
         let (from, message, arrival) = (Some(2), None, Arrival::Open);
         let answer = Answer { call: 0, from, message, reply, arrival, is_idle: false };

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_role_shows_in_what_a_server_sends_and_is_told_once() {
+    fn role_tracker_infers_candidate_and_leader_from_sent_requests() {
         let mut roles = RoleTracker::default();
         assert_eq!(roles.on_request(1, &vote(3)), Some(Role::Candidate { term: 3 }));
         assert_eq!(roles.on_request(1, &vote(3)), None);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_shows_in_what_it_answers() {
+    fn role_tracker_infers_follower_from_an_append_entries_reply() {
         let mut roles = RoleTracker::default();
         let follower = Role::Follower { term: 3, leader: Some(1) };
         assert_eq!(roles.on_reply(0, 1, &append(3), &success(3)), Some(follower));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_shows_a_later_term_leads_no_more() {
+    fn role_tracker_demotes_a_leader_that_replies_with_a_higher_term() {
         let mut roles = RoleTracker::default();
         roles.on_request(0, &append(3));
         let voted = Reply::Vote { term: 4, granted: true };

@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_at_one_moment_is_one_row() {
+    fn identical_simultaneous_events_are_merged_into_one_row() {
         let events =
             [event(0, 0, applied("a")), event(5, 1, applied("b")), event(9, 2, applied("a"))];
         assert_eq!(columns(&events), [vec![0, 2], vec![1]]);
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_overtakes_its_own_server_or_a_change_of_role() {
+    fn row_merging_preserves_the_order_of_server_events_and_role_changes() {
         let events =
             [event(0, 0, applied("a")), event(1, 1, applied("b")), event(2, 1, applied("a"))];
         assert_eq!(columns(&events), [[0], [1], [1]]);

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_piece_is_found_however_it_is_set() {
+    fn patch_ignores_whitespace_and_comments_when_matching_code() {
         let expected = ORIGINAL_SOURCE.replace("a + b", "a - b");
         for old in ["a + b", "a+b", "a\n    +\n    b"] {
             assert_eq!(apply_to_original(&[(old, "a - b")]).expect(old), expected);
@@ -180,21 +180,21 @@ mod tests {
     }
 
     #[test]
-    fn the_comment_of_what_goes_goes_too() {
+    fn patch_that_deletes_a_function_also_deletes_the_comment() {
         let left =
             apply_to_original(&[("fn add(a: u8, b: u8) -> u8 { a + b }", "")]).expect("found");
         assert_eq!(left.trim(), "fn same(a: u8) -> u8 { a }");
     }
 
     #[test]
-    fn each_looks_in_the_file_as_it_was() {
+    fn all_replacements_are_matched_against_the_original_file() {
         let both =
             apply_to_original(&[("a + b", "fn same"), ("fn same", "fn other")]).expect("found");
         assert!(both.contains("    fn same\n}\nfn other("), "{both}");
     }
 
     #[test]
-    fn what_is_not_found_once_is_named() {
+    fn invalid_patch_gives_an_error_that_explains_the_problem() {
         let error_for = |replacements: &[(&str, &str)]| {
             apply_to_original(replacements).expect_err("wrong").to_string()
         };

@@ -280,14 +280,14 @@ mod tests {
     }
 
     #[test]
-    fn every_bug_applies_to_the_reference_as_it_is() {
+    fn every_bug_patch_applies_to_the_current_reference_solution() {
         let (bugs, wrong) = check_entries::<AboutBug>();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
         assert!(bugs > 0, "there are no bugs in the clone");
     }
 
     #[test]
-    fn every_variant_applies_to_the_reference_as_it_is() {
+    fn every_variant_patch_applies_to_the_current_reference_solution() {
         let (_, wrong) = check_entries::<AboutVariant>();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_an_entry_is_said_in_a_line_that_names_its_file() {
+    fn error_for_an_invalid_bug_folder_includes_the_path() {
         let changes = ("changes.toml", "");
         assert_eq!(
             errors_for("Bad_Name", &[("bug.toml", BUG_TOML), changes]),
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_without_sources_is_a_bug_of_the_breakable_solution() {
+    fn bug_folder_without_code_must_name_a_built_in_bug() {
         let (root, toolkit) = toolkit_with_bug("known", &[("bug.toml", BUG_TOML)]);
         let breakable = root.path().join("broken-bank");
         fs::create_dir_all(breakable.join("src/bugs")).expect("made");
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_may_change_a_variant() {
+    fn bug_patch_can_apply_to_a_variant_of_the_reference_solution() {
         let change = "variant = 'v'\n[[change]]\nfile = 'src/a.rs'\nold = 'v'\nnew = 'b'\n";
         let (root, toolkit) =
             toolkit_with_bug("x", &[("bug.toml", BUG_TOML), ("changes.toml", change)]);
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_laid_over_what_the_changes_made() {
+    fn bug_folder_can_both_patch_and_replace_source_files() {
         let change = "[[change]]\nfile = 'src/a.rs'\nold = 'a'\nnew = 'b'\n";
         let (_root, toolkit) = toolkit_with_bug(
             "x",

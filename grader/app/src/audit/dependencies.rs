@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_brings_along_what_is_not_common() {
+    fn extra_dependencies_exclude_shared_and_optional_crates() {
         let text = "serde = '*'\nlabrt = { path = '../x' }\nbig = '2'\njson = { package = 'serde', \
                     version = '1' }\nother = { package = 'raft', version = '0.7', default-features \
                     = false, features = ['f'] }\nnot-now = { version = '1', optional = true }";
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_brought_along_is_a_version_that_everybody_can_get() {
+    fn extra_dependency_must_have_a_version_on_crates_io() {
         let error_for = |text: &str| extra_dependencies_of(text).expect_err("wrong");
         assert_eq!(
             error_for("big = { git = 'x', version = '1' }"),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn two_entries_may_not_want_one_name_for_different_things() {
+    fn merging_dependencies_rejects_two_versions_of_the_same_crate() {
         let mut merged: Table = "big = '1'".parse().expect("a table");
         let same = merged.clone();
         merge(&mut merged, "raft/a", &same).expect("the same");

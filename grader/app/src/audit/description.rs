@@ -165,7 +165,7 @@ mod tests {
         "title = 'T'\nbreaks = 'B'\nsuites = ['part2']\ntests = ['part2/t']\norigin = 'O'";
 
     #[test]
-    fn a_bug_says_what_should_catch_it() {
+    fn bug_toml_parser_rejects_missing_or_invalid_fields() {
         let about = parse_bug(VALID_BUG_TOML).expect("good");
         assert_eq!((about.lab.as_str(), about.name.as_str(), about.explore), ("raft", "x", false));
         let error_with = |from: &str, to: &str| {
@@ -195,13 +195,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_to_exploring_needs_no_suite() {
+    fn bug_toml_needs_no_test_suites_if_explore_is_true() {
         let text = "title = 'T'\nbreaks = 'B'\norigin = 'O'\nexplore = true";
         assert!(parse_bug(text).expect("good").explore);
     }
 
     #[test]
-    fn a_variant_says_what_is_not_for_it_and_why() {
+    fn variant_toml_needs_a_reason_for_each_skipped_test() {
         let read = |skip: &str| {
             let text = format!("title = 'T'\ndiffers = 'D'\n[skip]\n{skip}");
             AboutVariant::read(raft(), "x", &text)

@@ -407,7 +407,7 @@ mod tests {
     /// Checks the whole corpus, because the end-to-end tests of the command build only a few
     /// entries.
     #[test]
-    fn the_whole_corpus_fits_the_references_and_agrees_on_libraries() {
+    fn all_audit_packages_are_generated_without_dependency_conflicts() {
         let Command::Audit(args) = Cli::parse_from(["grader", "audit"]).command else { panic!() };
         let plan = AuditPlan::new(args, &Settings::default()).expect("a plan");
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");

@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_no_text_is_spaced() {
+    fn json_formatter_adds_spaces_after_commas_except_in_strings() {
         let line = r#"{"a":"x,\"y:z","b":[1,2]}"#;
         assert_eq!(add_spaces_after_commas(line), r#"{"a":"x,\"y:z", "b":[1, 2]}"#);
     }

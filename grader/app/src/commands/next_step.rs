@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn first_what_failed_then_more_runs_then_other_faults() {
+    fn suggested_next_command_depends_on_the_test_results() {
         let suites = [
             suite("part1", SuiteKind::Runs, RAFT),
             suite("p2unit", SuiteKind::Runs, RAFT_INTERNALS),

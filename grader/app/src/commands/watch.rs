@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn the_command_is_replaced_and_nothing_else() {
+    fn watch_converts_the_command_line_into_a_run_command() {
         let replaced = |line| replace_watch_with_run(words(line));
         assert_eq!(replaced("grader watch part1"), words("grader run part1"));
         let line = "grader --config watch watch --test watch";
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_seen_where_a_person_makes_them() {
+    fn watch_detects_source_changes_but_ignores_target_and_git_folders() {
         let folder = tempfile::tempdir().expect("a folder");
         let write = |file: &str, text: &str| {
             let path = folder.path().join(file);

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_release_of_the_same_series_will_do() {
+    fn dependency_check_accepts_any_semver_compatible_version() {
         for (required, available, is_accepted) in [
             ("2.0.24", "2.0.21", true),
             ("2.7", "2.0.21", true),

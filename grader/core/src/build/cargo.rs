@@ -419,7 +419,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_build_script_uses_is_not_what_a_program_is_linked_to() {
+    fn library_lookup_ignores_the_copy_compiled_for_build_scripts() {
         let artifact = |file: &str, opt_level: &str, features: &str| {
             format!(
                 r#"{{"reason":"compiler-artifact","package_id":"registry+x#big@1.0.0",
@@ -441,7 +441,7 @@ mod tests {
     }
 
     #[test]
-    fn a_library_is_the_file_that_no_other_build_replaces() {
+    fn library_lookup_prefers_the_file_name_with_a_hash() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = |name: &str| folder.path().join(name);
         let (unhashed, meta) = (file("libharness.rlib"), file("libharness-0a1b.rmeta"));
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_says_how_far_cargo_is_and_an_error_has_no_bar() {
+    fn cargo_progress_bar_is_parsed_and_removed_from_errors() {
         let mut output = CargoOutput::default();
         let mut step = |line| {
             let line = output.record_stderr_line(line);
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_id_has_a_name_and_a_version() {
+    fn cargo_package_id_is_parsed_into_name_and_version() {
         let read = |id| parse_package_id(id).expect("an id");
         let pair = |name: &str, version: &str| (name.to_owned(), version.to_owned());
         assert_eq!(read("registry+https://example.org/index#serde@1.0.2"), pair("serde", "1.0.2"));

@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_starter_needs_only_its_own_labs() {
+    fn starter_code_enables_only_the_cargo_features_of_required_labs() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let all_features =
             default_features(&Toolkit::find(Some(&root)).expect("a clone"), HARNESS).expect("read");
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_build_names_its_labs() {
+    fn build_description_lists_the_selected_labs() {
         let features = ["harness/raft", "harness/kv", "submission-deps/rand"].map(str::to_owned);
         let choice =
             FeatureSelection { features: Some(features.into()), ..FeatureSelection::default() };
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_library_is_wanted_by_the_name_of_its_package() {
+    fn renamed_dependency_is_detected_by_package_name() {
         let manifest = "[package]\nname = 'a'\n[dependencies]\nre = { package = 'regex' }";
         assert!(mentioned_in(manifest).contains("submission-deps/regex"));
         assert!(!mentioned_in("let regex = 1;").contains("submission-deps/regex"));

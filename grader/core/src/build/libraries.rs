@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pinned_program_outlives_the_next_build() {
+    fn pinned_executable_is_not_overwritten_by_the_next_build() {
         let target = tempfile::tempdir().expect("a folder");
         let judge = target.path().join("judge");
         let pinned = ["old", "newer"].map(|text| {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_lent_stands_there_as_it_is_and_alone() {
+    fn isolated_folder_contains_only_the_requested_libraries() {
         let target = tempfile::tempdir().expect("a folder");
         let file = |name: &str| target.path().join(name);
         for name in ["a.rlib", "a.rmeta", "b.so", "secret.rlib", "secret.rmeta"] {

@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_way_to_name_a_lock_is_suspect_and_a_usual_raft_is_not() {
+    fn source_scan_detects_imports_of_std_and_parking_lot_locks() {
         for text in [
             "use std::sync::{Arc, Mutex};",
             "use std::{sync, fmt};",

@@ -347,7 +347,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn some_libraries_take_locks_for_themselves_and_not_for_a_submission() {
+    fn lock_check_classifies_code_by_source_file_path() {
         let origin_of = |file: &str| match CodeOrigin::from_file(Path::new(file)) {
             CodeOrigin::Submission(_) => "the submission's",
             CodeOrigin::Lock(lock) => lock,

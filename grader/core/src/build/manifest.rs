@@ -546,7 +546,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_dependencies_give_one_error() {
+    fn manifest_with_too_many_dependencies_gives_a_single_error() {
         let lines: Vec<_> = (0..15_000).map(|number| format!("crate{number} = '1'\n")).collect();
         let errors =
             parse_errors(&format!("[package]\nname = 'a'\n[dependencies]\n{}", lines.concat()));
@@ -555,7 +555,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_package_is_taken() {
+    fn manifest_parser_accepts_an_ordinary_package() {
         let text = "[package]\nname = 'my-raft'\nversion = '1.2.3'\nedition = '2024'\n\
                     [dependencies]\nserde = { version = '1', features = ['derive'] }\n\
                     json = { package = 'serde_json', version = '1.0' }\n\
@@ -581,7 +581,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_run_or_replace_something_is_refused_by_line() {
+    fn manifest_parser_rejects_forbidden_keys_with_a_line_number() {
         let package = "[package]\nname = 'me'\nedition = '2021'\n";
         let error_for =
             |extra_lines: &str| parse_errors(&format!("{package}{extra_lines}")).join("\n");
@@ -631,13 +631,13 @@ mod tests {
     }
 
     #[test]
-    fn everything_that_is_refused_is_told_at_once() {
+    fn manifest_parser_reports_all_errors_at_once() {
         let text = "[package]\nname = 'me'\nbuild = 'b.rs'\n[patch.x]\n[lib]\nproc-macro = true\n";
         assert_eq!(parse_errors(text).len(), 3);
     }
 
     #[test]
-    fn default_features_turn_on_what_they_say() {
+    fn default_features_enable_the_listed_optional_dependencies() {
         let text = "[package]\nname = 'me'\n[features]\ndefault = ['fast', 'rand']\nfast = \
                     ['dep:smallvec', 'serde/rc', 'idle?/x']\nslow = \
                     ['dep:csv']\n[dependencies]\nserde = '1'\nsmallvec = { version = '1', optional \
@@ -652,7 +652,7 @@ mod tests {
     }
 
     #[test]
-    fn an_inherited_edition_needs_its_workspace() {
+    fn inherited_edition_is_rejected_without_a_workspace() {
         let text = "[package]\nname = 'me'\nedition.workspace = true\n";
         assert_eq!(Manifest::parse(text, Some("2024".into())).expect("taken").edition, "2024");
         assert!(
@@ -661,7 +661,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_tool_might_take_for_something_else_is_refused() {
+    fn manifest_parser_rejects_names_that_are_unsafe_as_command_arguments() {
         let first_error = |text: &str| parse_errors(text).remove(0);
         let library = |path: &str| format!("[package]\nname = 'a'\n[lib]\npath = '{path}'\n");
         for path in ["@/lib.rs", "src/@args", "-Cpanic/lib.rs", "src/-o", "src/a\tb.rs"] {
@@ -699,7 +699,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_a_manifest_says_what_is_taken_can_stand_in_a_command(
+        fn accepted_manifest_names_are_always_safe_as_command_arguments(
             name in "[-@_a-z0-9=:/.\\x00\\n]{1,8}",
             key in prop::sample::select(vec!["name", "lib", "path", "feature", "dependency"]),
         ) {

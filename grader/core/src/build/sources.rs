@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_librarys_sources_are_taken() {
+    fn source_reader_collects_only_the_manifest_and_library_sources() {
         let folder = package(&[
             ("src/a.rs", ""),
             ("src/b/c.rs", ""),
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_leads_out_of_the_package_is_refused() {
+    fn source_reader_rejects_symlinks() {
         let folder = package(&[]);
         symlink("/etc/passwd", folder.path().join("src/a.rs")).expect("linked");
         assert_eq!(
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_change_the_build_is_refused() {
+    fn source_reader_rejects_build_scripts_and_cargo_config() {
         let folder = package(&[("build.rs", "fn main() {}"), (".cargo/config.toml", "")]);
         assert_eq!(
             error_text(folder.path()),
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_plain_text_file_is_refused() {
+    fn source_reader_rejects_invalid_utf8_and_unsafe_paths() {
         let folder = package(&[]);
         fs::write(folder.path().join("src/a.rs"), [0xff, 0xfe]).expect("written");
         assert_eq!(error_text(folder.path()), "src/a.rs: the file is not valid UTF-8 text");
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_module_names_is_passed_over() {
+    fn source_reader_skips_invalid_files_that_no_module_uses() {
         let folder = package(&[("src/a.rs", ""), ("src/a\nb.rs", ""), ("src/@/args.rs", "")]);
         fs::create_dir(folder.path().join("src/.git")).expect("made");
         let src = folder.path().join("src");
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_without_a_library_is_refused() {
+    fn source_reader_rejects_a_package_without_a_library() {
         let folder = package(&[("src/main.rs", "")]);
         fs::remove_file(folder.path().join("src/lib.rs")).expect("removed");
         let reason = "src/lib.rs: this file does not exist. A submission must be a library, and \
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_a_lab_needs_is_refused() {
+    fn source_reader_enforces_limits_on_file_size_and_count() {
         let folder = package(&[]);
         let long = "//".repeat(5 << 20);
         fs::write(folder.path().join("src/a.rs"), long).expect("written");

@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_option_of_go_test_is_known_or_its_like_is_named() {
+    fn go_test_flags_are_translated_or_rejected_with_a_suggestion() {
         let translated = |word: &str| translate(word.into());
         for (word, expected) in [
             ("-count=5", "--count=5"),

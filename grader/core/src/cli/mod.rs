@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_well_formed() {
+    fn cli_definition_passes_the_clap_debug_assertions() {
         Cli::command().debug_assert();
     }
 
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn knows_the_names_that_people_bring_along() {
+    fn cli_accepts_aliases_such_as_failfast() {
         assert_eq!(run_args("--failfast").tests.fail_fast, Some(true));
         assert_eq!(run_args("--fail-fast").tests.fail_fast, Some(true));
         assert_eq!(run_args("--run Election").tests.test.as_deref(), Some("Election"));
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_of_a_pair_of_flags_wins() {
+    fn last_flag_wins_between_fail_fast_and_no_fail_fast() {
         let last_is_no = run_args("--fail-fast --no-fail-fast");
         assert!(last_is_no.tests.no_fail_fast && last_is_no.tests.fail_fast.is_none());
         let last_is_yes = run_args("--no-fail-fast --fail-fast");

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn words_keep_their_order_and_go_to_who_needs_them() {
+    fn command_line_is_split_into_global_command_and_output_arguments() {
         let line = "run part2,4a -S my-raft -n 1_000 --html a.html --config c.toml --github -v";
         let expected = [
             "--config c.toml --verbose",
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_typed_means_the_same_again() {
+    fn normalized_command_line_is_unchanged_when_parsed_again() {
         let read = |words: Vec<OsString>| {
             CommandLineParts::parse([vec!["grader".into()], words].concat())
                 .expect("a command")

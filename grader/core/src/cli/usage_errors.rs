@@ -118,7 +118,7 @@ mod tests {
     use crate::cli::parse;
 
     #[test]
-    fn what_does_not_fit_is_told_in_a_line() {
+    fn missing_or_unknown_argument_gives_a_one_line_error() {
         let error_text = |line: &str| {
             let error = parse(line.split(' ')).expect_err("it does not fit");
             format!("{}; {}", describe_usage_error(&error), command_name(&error))
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_and_conflicting_arguments_are_quoted() {
+    fn usage_error_quotes_invalid_and_conflicting_arguments() {
         let error_text = |line: &str| {
             describe_invalid_argument(&parse(line.split(' ')).expect_err("the line is invalid"))
         };

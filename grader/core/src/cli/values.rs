@@ -238,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_extent_is_a_time_or_a_number_of_runs() {
+    fn explore_limit_parses_as_a_duration_or_a_number_of_runs() {
         for (text, limit) in [
             ("10s", ExploreLimit::Time(Duration::from_secs(10))),
             ("500runs", ExploreLimit::Runs(500)),
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn seeds_are_decimal_or_hexadecimal() {
+    fn seed_parser_accepts_decimal_and_hexadecimal() {
         assert_eq!("17".parse().ok(), Some(Seed(17)));
         assert_eq!("0xff".parse().ok(), Some(Seed(255)));
         for invalid in ["", "-1", "0x", "0x+1", "ff", "1.5", "18446744073709551616"] {
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn seconds_are_positive_and_a_year_at_most() {
+    fn seconds_parser_accepts_only_positive_values_up_to_one_year() {
         assert_eq!("1.5".parse().ok(), Some(Seconds(1.5)));
         assert_eq!("31536000".parse().ok(), Some(Seconds(31_536_000.0)));
         for invalid in ["nan", "inf", "1e300", "31536001", "-1", "0", "-0", "", "1s"] {
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_have_units_or_are_seconds() {
+    fn time_span_parser_accepts_units_or_plain_seconds() {
         for (text, seconds) in [("60s", 60), ("10m", 600), ("90", 90), ("1m 5s", 65)] {
             assert_eq!(text.parse().ok(), Some(TimeSpan(Duration::from_secs(seconds))));
         }
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_start_at_one() {
+    fn count_parser_accepts_only_positive_integers() {
         assert_eq!("1_000".parse::<Count>().map(Count::get).ok(), Some(1000));
         for invalid in ["0", "-1", "", "x", "1e3"] {
             assert!(invalid.parse::<Count>().is_err(), "{invalid}");
@@ -290,7 +290,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_seed_that_is_written_reads_back(seed: u64) {
+        fn any_seed_round_trips_through_decimal_and_hexadecimal_text(seed: u64) {
             prop_assert_eq!(Seed(seed).to_string().parse().ok(), Some(Seed(seed)));
             prop_assert_eq!(format!("{seed:#x}").parse().ok(), Some(Seed(seed)));
         }

@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_next_does_not_depend_on_who_ends_first() {
+    fn choice_of_next_run_does_not_depend_on_completion_order() {
         for shard in ["1/1", "2/4"] {
             let one_by_one = simulate_search(shard, 1, false);
             assert_eq!(one_by_one.len(), 8 * RUNS_PER_ROUND as usize);

@@ -239,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_follows_from_the_base_seed_and_its_number() {
+    fn generated_run_is_determined_by_base_seed_and_run_number() {
         let generate = |base, run| {
             let RunSpec { scenario, seed, policy } =
                 RunSpec::generate(&SearchConfig { seed: base, ..SearchConfig::default() }, run);

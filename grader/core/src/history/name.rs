@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read() {
+    fn session_name_parser_accepts_latest_and_id_prefixes() {
         assert_eq!("latest".parse().ok(), Some(SessionRef::Latest(0)));
         assert_eq!("latest~12".parse().ok(), Some(SessionRef::Latest(12)));
         assert_eq!("20261126".parse().ok(), Some(SessionRef::IdPrefix("20261126".to_owned())));

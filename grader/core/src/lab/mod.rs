@@ -474,7 +474,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_submission_uses_the_versions_of_the_toolkit() {
+    fn submission_dependencies_have_the_same_versions_as_the_workspace() {
         let workspace: Table = include_str!("../../../../Cargo.toml").parse().expect("a manifest");
         for (name, line) in THIRD_PARTY_CRATES {
             let parsed: Table = format!("{name} = {line}").parse().expect("a dependency");
@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn the_manual_has_every_key() {
+    fn manual_documents_every_key_of_lab_toml() {
         let page = testkit::manual_page("settings.md");
         let (_, page) = page.split_once("## `lab.toml`").expect("a section");
         for table in ["", "starter."] {
@@ -496,7 +496,7 @@ mod tests {
     }
 
     #[test]
-    fn the_toolkits_crates_come_first() {
+    fn lab_dependencies_list_local_crates_before_third_party_crates() {
         let expected = [
             r#"contracts = { path = "toolkit/engine/contracts", default-features = false }"#,
             r#"labrt = { path = "toolkit/engine/labrt" }"#,
@@ -506,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lab_has_a_name_and_all_of_them_have_one() {
+    fn lab_lookup_accepts_known_names_and_suggests_a_fix_for_typos() {
         assert_eq!(Labs::from_name("bank").expect("a lab").name(), "bank");
         assert_eq!(Labs::from_name("all").expect("labs").iter().count(), 5);
         let message = Labs::from_name("rafd").expect_err("no lab").message;

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn imports_are_followed_in_each_language() {
+    fn import_analysis_finds_unused_python_java_and_go_files() {
         let main = "from core import (\n    log,\n)\n# import raft_final\nold = 1\n";
         let python = [
             ("core/__init__.py", ""),

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_go_and_all_code_stays() {
+    fn comment_removal_preserves_all_code() {
         let python = "\"\"\"One.\r\n\r\nTwo.\"\"\"\r\nif a:\r\n    # why\r\n    b = '#' \r\n";
         assert_eq!(remaining_lines("raft.py", python), ["if a:", "    b = '#'"]);
         let java = "/**\n * One.\n */ a();\n\n  // why\rb(\"//\");\n * c;\n/* open\nd();";

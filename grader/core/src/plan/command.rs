@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_cannot_be_started_is_named() {
+    fn invalid_node_command_gives_an_error_that_explains_the_problem() {
         assert_eq!(
             error_message("no-such-program x"),
             "--node: cannot find the program `no-such-program`"
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_submission_says_how_it_is_built_and_started() {
+    fn node_toml_specifies_the_build_and_start_commands() {
         let folder = tempfile::tempdir().expect("a folder");
         let parse = |text: &str| {
             fs::write(folder.path().join(NODE_MANIFEST), text).expect("written");

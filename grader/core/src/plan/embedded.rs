@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lock_file_may_be_shorter_but_not_another_one() {
+    fn lock_file_check_accepts_a_subset_but_rejects_other_versions() {
         let lock = |version: &str| format!("[[package]]\nname = 'a'\nversion = '{version}'\n");
         let whole = lock("1") + &lock("2");
         assert!(is_lock_subset(lock("2").as_bytes(), whole.as_bytes()));

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_sleeps_shares_a_core_and_what_is_busy_runs_alone() {
+    fn number_of_parallel_runs_depends_on_the_cpu_load_of_the_tests() {
         let jobs = Jobs::Cores(2);
         assert_eq!(jobs.max_parallel([Load::Core]), 2);
         assert_eq!(jobs.max_parallel([Load::Core, Load::Light]), 8);
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_holds_for_all_but_what_runs_alone() {
+    fn fixed_job_count_applies_except_to_tests_that_must_run_alone() {
         let jobs = Jobs::Fixed(5);
         assert_eq!(jobs.max_parallel([Load::Core]), 5);
         assert_eq!(jobs.max_parallel([Load::Light]), 5);

@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nearest_setting_wins_for_each_limit() {
+    fn most_specific_setting_wins_for_each_limit() {
         let suite = SuiteSettings { rpc_limit: Some(2), byte_limit: Some(2), ..Default::default() };
         let rules = LimitRules {
             flags: limits(Some(4.0), None, None),
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suite_that_no_course_limits_is_limited_alone() {
+    fn suite_time_limit_applies_to_single_suites_and_suite_groups() {
         let suite = |id: &str, together| SuiteInfo {
             id: id.to_owned(),
             title: String::new(),
@@ -210,7 +210,7 @@ mod tests {
         assert_eq!(rules.apply_to_suite(suite("a", Some(raft))).together, Some(tighter));
     }
     #[test]
-    fn they_are_told_as_they_are_set() {
+    fn limit_rules_are_displayed_with_the_names_of_the_settings() {
         let mut rules = LimitRules::default();
         assert_eq!(rules.to_string(), "");
         rules.flags.time_s = Some(3.0);

@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_submission_is_found_wherever_it_lies() {
+    fn search_finds_a_submission_in_the_root_a_subfolder_or_a_workspace() {
         let workspace = ("Cargo.toml", "[workspace]\nmembers = ['raft', 'tool']\n");
         let tool = ("tool/Cargo.toml", "[package]\nname = 'tool'\n");
         assert_eq!(search_files(&[("Cargo.toml", SUBMISSION), tool]), [Ok(String::new())]);
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_spoiled_manifest_is_named_whatever_lies_below() {
+    fn search_reports_a_broken_manifest_instead_of_using_a_subfolder() {
         let broken_upload = [("Cargo.toml", "[package\n"), ("old/Cargo.toml", SUBMISSION)];
         let found = search_files(&broken_upload);
         assert_eq!(found.len(), 1, "{found:?}");
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_the_toolkit_is_nobodys_submission() {
+    fn search_does_not_treat_a_copy_of_the_grader_as_a_submission() {
         let dependencies = "harness = { path = 'engine/harness' }\nraft = { path = 'raft' }\n";
         let toolkit = format!("[workspace.dependencies]\n{dependencies}");
         let copy = [
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn which_of_several_is_meant_nobody_guesses() {
+    fn search_for_a_single_submission_fails_if_there_are_two() {
         let folder = tempfile::tempdir().expect("a folder");
         let root = folder.path().canonicalize().expect("a folder");
         for name in ["a", "b"] {

@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn never_changes() {
+    fn run_seed_matches_fixed_reference_values() {
         // The expected values come from the reference implementation of XXH3.
         let seeds = [
             run_seed(0, "", 0),
@@ -35,7 +35,7 @@ mod tests {
     }
 
     #[test]
-    fn depends_on_base_test_and_run() {
+    fn run_seed_depends_on_base_seed_test_id_and_run_number() {
         let seeds = (0..10).flat_map(|base| {
             (0..10).flat_map(move |run| ["a/b", "a/c"].map(|test| run_seed(base, test, run)))
         });

@@ -499,7 +499,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn suites_name_their_labs_and_words_do_not() {
+    fn test_filter_selects_labs_by_suite_name_but_not_by_other_words() {
         assert_eq!(Selection::from_name("Part2/rpc").labs(), Some(vec!["raft"]));
         let two_suites =
             Selection::new(vec!["4b".into(), "bank".into()], Some("a")).expect("valid");
@@ -511,7 +511,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_name_of_another_lab_or_of_its_suite_builds_it() {
+    fn another_lab_is_built_only_if_the_test_filter_names_that_lab() {
         let text = include_str!("../../../tests/fixtures/catalogue.json").replace("PROTOCOL", "1");
         let mut catalogue: Catalogue = serde_json::from_str(&text).expect("a catalogue");
         catalogue.suites[0].needs = Some("bank".into());

@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_done_before_is_not_cancelled() {
+    fn deadline_does_not_cancel_work_that_finishes_in_time() {
         let cancel = CancelToken::new().expect("a token");
         let deadline = Deadline::new(Duration::MAX, Instant::now());
         assert_eq!(deadline.enforce(&cancel, || 7), 7);
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_on_for_ever_is_cancelled() {
+    fn deadline_cancels_work_that_never_finishes() {
         let cancel = CancelToken::new().expect("a token");
         let deadline = Deadline::new(Duration::from_millis(5), Instant::now());
         deadline.enforce(&cancel, || {
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_platform_deadline_leaves_time_to_write_the_result() {
+    fn deadline_for_a_grading_platform_leaves_time_to_write_results() {
         for (limit_s, work_s) in [(60, 54), (540, 525)] {
             let deadline = Deadline::for_platform(Duration::from_secs(limit_s), Instant::now());
             assert!(deadline.remaining() <= Duration::from_secs(work_s));

@@ -35,19 +35,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stages_double_what_there_is() {
+    fn each_stage_doubles_the_total_number_of_iterations() {
         assert!(stages(50, true).eq([0..2, 2..4, 4..8, 8..16, 16..32, 32..50]));
     }
 
     #[test]
-    fn there_are_no_more_than_wanted() {
+    fn stages_never_exceed_the_requested_number_of_iterations() {
         assert!(stages(1, true).eq(std::iter::once(0..1)));
         assert_eq!(stages(0, true).count(), 0);
         assert_eq!(stages(u64::MAX, true).last().map(|last| last.end), Some(u64::MAX));
     }
 
     #[test]
-    fn there_is_one_where_nobody_asks() {
+    fn all_iterations_run_in_one_stage_if_early_stop_is_disabled() {
         assert!(stages(50, false).eq(std::iter::once(0..50)));
     }
 }

@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_few_folders_are_kept() {
+    fn saved_folders_of_failed_runs_are_limited_in_number_and_size() {
         let mut store = EvidenceStore::default();
         let mut fits = |test: &str, message: &str, bytes: usize| {
             let (test, failure) = (test.to_owned(), (None, message.to_owned()));

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_earliest_failed_runs_of_each_test_are_explained() {
+    fn only_the_earliest_failed_runs_of_each_test_get_an_explanation() {
         let budget = ExplanationBudget::default();
         let jobs = [(0, 5), (0, 6), (0, 7), (0, 2), (1, 9)];
         let admitted = jobs.map(|(test, iteration)| budget.admit(Job { test, iteration }));

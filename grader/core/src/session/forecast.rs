@@ -425,7 +425,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_busy_machine_credits_the_same_tests_as_an_idle_machine(
+        fn same_tests_earn_points_on_a_busy_and_an_idle_machine(
             costs in proptest::collection::vec(0.1..2.0, 8),
             count in 2..30_u64,
             limit_s in 80.0..200.0,
@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tolerance_applies_only_if_it_covers_all_tests() {
+    fn time_tolerance_applies_only_if_all_tests_would_then_finish() {
         let work = |id: &str, progress| Work { id: id.to_owned(), seconds: 1.0, progress };
         let work = [
             work("a", Progress::Partial),
@@ -462,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn the_note_explains_each_kind_of_unfinished_test() {
+    fn busy_machine_note_explains_each_kind_of_unfinished_test() {
         assert_eq!(
             busy_note(Duration::from_secs(200), 5, 2, 1),
             "the machine was busy, which delayed the grader by about 3m 20s. Missing runs \

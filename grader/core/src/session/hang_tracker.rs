@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_hangs_is_given_up_unless_it_passed() {
+    fn test_that_hangs_repeatedly_is_abandoned_unless_a_run_passed() {
         let hang_tracker = HangTracker::new([None; 3].into_iter());
         record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST);
         (0..MAX_HANGS_PER_TEST)
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn who_needs_the_real_clock_hangs_only_where_it_takes_long() {
+    fn run_that_needs_the_real_clock_is_treated_as_hung_only_if_slow() {
         let hang_tracker = HangTracker::new([None; 2].into_iter());
         let quick_run = failed_run(FailureKind::NeedsRealClock);
         let long_run = RunResult { wall_s: 16.0, ..quick_run.clone() };
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_hung_once_has_another_chance() {
+    fn test_that_hung_has_low_priority_until_a_run_passes() {
         let hang_tracker = HangTracker::new([None].into_iter());
         record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST - 1);
         assert_eq!(hang_tracker.priority(0), Priority::Low);
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn who_only_hangs_in_one_lab_is_tested_in_the_others() {
+    fn hangs_in_one_lab_do_not_stop_the_tests_of_other_labs() {
         let labs = [[Some("raft"); 9], [Some("bank"); 9]];
         let hang_tracker = HangTracker::new(labs.into_iter().flatten());
         (0..MAX_HANGS_PER_CONTRACT).for_each(|test| record_hangs(&hang_tracker, test, 1));

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_test_names_a_file_and_never_a_folder() {
+    fn log_file_name_replaces_slashes_and_spaces_in_the_test_id() {
         let logs = LogFolder::new("logs".into());
         let file = logs.log_path("part2/../x y", 255);
         assert_eq!(file, Path::new("logs/part2....x.y-255.log"));

@@ -105,27 +105,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn goes_round_the_tests() {
+    fn round_robin_queue_alternates_between_tests() {
         let queue = Queue::new(2, 3..5, RunOrder::RoundRobin);
         assert_eq!(drain_runs(&queue, |_| Priority::Normal), [(3, 0), (3, 1), (4, 0), (4, 1)]);
     }
 
     #[test]
-    fn goes_round_once_and_then_finishes_test_by_test() {
+    fn queue_runs_every_test_once_before_finishing_tests_in_order() {
         let queue = Queue::new(2, 3..6, RunOrder::TestByTest);
         let runs = [(3, 0), (3, 1), (4, 0), (5, 0), (4, 1), (5, 1)];
         assert_eq!(drain_runs(&queue, |_| Priority::Normal), runs);
     }
 
     #[test]
-    fn after_a_hang_tests_are_finished_before_others_have_their_first_run() {
+    fn queue_postpones_a_low_priority_test_until_other_tests_finish() {
         let priority = |test| [Priority::Normal, Priority::Low, Priority::Normal][test];
         let runs = [(0, 0), (1, 0), (0, 2), (1, 2), (0, 1), (1, 1)];
         assert_eq!(drain_runs(&Queue::new(3, 0..2, RunOrder::TestByTest), priority), runs);
     }
 
     #[test]
-    fn who_is_last_waits_for_many_runs_of_the_others() {
+    fn round_robin_queue_delays_but_does_not_starve_low_priority_tests() {
         let priority = |test| [Priority::Low, Priority::Skip, Priority::Normal][test];
         assert_eq!(
             drain_runs(&Queue::new(3, 0..2, RunOrder::RoundRobin), priority),
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn has_room_for_any_count() {
+    fn queue_supports_the_maximum_iteration_count() {
         assert!(
             Queue::new(60, 0..u64::MAX, RunOrder::RoundRobin).pop(|_| Priority::Normal).is_some()
         );

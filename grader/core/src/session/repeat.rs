@@ -380,14 +380,14 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_costs_no_run_and_a_failing_test_one() {
+    fn only_the_first_failed_check_of_a_test_is_retried() {
         assert_eq!(final_letters("ppp", Clock::Sim, false), "ppp");
         assert_eq!(final_letters("pccpcc", Clock::Sim, false), "pcpcc");
         assert_eq!(final_letters("pccpcc", Clock::Sim, true), "pcpcc");
     }
 
     #[test]
-    fn only_what_the_machine_can_cause_is_replaced() {
+    fn retry_replaces_only_failures_that_the_machine_could_have_caused() {
         let cases = [
             ("kp", "p"),
             ("kkkp", "p"),
@@ -410,13 +410,13 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_starts_programs_needs_two_equal_passes() {
+    fn failed_test_that_spawns_programs_needs_two_passing_retries() {
         assert_eq!(final_letters("cpp", Clock::Sim, true), "p");
         assert_eq!(final_letters("cpc", Clock::Sim, true), "c");
     }
 
     #[test]
-    fn a_death_is_replaced_only_by_many_equal_passes() {
+    fn crash_is_ignored_only_after_many_identical_passing_retries() {
         let passes = "p".repeat(PASSES_TO_REPLACE_CRASH);
         for prefix in ["d", "dd", "kd", "dk"] {
             assert_eq!(
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn on_the_real_clock_no_pass_replaces_a_failure() {
+    fn retry_never_turns_a_failure_into_a_pass_on_the_real_clock() {
         for (runs, expected) in [("pchdm", "pchd?"), ("kp", "?"), ("kkkkk", "k")] {
             assert_eq!(final_letters(runs, Clock::Real, false), expected, "{runs}");
         }

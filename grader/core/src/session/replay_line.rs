@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_back_as_the_same_run() {
+    fn printed_replay_command_parses_back_to_the_same_options() {
         let odd_path = Path::new(OsStr::from_bytes(b"/home/a student's/\xff\n")).to_owned();
         let package = Package { name: "me".to_owned(), path: odd_path.clone() };
         let origin = RunOrigin {
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn the_command_is_found_from_any_folder() {
+    fn replay_command_makes_a_relative_program_path_absolute() {
         assert_eq!(portable_command(Path::new("grader")), "grader");
         assert_eq!(portable_command(Path::new("/opt/grader")), "/opt/grader");
         let absolute_path = absolute(Path::new("target/release/grader"));
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scenario_is_one_word() {
+    fn replay_command_quotes_a_scenario_as_a_single_argument() {
         let origin = origin(Source::Harness(crate::plan::submission::Executable("/it".into())));
         let scenario: Scenario =
             "servers 5; until 3s; 1 partition 0 | 1; 2 heal".parse().expect("a scenario");

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_failure_replaces_an_undetermined_run() {
+    fn undetermined_result_is_replaced_only_if_the_retry_fails() {
         let solo_runs = SoloRuns::new(4);
         let after =
             |second| solo_runs.final_result(disturbed(), || run_result(second, None)).ending;
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn each_test_is_repeated_once_until_the_load_proves_to_come_from_outside() {
+    fn each_test_is_retried_alone_once_unless_the_machine_stays_busy() {
         let solo_runs = SoloRuns::new(4);
         let claim = |test: &str| solo_runs.claim(&disturbed(), || test.to_owned());
         assert!(claim("first") && !claim("first") && claim("second"));

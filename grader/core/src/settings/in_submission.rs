@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_submissions_file_says_which_runs_are_made_and_no_more() {
+    fn settings_file_in_a_submission_cannot_set_restricted_keys() {
         assert_eq!(check_text("suite = ['part1']\ncount = 5\ncolor = 'never'\n"), Ok(()));
         for refused in [
             "toolkit = '..'",

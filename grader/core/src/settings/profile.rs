@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_profile_wins_over_the_rest() {
+    fn profile_overrides_the_top_level_settings() {
         let settings = load_profile("night").expect("a profile");
         assert_eq!(settings.count.map(Count::get), Some(1000));
         assert_eq!(settings.suite, ["part1"]);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_profile_is_named_with_those_that_are_there() {
+    fn error_for_an_unknown_profile_lists_the_available_profiles() {
         let message = load_profile("nigt").expect_err("unknown").message;
         let expected = "grader.toml: there is no profile `nigt` (did you mean `night`?). This file \
                         defines these profiles: bad, night, worse";

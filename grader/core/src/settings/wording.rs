@@ -71,7 +71,7 @@ mod tests {
     use crate::settings::{Settings, parse};
 
     #[test]
-    fn a_wrong_type_is_told_in_the_words_of_toml() {
+    fn type_error_describes_the_expected_toml_value_in_plain_words() {
         for (line, expected) in [
             ("suite = 'part1'", "a list in brackets, such as [\"a\", \"b\"]"),
             ("fail-fast = 1", "true or false"),
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_key_is_told_with_what_is_there() {
+    fn error_for_an_unknown_key_suggests_valid_keys() {
         let error_for = |text: &str| parse::<Settings>(text).expect_err(text).to_string();
         assert_eq!(
             error_for("xyzzy = 1"),

@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_update_of_the_toolkit_leaves_a_package_as_it_was_laid() {
+    fn updated_starter_library_is_used_only_after_student_files_change() {
         let initial_files = [("raft.py", "first"), ("library.py", "old")];
         let legacy_stamps = [
             xxh3_64(br#"{"library.py": "old", "raft.py": "first"}"#).to_string(),

@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn the_files_fit_each_service_with_the_largest_package() {
+    fn largest_release_archive_fits_the_size_limit_of_each_ci_service() {
         bundle::tests::register_archive();
         let project = Project { name: "lab".to_owned(), kind: ProjectKind::Rust(Labs::built_in()) };
         let settings = Settings::default();
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_settings_of_every_lab_and_language_fit_gradescope() {
+    fn default_settings_of_every_lab_fit_the_gradescope_time_limit() {
         let kinds = Labs::single_labs().chain([Labs::built_in()]).flat_map(|labs| {
             let languages = crate::language::all().iter();
             let servers = languages.map(move |language| ProjectKind::Servers(labs, Some(language)));
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_service_would_not_take_is_refused() {
+    fn size_check_rejects_files_too_large_for_the_ci_service() {
         for service in CiService::all() {
             let large = incompressible_data(if service == CiService::Classroom50 {
                 10 << 20

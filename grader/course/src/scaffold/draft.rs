@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_is_one_and_names_the_package() {
+    fn generated_cargo_toml_is_valid_and_contains_the_package_name() {
         for labs in LABS {
             let files = starter_files(labs);
             let manifest: Table = file_text(&files, "Cargo.toml").parse().expect("a manifest");
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn the_mapreduce_readme_names_only_what_works_in_that_lab() {
+    fn mapreduce_readme_does_not_mention_simulation_only_features() {
         let files = starter_files("mapreduce");
         let readme = file_text(&files, "README.md");
         for simulated_only in ["--why", "exactly", "simulated clock", "labrt"] {
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_is_banned_as_in_the_toolkit() {
+    fn generated_clippy_toml_equals_the_workspace_clippy_toml() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clippy.toml");
         let toolkit: Table =
             std::fs::read_to_string(root).expect("a file").parse().expect("settings");

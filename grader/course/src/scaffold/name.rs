@@ -78,13 +78,13 @@ mod tests {
     }
 
     #[test]
-    fn it_is_made_of_the_folders() {
+    fn package_name_defaults_to_the_normalized_folder_name() {
         assert_eq!(name(None, "labs/My Raft"), Ok("my-raft".to_owned()));
         assert_eq!(name(Some("other"), "labs/my raft"), Ok("other".to_owned()));
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn invalid_package_name_is_rejected_with_a_reason() {
         let digit = "cannot use `385-raft` as a package name: the name must start with a lowercase \
                      letter (a to z). Choose a different name with `--name`";
         assert_eq!(name(None, "385 raft"), Err(digit.to_owned()));
@@ -99,7 +99,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_name_that_is_taken_as_one_is_one(folder in ".{0,20}") {
+        fn package_name_derived_from_a_folder_name_is_always_valid(folder in ".{0,20}") {
             if let Ok(name) = name(None, &folder) {
                 prop_assert_eq!(rejection_reason(&name), None);
                 prop_assert!(!name.is_empty() && name.is_ascii());

@@ -187,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_change_still_applies() {
+    fn benchmark_patches_apply_to_the_current_raft_sources() {
         let raft = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../raft");
         for (file, from, _) in CLASS_SUBMISSIONS.iter().filter_map(|(_, change)| *change) {
             let text = fs::read_to_string(raft.join(file)).expect("a file");

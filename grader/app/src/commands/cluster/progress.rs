@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whole_lines_count_once_and_a_new_file_from_its_beginning() {
+    fn shard_progress_counts_only_complete_lines_of_the_results_file() {
         let folder = tempfile::tempdir().expect("a folder");
         let journal = folder.path().join("part-1-of-2").join(journal::JOURNAL_FILE);
         fs::create_dir(journal.parent().expect("a folder")).expect("made");

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn every_short_help_fits_in_45_lines() {
+    fn short_help_of_every_subcommand_fits_in_45_lines() {
         for command in subcommands() {
             let help = command.term_width(100).render_help().to_string();
             assert!(help.lines().count() <= 45, "{help}");
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn every_option_has_a_heading() {
+    fn every_visible_option_has_a_help_heading() {
         for command in subcommands() {
             let options = command.get_arguments().filter(|option| !option.is_positional());
             for option in options.filter(|option| !option.is_hide_set()) {
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn every_page_names_existing_options_and_has_valid_examples() {
+    fn help_pages_use_only_existing_options_and_valid_examples() {
         let command = command_with_grouped_help();
         for page in HELP_PAGES {
             let subcommand = command.find_subcommand(page.command).expect(page.command);

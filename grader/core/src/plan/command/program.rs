@@ -288,14 +288,14 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_read_as_a_shell_reads_it() {
+    fn command_is_split_into_arguments_with_shell_quoting_rules() {
         let ResolvedCommand { command, .. } = resolve("sh -c 'a  b'", Path::new("."), true);
         assert!(command.program.ends_with("sh") && command.program.is_absolute());
         assert_eq!(command.arguments, ["-c", "a  b"]);
     }
 
     #[test]
-    fn a_submission_does_not_choose_what_it_reads() {
+    fn command_from_a_submission_cannot_make_extra_folders_readable() {
         let installation = tempfile::tempdir().expect("a folder");
         let path_to = |name: &str| installation.path().join(name);
         fs::create_dir_all(path_to("bin")).expect("made");
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tool_is_known_under_the_names_of_other_machines() {
+    fn alternative_names_and_paths_of_python_and_java_are_recognized() {
         for name in ["python", "py", "python3.13", "pypy3", ".venv/bin/python", "python.exe"] {
             assert_eq!(standard_tool_name(name), Some(PYTHON), "{name}");
         }

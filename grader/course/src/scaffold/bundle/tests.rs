@@ -68,7 +68,7 @@ const ALLOWED_PATHS: [&str; 24] = [
 ];
 
 #[test]
-fn the_archive_contains_no_solution_and_no_integration_test() {
+fn embedded_archive_contains_no_solutions_or_integration_tests() {
     let entries = embedded_files();
     let crates = entries.iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
     let tests: Vec<PathBuf> = crates.map(|(path, _)| path.with_file_name("tests")).collect();
@@ -87,7 +87,7 @@ fn the_archive_contains_no_solution_and_no_integration_test() {
 }
 
 #[test]
-fn the_embedded_manual_links_only_to_embedded_files() {
+fn embedded_manual_links_only_to_embedded_files() {
     let folder = unpack_to_temp_dir();
     let link = regex_lite::Regex::new(r"\]\(([^)#:]+)[)#]").expect("an expression");
     let mut links = 0;
@@ -106,7 +106,7 @@ fn the_embedded_manual_links_only_to_embedded_files() {
 }
 
 #[test]
-fn packing_an_unpacked_toolkit_gives_the_same_files() {
+fn repacking_the_unpacked_archive_gives_the_same_files() {
     let folder = unpack_to_temp_dir();
     let repacked = pack::Pack::from_workspace(folder.path()).expect("packed");
     assert!(repacked.sources.len() > 10, "{:?}", repacked.sources);
@@ -120,7 +120,7 @@ fn packing_an_unpacked_toolkit_gives_the_same_files() {
 }
 
 #[test]
-fn unpack_restores_a_damaged_file_and_does_not_rewrite_other_files() {
+fn unpack_rewrites_only_the_damaged_file() {
     let folder = unpack_to_temp_dir();
     let damaged = folder.path().join("engine/harness/Cargo.toml");
     let untouched = folder.path().join("engine/harness/src/lib.rs");
@@ -136,7 +136,7 @@ fn unpack_restores_a_damaged_file_and_does_not_rewrite_other_files() {
 }
 
 #[test]
-fn a_new_package_cannot_have_the_name_of_a_toolkit_crate() {
+fn new_package_cannot_have_the_name_of_a_bundled_crate() {
     let crates: BTreeSet<String> = embedded_files()
         .into_iter()
         .filter(|(path, _)| path.ends_with("Cargo.toml"))

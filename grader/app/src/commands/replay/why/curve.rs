@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn one_jump_is_found_wherever_it_is() {
+    fn search_finds_the_time_at_which_the_failure_rate_jumps() {
         for seed in 0..100 {
             let cause_ns = (20 * seed + 7) * MS;
             let curve = search_fake_run(seed, |at_ns| if at_ns > cause_ns { 90 } else { 5 });
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn two_jumps_are_told_apart() {
+    fn search_finds_two_separate_jumps_in_the_failure_rate() {
         let causes = [300 * MS, 1500 * MS];
         for seed in 0..50 {
             let causes_before =
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rise_after_a_dip_is_not_a_second_jump() {
+    fn failure_rate_that_recovers_after_a_drop_is_not_a_second_jump() {
         let mut curve = FailureCurve::new((0..2000).map(|line| line * MS).collect(), 2000 * MS);
         for (ms, failed) in [(0, 0), (100, 0), (101, 48), (500, 32), (501, 47)] {
             curve.add(ms * MS, FailureTally { failed, runs: 48 });
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_always_fails_has_no_jump() {
+    fn search_finds_no_failure_rate_jump_if_every_run_fails() {
         let curve = search_fake_run(1, |_| 100);
         assert_eq!((curve.jumps().len(), curve.points.len()), (0, 2));
     }

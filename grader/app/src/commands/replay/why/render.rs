@@ -366,7 +366,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_later_jump_shows_no_rate_below_an_earlier_rate() {
+    fn replay_explanation_omits_failure_rates_below_an_earlier_peak() {
         let [before, after] = [40, 90].map(|failed| FailureTally { failed, runs: 100 });
         let jump = RateJump { from_ns: 0, to_ns: 1, before, after };
         let texts = [0.4, 0.7, 1.0].map(|earlier_peak| format_rates_above(&jump, earlier_peak));
