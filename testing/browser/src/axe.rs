@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_serious_or_not_understood_counts() {
+    fn accessibility_check_reports_only_serious_violations_and_axe_errors() {
         let answer = json!([
             {
                 "id": "color-contrast",

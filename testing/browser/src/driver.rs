@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_port_is_read_from_its_greeting() {
+    fn parse_port_reads_the_port_from_the_chromedriver_startup_message() {
         assert_eq!(parse_port("ChromeDriver was started successfully on port 40123."), Some(40123));
         assert_eq!(parse_port("Only local connections are allowed."), None);
     }

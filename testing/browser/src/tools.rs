@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_is_found_in_the_first_folder_that_has_it() {
+    fn find_on_path_returns_the_first_matching_program() {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let path = env::join_paths(folders.iter().map(tempfile::TempDir::path)).unwrap();
         assert_eq!(find_on_path(&path, "chromium"), None);

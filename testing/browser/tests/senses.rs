@@ -12,10 +12,16 @@ use tempfile::TempDir;
 
 fn main() -> ExitCode {
     browser::run(&[
-        ("a_good_page_is_left_alone", a_good_page_is_left_alone),
-        ("a_bad_page_is_noticed", a_bad_page_is_noticed),
-        ("it_is_seen_as_a_person_sees_it", it_is_seen_as_a_person_sees_it),
-        ("it_is_used_as_a_person_uses_it", it_is_used_as_a_person_uses_it),
+        (
+            "browser_reports_no_problems_for_a_correct_page",
+            browser_reports_no_problems_for_a_correct_page,
+        ),
+        (
+            "browser_detects_script_errors_requests_and_low_contrast",
+            browser_detects_script_errors_requests_and_low_contrast,
+        ),
+        ("page_queries_ignore_hidden_elements", page_queries_ignore_hidden_elements),
+        ("browser_simulates_clicks_and_typing", browser_simulates_clicks_and_typing),
     ])
 }
 
@@ -31,7 +37,7 @@ fn open_page(tools: &BrowserTools, body: &str, appearance: Appearance) -> (Page,
     (Page::open(tools, &file, appearance), folder)
 }
 
-fn a_good_page_is_left_alone(tools: &BrowserTools) {
+fn browser_reports_no_problems_for_a_correct_page(tools: &BrowserTools) {
     let (page, _folder) =
         open_page(tools, "<p>Words.</p><script>console.info('fine')</script>", Appearance::LAPTOP);
     assert_eq!(page.title(), "A page");
@@ -41,7 +47,7 @@ fn a_good_page_is_left_alone(tools: &BrowserTools) {
     assert!(!page.is_too_wide());
 }
 
-fn a_bad_page_is_noticed(tools: &BrowserTools) {
+fn browser_detects_script_errors_requests_and_low_contrast(tools: &BrowserTools) {
     let body = "<p style='color:#eee;background:#fff;width:3000px'>Hard to read.</p><script \
                 src='http://127.0.0.1:9/x.js'></script><script>throw new Error('broken')</script>";
     let (page, _folder) = open_page(tools, body, Appearance::PHONE);
@@ -53,7 +59,7 @@ fn a_bad_page_is_noticed(tools: &BrowserTools) {
     assert!(page.is_too_wide());
 }
 
-fn it_is_seen_as_a_person_sees_it(tools: &BrowserTools) {
+fn page_queries_ignore_hidden_elements(tools: &BrowserTools) {
     let body = "<style>@media (prefers-color-scheme: dark) { .light { display: none } }</style>\
                 <p id=one>Seen<span hidden> or not</span></p><p class=light>Light.</p>";
     let (page, _folder) = open_page(tools, body, Appearance::LAPTOP);
@@ -63,7 +69,7 @@ fn it_is_seen_as_a_person_sees_it(tools: &BrowserTools) {
     assert_eq!(page.count("p"), 1);
 }
 
-fn it_is_used_as_a_person_uses_it(tools: &BrowserTools) {
+fn browser_simulates_clicks_and_typing(tools: &BrowserTools) {
     let body = "<button onclick='navigator.clipboard.writeText(\"copied\")'>Copy</button>\
                 <input aria-label=Name oninput='document.title = this.value'>";
     let (page, _folder) = open_page(tools, body, Appearance::LAPTOP);

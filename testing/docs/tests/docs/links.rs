@@ -81,7 +81,7 @@ fn link_error(path: &Path, link: &str) -> Option<String> {
 }
 
 #[test]
-fn every_link_leads_to_a_file_and_a_heading() {
+fn markdown_links_point_to_existing_files_and_headings() {
     let pages = markdown_files(repository_root());
     assert!(pages.len() > 20, "only {} pages were found", pages.len());
     let faults: Vec<String> = pages
@@ -94,7 +94,7 @@ fn every_link_leads_to_a_file_and_a_heading() {
 }
 
 #[test]
-fn the_table_of_contents_has_every_page_once() {
+fn table_of_contents_lists_every_page_once() {
     let docs = repository_root().join("docs");
     let contents = docs.join("SUMMARY.md");
     let mut listed = Page::read(&contents).links;
@@ -108,7 +108,7 @@ fn the_table_of_contents_has_every_page_once() {
 }
 
 #[test]
-fn an_anchor_is_the_heading_in_lower_case_without_signs() {
+fn heading_anchors_are_lowercase_without_punctuation() {
     let page = Page::parse("# The key `fail-fast`: when?\n## Twice\n## Twice\n[a](b.md#c)\n");
     let anchors: Vec<&str> = page.anchors.iter().map(String::as_str).collect();
     assert_eq!(anchors, ["the-key-fail-fast-when", "twice", "twice-1"]);

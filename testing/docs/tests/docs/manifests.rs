@@ -39,7 +39,7 @@ fn has_doctest(source: &str) -> bool {
 }
 
 #[test]
-fn a_library_is_tested_exactly_if_it_has_tests() {
+fn manifests_enable_test_targets_only_for_libraries_with_tests() {
     let workspace = read_manifest(repository_root());
     let mut wrong = Vec::new();
     for member in workspace["workspace"]["members"].as_array().expect("members") {
@@ -62,7 +62,7 @@ fn a_library_is_tested_exactly_if_it_has_tests() {
 }
 
 #[test]
-fn a_package_with_tests_depends_on_the_shared_features() {
+fn every_package_with_tests_depends_on_the_test_features_crate() {
     let workspace = read_manifest(repository_root());
     let members = workspace["workspace"]["members"].as_array().expect("members");
     let lacks_them = |member: &&str| {

@@ -39,7 +39,7 @@ fn generate_section(name: &str) -> String {
 }
 
 #[test]
-fn pages_say_what_the_code_says() {
+fn settings_tables_in_the_manual_match_the_code() {
     let mut missing = vec!["settings", "lab"];
     for path in markdown_files(&repository_root().join("docs")) {
         let page = fill_sections(&fs::read_to_string(&path).expect("a page"), |name| {
@@ -52,7 +52,7 @@ fn pages_say_what_the_code_says() {
 }
 
 #[test]
-fn a_new_package_names_the_suites_of_the_courses() {
+fn lab_toml_files_list_all_course_suites_for_the_starters() {
     let labs = ["raft", "weather", "bank", "mapreduce"];
     let read = |lab| {
         fs::read_to_string(repository_root().join(format!("labs/{lab}/lab.toml"))).expect(lab)
@@ -66,7 +66,7 @@ fn a_new_package_names_the_suites_of_the_courses() {
 }
 
 #[test]
-fn what_people_wrote_around_a_part_stays() {
+fn regenerating_a_section_preserves_the_surrounding_text() {
     let page = "a\n<!-- from the code: x -->\nold\n<!-- end -->\nb\n";
     let expected = "a\n<!-- from the code: x -->\n\nnew x\n\n<!-- end -->\nb\n";
     assert_eq!(fill_sections(page, |name| format!("new {name}\n")), expected);
