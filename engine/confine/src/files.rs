@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_read_up_to_its_cap() {
+    fn file_reader_rejects_a_file_over_the_size_limit() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("file");
         fs::write(&file, vec![b'x'; MAX_BYTES as usize]).expect("written");
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_file_is_refused_at_once() {
+    fn file_reader_rejects_folders_pipes_sockets_and_devices() {
         let folder = tempfile::tempdir().expect("a folder");
         assert_eq!(error_message(folder.path()), "is not a regular file");
         let pipe = folder.path().join("pipe");
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_followed_only_where_it_is_the_readers_own() {
+    fn file_reader_follows_a_symlink_only_if_allowed() {
         let folder = tempfile::tempdir().expect("a folder");
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         fs::write(&file, "text").expect("written");

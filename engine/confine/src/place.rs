@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn one_private_file_or_folder_makes_a_tree_private() {
+    fn folder_is_public_only_if_everyone_can_read_all_entries() {
         for (folder_mode, mode, expected) in
             [(0o755, 0o644, true), (0o755, 0o600, false), (0o711, 0o644, false)]
         {
@@ -198,13 +198,13 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_open_stays_where_it_is() {
+    fn make_accessible_keeps_the_path_of_a_public_program() {
         let (temp, program) = create_program(0o755, 0o755);
         assert_eq!(Placed::make_accessible(&program, temp.path()).unwrap().path(), program);
     }
 
     #[test]
-    fn a_program_in_a_closed_folder_is_linked_and_one_that_is_closed_itself_is_copied() {
+    fn make_accessible_gives_a_private_program_a_temporary_public_path() {
         for (folder_mode, mode) in [(0o700, 0o755), (0o755, 0o700)] {
             let (temp, program) = create_program(folder_mode, mode);
             let placed = Placed::make_accessible(&program, temp.path()).unwrap();

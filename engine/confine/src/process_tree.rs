@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn children_files_and_a_full_scan_both_find_a_grandchild() {
+    fn process_tree_includes_a_grandchild_with_both_lookup_methods() {
         let mut shell = Command::new("sh");
         shell.args(["-c", "sh -c 'echo $$; read line'; true"]);
         let mut child = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -214,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_survives_as_it_is() {
+    fn rules_with_a_non_utf8_path_round_trip_through_json() {
         let non_utf8_path = PathBuf::from(OsString::from_vec(b"/caf\xe9/ \"\n".to_vec()));
         let rules = Rules { write: vec![non_utf8_path], processes: true, ..Rules::of_system() };
         let text = serde_json::to_string(&rules).unwrap();

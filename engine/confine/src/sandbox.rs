@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn a_landlock_that_refuses_moves_is_used_where_nothing_is_written() {
+    fn sandbox_uses_landlock_version_1_only_for_read_only_rules() {
         let reads = Rules::of_system();
         let writes = Rules { write: vec![std::env::temp_dir()], ..Rules::of_system() };
         assert!(uses_landlock(&features_with_landlock(1), &reads));
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn a_binary_that_is_no_launcher_confines_nothing_and_says_so() {
+    fn sandbox_reports_no_protections_if_the_launcher_is_unavailable() {
         // The test binary of this library does not call `launch_if_asked`, so it cannot be a
         // launcher.
         let message = Sandbox::new(Mode::Require).unwrap_err().to_string();
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_launcher_can_refuse() {
+    fn launcher_error_is_recognized_only_with_the_job_token() {
         let job = Sandbox::off().job().unwrap();
         let line = format!("{} cannot start it\nmore", job.token);
         assert_eq!(job.refusal(&line), Some("cannot start it"));

@@ -66,14 +66,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_jobs_never_share_an_id() {
+    fn two_reservations_get_different_user_ids() {
         let (first, second) = (UserId::reserve().unwrap(), UserId::reserve().unwrap());
         assert_ne!(first.id(), second.id());
         assert!(JOB_USER_IDS.contains(&first.id()) && JOB_USER_IDS.contains(&second.id()));
     }
 
     #[test]
-    fn an_id_is_free_again_when_its_holder_has_gone() {
+    fn user_id_is_free_again_after_the_lock_is_dropped() {
         const UNUSED_ID: u32 = 1;
         let socket = lock_user_id(UNUSED_ID).unwrap();
         assert_eq!(lock_user_id(UNUSED_ID).unwrap_err().kind(), ErrorKind::AddrInUse);

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_of_links_is_left_alone_or_ends_at_the_limit() {
+    fn folder_walk_terminates_on_a_symlink_loop() {
         let folder = tempfile::tempdir().expect("a folder");
         let root = folder.path();
         fs::create_dir(root.join("a")).expect("made");

@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_a_warning_up_to_the_limit_and_a_failure_beyond() {
+    fn busy_waiting_fails_the_run_only_above_the_thread_limit() {
         let busy = Busy { thread: "applier".to_owned(), at: "src/apply.rs:7:9".to_owned() };
         let expected = "busy wait: thread `applier` checks a condition in a loop without blocking \
                         (at src/apply.rs:7:9). Add a sleep to the loop, or wait on a condition \

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_delay_explains_only_some_failures_on_the_real_clock() {
+    fn only_real_clock_check_failures_are_attributed_to_timing() {
         let second = Duration::from_secs(1);
         let cause = |clock, kind, test_time| timing_cause(clock, kind, test_time, None);
         assert_eq!(cause(Clock::Real, FailureKind::Check, second), Some(Cause::Timing));

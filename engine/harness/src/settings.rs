@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn by_default_one_run_with_a_fresh_seed_on_the_simulated_clock() {
+    fn settings_default_to_one_run_on_the_simulated_clock() {
         let settings = read("", "").unwrap();
         assert_eq!(settings.seed, None);
         assert_eq!(settings.clock, Clock::Sim);
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn each_is_read() {
+    fn settings_are_parsed_from_environment_variables() {
         assert_eq!(read(SEED_VAR, "12").unwrap().seed, Some(12));
         assert_eq!(read(CLOCK_VAR, "real").unwrap().clock, Clock::Real);
         assert_eq!(read(POLICY_VAR, "fifo").unwrap().policy, Policy::Fifo);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn error_for_an_invalid_setting_names_the_variable_and_value() {
         let error = read(COUNT_VAR, "0").unwrap_err().to_string();
         assert_eq!(
             error,

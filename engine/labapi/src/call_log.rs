@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contract_is_logged_without_code_of_its_own() {
+    fn calls_to_a_submission_are_logged_in_the_trace_automatically() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let test = || {
             let submission = Submission::new("mine").implement(|_, env| Arc::new(Asker(env)));

@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_types_survive() {
+    fn round_trip_check_accepts_plain_types() {
         assert_eq!(check_alone_and_nested::<()>(), [true; 2]);
         assert_eq!(check_alone_and_nested::<Plain>(), [true; 2]);
         assert_eq!(check_alone_and_nested::<Endless>(), [true; 2]);
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn types_that_need_names_or_leave_fields_out_are_found() {
+    fn round_trip_check_rejects_types_with_unsupported_serde_attributes() {
         assert_eq!(check_alone_and_nested::<Untagged>(), [false; 2]);
         assert_eq!(check_alone_and_nested::<Tagged>(), [false; 2]);
         assert_eq!(check_alone_and_nested::<Flat>(), [false; 2]);

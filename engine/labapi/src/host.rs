@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_places_of_ours_are_removed() {
+    fn only_toolkit_source_locations_are_removed_from_thread_lists() {
         let thread_at = |location: &str| Thread {
             name: "t".into(),
             wait: None,

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn examples_show_each_variant_option_and_list() {
+    fn json_examples_cover_every_enum_variant_and_option() {
         let expected = [
             json!("Leads"),
             json!({ "Put": ["x", "x"] }),
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_type_without_json_is_named() {
+    fn error_names_the_type_that_cannot_be_converted_to_json() {
         let message = Type::new::<BTreeMap<(u8, u8), u8>>().examples().unwrap_err().to_string();
         assert!(
             message

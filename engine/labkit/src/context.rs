@@ -551,7 +551,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_names_the_step_and_its_round() {
+    fn failure_includes_the_current_step_and_round() {
         let ctx = context().with_steps(&["1. Agree", "2. Crash"]);
         assert_eq!(ctx.failure("before any step").step, None);
 
@@ -568,7 +568,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_test_has_looked_at_follows_what_was_watched() {
+    fn context_merges_property_checks_from_the_monitor_and_the_test() {
         let ctx = context();
         let one_check = |property| PropertyCheck::new(property, 1, None);
         ctx.record_check(one_check("looked at"));
@@ -587,7 +587,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warning_is_kept_once() {
+    fn duplicate_warning_is_recorded_only_once() {
         let ctx = context();
         ctx.warn("slow");
         ctx.warn("slow");

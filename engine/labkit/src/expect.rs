@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_says_what_was_expected_and_what_was_seen() {
+    fn failure_message_shows_the_expected_and_actual_values() {
         let failure = equal("next index", 3, 4).unwrap_err();
         assert_eq!(failure.message, "next index: expected 4, saw 3");
         let failure = that(false, "a leader", 7).unwrap_err();

@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_function_says_what_is_awaited_in_it() {
+    fn wait_reason_is_derived_from_the_blocking_std_function() {
         for (file, function, expected) in [
             ("library/std/src/sync/poison/mutex.rs", "lock", Some(LOCK_WAIT)),
             ("library/std/src/sync/mpsc/mod.rs", "send", Some("a `send` on a channel to complete")),

@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_is_told_once_with_its_holder() {
+    fn wait_report_groups_lock_waiters_under_the_lock_holder() {
         let waiters =
             (2..9).map(|line| waiting_for_lock(1, waiting_thread("handler", "a lock", line)));
         let first_world =
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_of_locks_is_told_link_by_link() {
+    fn wait_report_lists_each_holder_in_a_chain_of_locks() {
         let first = holding_lock(1, waiting_thread("a", "a reply", 1));
         let second = holding_lock(2, waiting_for_lock(1, waiting_thread("b", "a lock", 2)));
         let third = [3, 4].map(|line| waiting_for_lock(2, waiting_thread("c", "a lock", line)));
@@ -429,7 +429,7 @@ mod tests {
     }
 
     #[test]
-    fn threads_that_wait_for_the_same_are_told_together() {
+    fn wait_report_groups_threads_blocked_at_the_same_line() {
         let servers = |count: u32| {
             let server_threads =
                 |server| vec![waiting_thread(&format!("server {server}/applier"), "a signal", 5)];
@@ -452,7 +452,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_waited_longest_comes_first_and_the_rest_is_counted() {
+    fn wait_report_lists_the_longest_waiting_threads_first() {
         let world: Vec<Thread> =
             (1..=10).map(|line| waiting_thread("t", "a message", line)).collect();
         let lines = told(&[world], NOW);
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn what_explains_most_comes_first() {
+    fn wait_report_lists_the_most_informative_wait_reasons_first() {
         let world = vec![
             waiting_thread("listener", ACCEPT_WAIT, 9),
             waiting_thread("handler", READ_WAIT, 8),
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_is_left_out() {
+    fn wait_report_omits_unknown_thread_details() {
         assert_eq!(told(&[vec![unknown_thread()]], NOW), ["a thread is still alive"]);
         assert_eq!(told(&[vec![unknown_thread(); 2]], NOW), ["2 threads are still alive"]);
         assert_eq!(told(&[], NOW), [""; 0]);

@@ -34,7 +34,7 @@ unsafe impl GlobalAlloc for ClockReadingAllocator {
 static ALLOCATOR: ClockReadingAllocator = ClockReadingAllocator;
 
 #[test]
-fn the_runtime_may_allocate_while_it_serves_a_thread() {
+fn simulation_works_with_an_allocator_that_reads_the_clock() {
     common::in_simulated_worlds(|| {
         let (send, receive) = channel::unbounded();
         for number in 0..20 {

@@ -23,7 +23,7 @@ fn detect_busy_threads(work: impl Fn() + Send + 'static) -> Vec<Busy> {
 }
 
 #[test]
-fn a_thread_that_looks_without_a_pause_is_told_by_name_and_place() {
+fn busy_waiting_thread_is_reported_with_name_and_source_line() {
     let lock = Arc::new(Mutex::new(false));
     let found = detect_busy_threads(move || {
         let _is_there_anything = *lock.lock(); // look
@@ -35,13 +35,13 @@ fn a_thread_that_looks_without_a_pause_is_told_by_name_and_place() {
 }
 
 #[test]
-fn a_sleep_that_is_over_at_once_is_no_rest() {
+fn loop_with_very_short_sleeps_is_reported_as_busy_waiting() {
     assert_eq!(detect_busy_threads(|| thread::sleep(Duration::ZERO)).len(), 1);
     assert_eq!(detect_busy_threads(|| thread::sleep(Duration::from_micros(10))).len(), 1);
 }
 
 #[test]
-fn a_thread_that_looks_every_millisecond_is_not_busy() {
+fn polling_every_millisecond_is_not_busy_waiting() {
     let lock = Arc::new(Mutex::new(0));
     assert_eq!(
         detect_busy_threads(move || {
@@ -54,7 +54,7 @@ fn a_thread_that_looks_every_millisecond_is_not_busy() {
 
 #[test]
 #[allow(clippy::disallowed_types, reason = "it is about these")]
-fn a_wait_for_a_condition_variable_of_std_is_a_rest() {
+fn waiting_on_a_std_condvar_is_not_busy_waiting() {
     let pair = Arc::new((std::sync::Mutex::new(()), std::sync::Condvar::new()));
     let found = detect_busy_threads(move || {
         let guard = pair.0.lock().expect("nobody panics");

@@ -132,7 +132,7 @@ proptest! {
     })]
 
     #[test]
-    fn a_channel_does_what_its_model_does(
+    fn channel_matches_a_reference_model_on_random_operations(
         capacity in prop_oneof![Just(None), (0_usize..4).prop_map(Some)],
         steps in steps(),
         seed in 0_u64..1_000,
@@ -149,7 +149,7 @@ proptest! {
     /// Checks that every message arrives exactly once, for any capacity and number of threads. Each
     /// receiver must get the messages of one sender in the order in which they were sent.
     #[test]
-    fn many_threads_lose_and_reorder_nothing(
+    fn channel_delivers_each_message_once_in_order_with_many_threads(
         capacity in prop_oneof![Just(None), (0_usize..4).prop_map(Some)],
         senders in 1_u32..5,
         receivers in 1_usize..4,

@@ -27,7 +27,7 @@ in_both_worlds! {
         assert_eq!(receiver.recv(), Err(RecvError));
     }
 
-    fn each_message_is_received_once() {
+    fn each_message_reaches_exactly_one_receiver() {
         let (sender, receiver) = bounded(3);
         let receivers: Vec<_> = (0..3).map(|_| {
             let receiver = receiver.clone();
@@ -48,7 +48,7 @@ in_both_worlds! {
         assert_eq!(all, sent);
     }
 
-    fn a_bounded_channel_holds_no_more_than_its_capacity() {
+    fn bounded_channel_blocks_senders_when_full() {
         let (sender, receiver) = bounded(2);
         assert_eq!(sender.capacity(), Some(2));
         sender.send(1).unwrap();
@@ -63,7 +63,7 @@ in_both_worlds! {
         assert!(receiver.is_empty());
     }
 
-    fn a_rendezvous_channel_passes_a_message_when_both_are_there() {
+    fn zero_capacity_channel_sends_only_to_a_waiting_receiver() {
         let (sender, receiver) = bounded(0);
         assert_eq!(sender.try_send(1), Err(TrySendError::Full(1)));
         assert_eq!(receiver.try_recv(), Err(TryRecvError::Empty));
@@ -73,7 +73,7 @@ in_both_worlds! {
         thread.join().unwrap();
     }
 
-    fn receivers_learn_that_all_senders_are_gone() {
+    fn recv_fails_after_all_senders_are_dropped() {
         let (sender, receiver) = unbounded();
         let (second, waiting) = (sender.clone(), receiver.clone());
         let waiter = thread::spawn(move || (waiting.recv(), waiting.recv()));
@@ -87,7 +87,7 @@ in_both_worlds! {
         assert_eq!(receiver.recv_timeout(MILLI), Err(RecvTimeoutError::Disconnected));
     }
 
-    fn senders_learn_that_all_receivers_are_gone() {
+    fn send_fails_after_all_receivers_are_dropped() {
         let (sender, receiver) = bounded(0);
         let waiting = sender.clone();
         let waiter = thread::spawn(move || waiting.send(String::from("unwanted")));
@@ -99,7 +99,7 @@ in_both_worlds! {
         assert_eq!(sender.send_timeout(back(), MILLI), Err(SendTimeoutError::Disconnected(back())));
     }
 
-    fn what_nobody_received_is_dropped_with_the_channel() {
+    fn dropping_the_last_receiver_drops_queued_messages() {
         let witness = std::sync::Arc::new(());
         let (sender, receiver) = unbounded();
         sender.send(std::sync::Arc::clone(&witness)).unwrap();
@@ -108,7 +108,7 @@ in_both_worlds! {
         drop(sender);
     }
 
-    fn a_receive_ends_when_its_time_is_up() {
+    fn recv_timeout_expires_if_no_message_arrives() {
         let (sender, receiver) = unbounded::<u8>();
         let start = Instant::now();
         assert_eq!(receiver.recv_timeout(5 * MILLI), Err(RecvTimeoutError::Timeout));
@@ -120,7 +120,7 @@ in_both_worlds! {
         assert_eq!(receiver.recv_timeout(Duration::from_mins(1)), Ok(2));
     }
 
-    fn after_delivers_once_and_tick_again_and_again() {
+    fn timer_channels_fire_once_or_periodically() {
         assert_eq!(after(Duration::from_mins(1)).try_recv(), Err(TryRecvError::Empty));
         let start = Instant::now();
         let once = after(3 * MILLI);
@@ -136,7 +136,7 @@ in_both_worlds! {
         assert_eq!(never::<u8>().try_recv(), Err(TryRecvError::Empty));
     }
 
-    fn select_takes_what_is_ready() {
+    fn select_runs_the_ready_branch_or_the_default() {
         let (a, from_a) = unbounded();
         let (_b, from_b) = unbounded::<u32>();
         a.send(1).unwrap();
@@ -153,7 +153,7 @@ in_both_worlds! {
         assert_eq!(got, 9);
     }
 
-    fn select_waits_for_the_first_that_becomes_possible() {
+    fn select_blocks_until_a_channel_is_ready() {
         let (a, from_a) = unbounded();
         let (b, from_b) = bounded::<u32>(0);
         send_later(a.clone(), 5);
@@ -170,7 +170,7 @@ in_both_worlds! {
         }
     }
 
-    fn select_sends_as_well() {
+    fn select_supports_send_operations() {
         let (sender, receiver) = bounded(0);
         let (_other, nothing) = unbounded::<u32>();
         let reader = thread::spawn(move || receiver.recv());
@@ -185,7 +185,7 @@ in_both_worlds! {
         }
     }
 
-    fn the_chosen_send_is_the_one_whose_message_arrives() {
+    fn select_sends_the_message_of_the_chosen_branch() {
         let (sender, receiver) = bounded(0);
         let reader = thread::spawn(move || receiver.recv().unwrap());
         thread::sleep(MILLI);
@@ -206,7 +206,7 @@ in_both_worlds! {
         assert_eq!(sent.unwrap(), reader.join().unwrap());
     }
 
-    fn select_gives_up_when_its_time_is_up() {
+    fn select_runs_the_default_branch_after_the_timeout() {
         let (_sender, receiver) = unbounded::<u32>();
         let start = Instant::now();
         let timed_out = select! {
@@ -216,7 +216,7 @@ in_both_worlds! {
         assert!(timed_out && start.elapsed() >= 4 * MILLI);
     }
 
-    fn a_disconnected_channel_is_always_possible() {
+    fn select_treats_a_disconnected_channel_as_ready() {
         let (sender, receiver) = unbounded::<u32>();
         thread::spawn(move || {
             thread::sleep(MILLI);
@@ -230,7 +230,7 @@ in_both_worlds! {
         assert_eq!(got, Err(RecvError));
     }
 
-    fn select_is_fair_enough_to_serve_both() {
+    fn select_does_not_starve_either_of_two_ready_channels() {
         let (a, from_a) = unbounded();
         let (b, from_b) = unbounded();
         for n in 0..200 {
@@ -247,7 +247,7 @@ in_both_worlds! {
         assert!(served.iter().all(|count| *count > 20), "{served:?}");
     }
 
-    fn nothing_is_lost_between_many_selects() {
+    fn concurrent_selects_lose_no_messages() {
         let (sender, receiver) = bounded(1);
         let (stop, stopped) = bounded::<()>(0);
         let readers: Vec<_> = (0..3).map(|_| {

@@ -67,7 +67,7 @@ fn workload_trace_hash(config: Config, with_hashbrown: bool) -> u64 {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_hash_under_every_policy() {
+fn each_scheduling_policy_gives_the_same_trace_for_the_same_seed() {
     for policy in POLICIES {
         let config = Config { policy, ..Config::sim(7) };
         assert_eq!(
@@ -79,14 +79,14 @@ fn the_same_seed_gives_the_same_hash_under_every_policy() {
 }
 
 #[test]
-fn other_seeds_give_other_hashes() {
+fn different_seeds_give_different_trace_hashes() {
     let hashes: BTreeSet<u64> =
         (0..30).map(|seed| workload_trace_hash(Config::sim(seed), false)).collect();
     assert_eq!(hashes.len(), 30);
 }
 
 #[test]
-fn other_policies_give_other_hashes() {
+fn different_scheduling_policies_give_different_trace_hashes() {
     let policies = [Policy::Fifo, Policy::default(), Policy::Pct { depth: 3, length: 100 }];
     let hashes =
         policies.map(|policy| workload_trace_hash(Config { policy, ..Config::sim(1) }, false));
@@ -136,8 +136,8 @@ fn assert_processes_agree(test: &str, with_hashbrown: bool) {
 }
 
 #[test]
-fn two_processes_agree_to_the_byte() {
-    assert_processes_agree("two_processes_agree_to_the_byte", false);
+fn simulation_output_is_identical_in_two_processes() {
+    assert_processes_agree("simulation_output_is_identical_in_two_processes", false);
 }
 
 /// The default hasher of hashbrown depends on memory addresses, so this test turns off address
@@ -145,13 +145,10 @@ fn two_processes_agree_to_the_byte() {
 #[cfg(target_os = "linux")]
 #[needs::needs(fixed_addresses)]
 #[test]
-fn two_processes_agree_about_addresses_when_these_are_not_randomised() {
+fn memory_addresses_are_identical_in_two_processes_without_aslr() {
     use nix::sys::personality::{self, Persona};
     personality::get()
         .and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE))
         .expect("the machine lets address randomisation be switched off");
-    assert_processes_agree(
-        "two_processes_agree_about_addresses_when_these_are_not_randomised",
-        true,
-    );
+    assert_processes_agree("memory_addresses_are_identical_in_two_processes_without_aslr", true);
 }

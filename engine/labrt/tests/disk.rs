@@ -34,7 +34,7 @@ impl Disk for PausingDisk {
 }
 
 #[test]
-fn a_write_is_held_up_in_the_middle_and_ends_whole() {
+fn file_write_can_be_paused_halfway_and_resumed() {
     let (says, held) = channel();
     let (go, goes) = channel();
     disk::set(PausingDisk(Arc::new(Mutex::new((says, goes)))));

@@ -21,8 +21,8 @@ fn recurse_and_yield(depth: u64) -> u64 {
 }
 
 #[test]
-fn a_stack_overflow_names_the_thread_and_the_place() {
-    let test = "fatal::a_stack_overflow_names_the_thread_and_the_place";
+fn stack_overflow_is_reported_with_thread_name_and_source_line() {
+    let test = "fatal::stack_overflow_is_reported_with_thread_name_and_source_line";
     let command = child_command(test, || {
         for (name, deep) in [("deep", recurse as fn(u64) -> u64), ("long", recurse_and_yield)] {
             let outcome = world::run(Config::sim(1), move || {
@@ -41,12 +41,13 @@ fn a_stack_overflow_names_the_thread_and_the_place() {
 }
 
 #[test]
-fn any_other_fault_ends_the_process_as_ever() {
-    let command = child_command("fatal::any_other_fault_ends_the_process_as_ever", || {
-        let _ = world::run(Config::sim(1), || {
-            nix::sys::signal::raise(nix::sys::signal::Signal::SIGSEGV)
+fn segfault_without_a_stack_overflow_still_kills_the_process() {
+    let command =
+        child_command("fatal::segfault_without_a_stack_overflow_still_kills_the_process", || {
+            let _ = world::run(Config::sim(1), || {
+                nix::sys::signal::raise(nix::sys::signal::Signal::SIGSEGV)
+            });
         });
-    });
     assert_eq!(run_to_completion(command).status.signal(), Some(nix::libc::SIGSEGV));
 }
 
@@ -63,14 +64,14 @@ fn exit_in_lab_thread(config: Config) {
 }
 
 #[test]
-fn an_exit_is_a_verdict_in_a_simulated_world() {
-    let test = "fatal::an_exit_is_a_verdict_in_a_simulated_world";
+fn process_exit_is_reported_as_a_failure_in_a_simulation() {
+    let test = "fatal::process_exit_is_reported_as_a_failure_in_a_simulation";
     expect_exit_verdict(child_command(test, || exit_in_lab_thread(Config::sim(1))));
 }
 
 #[test]
-fn an_exit_is_a_verdict_in_the_real_world() {
-    let test = "fatal::an_exit_is_a_verdict_in_the_real_world";
+fn process_exit_is_reported_as_a_failure_on_the_real_clock() {
+    let test = "fatal::process_exit_is_reported_as_a_failure_on_the_real_clock";
     expect_exit_verdict(child_command(test, || exit_in_lab_thread(Config::real(1))));
 }
 

@@ -22,7 +22,7 @@ fn wait_for_live_threads(group: &Group, count: usize) {
 }
 
 in_both_worlds! {
-    fn a_thread_belongs_to_the_group_of_who_starts_it() {
+    fn spawned_thread_inherits_the_group_of_the_parent_thread() {
         let group = Group::new();
         let (stop, stopped) = channel::unbounded::<()>();
         let outside = stopped.clone();
@@ -40,7 +40,7 @@ in_both_worlds! {
         wait_for_live_threads(&group, 0);
     }
 
-    fn a_lock_is_seen_where_it_is_first_taken() {
+    fn thread_group_records_the_source_line_of_the_first_lock_call() {
         let group = Group::new();
         let lock = Arc::new(Mutex::new(0));
         let others = Arc::clone(&lock);
@@ -55,7 +55,7 @@ in_both_worlds! {
 }
 
 #[test]
-fn what_is_left_of_a_group_says_what_it_waits_for() {
+fn thread_group_reports_why_a_remaining_thread_is_blocked() {
     in_simulated_worlds(|| {
         let group = Group::new();
         let (sender, receiver) = channel::bounded(0);
@@ -71,7 +71,7 @@ fn what_is_left_of_a_group_says_what_it_waits_for() {
 }
 
 #[test]
-fn a_thread_is_paused_at_each_of_its_points_in_turn() {
+fn thread_can_be_paused_before_and_after_each_critical_section() {
     in_simulated_worlds(|| {
         let mut seen = Vec::new();
         for point in 0.. {
@@ -101,7 +101,7 @@ fn a_thread_is_paused_at_each_of_its_points_in_turn() {
 }
 
 #[test]
-fn a_pause_that_is_not_reached_is_forgotten() {
+fn resume_cancels_a_pause_that_has_not_started() {
     in_simulated_worlds(|| {
         let group = Group::new();
         group.pause_at(0);

@@ -53,7 +53,7 @@ fn turn(now: u64, until: u64, news: bool) -> Turn {
 }
 
 #[test]
-fn a_guest_asks_for_time_before_its_first_step_and_whenever_all_wait() {
+fn guest_simulation_yields_to_the_host_when_all_threads_wait() {
     let (host, pauses) = scripted_host(vec![
         turn(5 * NANOS_PER_MS, 6 * NANOS_PER_MS, false),
         turn(106 * NANOS_PER_MS, 200 * NANOS_PER_MS, false),
@@ -75,7 +75,7 @@ fn a_guest_asks_for_time_before_its_first_step_and_whenever_all_wait() {
 }
 
 #[test]
-fn a_guest_lets_time_pass_by_itself_while_nobody_else_wants_to_run() {
+fn guest_simulation_advances_the_clock_while_other_guests_are_idle() {
     let quiet = Turn { quiet: true, ..turn(0, 200 * NANOS_PER_MS, false) };
     let (host, pauses) =
         scripted_host(vec![quiet, turn(101 * NANOS_PER_MS, 200 * NANOS_PER_MS, false)]);
@@ -94,7 +94,7 @@ fn a_guest_lets_time_pass_by_itself_while_nobody_else_wants_to_run() {
 }
 
 #[test]
-fn a_guest_that_waits_for_something_from_outside_says_so_and_hears_of_it() {
+fn guest_simulation_wakes_when_external_input_arrives() {
     let (host, pauses) = scripted_host(vec![
         turn(0, NANOS_PER_MS, false),
         turn(7 * NANOS_PER_MS, 8 * NANOS_PER_MS, true),
@@ -108,14 +108,14 @@ fn a_guest_that_waits_for_something_from_outside_says_so_and_hears_of_it() {
 }
 
 #[test]
-fn news_that_come_before_anybody_listens_are_not_lost() {
+fn guest_simulation_receives_input_that_arrived_before_the_wait() {
     let (host, pauses) = scripted_host(vec![turn(0, NANOS_PER_MS, true)]);
     guest::run(fifo_config(), host, guest::hear).returned().unwrap();
     assert_eq!(pauses.try_iter().count(), 1);
 }
 
 #[test]
-fn a_guest_pauses_when_its_time_is_up_or_it_ends_its_turn() {
+fn guest_simulation_pauses_at_the_end_of_a_time_slice() {
     let (host, pauses) = scripted_host(vec![
         turn(0, 10_000, false),
         turn(0, NANOS_PER_MS, false),
@@ -134,7 +134,7 @@ fn a_guest_pauses_when_its_time_is_up_or_it_ends_its_turn() {
 }
 
 #[test]
-fn a_world_that_stands_still_lets_no_time_pass_but_what_it_is_told() {
+fn host_can_freeze_and_advance_the_simulated_clock() {
     in_simulated_worlds(|| {
         let other = thread::spawn(|| (0..100).for_each(|_| thread::yield_now()));
         let before = world::elapsed();
@@ -152,7 +152,7 @@ fn a_world_that_stands_still_lets_no_time_pass_but_what_it_is_told() {
 }
 
 #[test]
-fn the_next_event_is_now_while_another_thread_can_run() {
+fn next_event_returns_the_earliest_thread_wakeup_time() {
     in_simulated_worlds(|| {
         let sleeper = thread::spawn(|| thread::sleep(Duration::from_secs(5)));
         thread::sleep(Duration::from_secs(1));
@@ -168,7 +168,7 @@ fn the_next_event_is_now_while_another_thread_can_run() {
 }
 
 #[test]
-fn a_notification_wakes_who_waits_and_who_will() {
+fn notify_one_wakes_a_current_or_future_waiter() {
     in_simulated_worlds(|| {
         let notify = Notify::new();
         notify.notify_one();
@@ -189,7 +189,7 @@ fn a_notification_wakes_who_waits_and_who_will() {
 }
 
 #[test]
-fn who_goes_last_lets_all_go_first_that_can_run_before_time_passes() {
+fn go_last_call_waits_for_runnable_threads_but_not_sleeping_threads() {
     let body = || {
         let done = Arc::new(AtomicU32::new(0));
         let threads: Vec<_> = (0..10)
@@ -229,7 +229,7 @@ fn who_goes_last_lets_all_go_first_that_can_run_before_time_passes() {
 }
 
 #[test]
-fn a_host_hears_of_a_busy_thread_while_the_guest_lives() {
+fn guest_simulation_reports_a_busy_waiting_thread_to_the_host() {
     let turns =
         (0..100).map(|ms| turn(ms * NANOS_PER_MS, (ms + 1) * NANOS_PER_MS, false)).collect();
     let (mut host, _pauses) = scripted_host(turns);

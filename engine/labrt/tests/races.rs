@@ -45,7 +45,7 @@ fn count_lost_update_runs(policy: Policy, runs: u64) -> usize {
 }
 
 #[test]
-fn a_planted_lost_update_is_found_in_half_of_the_runs() {
+fn default_scheduler_finds_a_lost_update_in_at_least_half_of_runs() {
     const RUNS: u64 = 200;
     let policies = [
         Policy::Fifo,

@@ -28,7 +28,7 @@ fn assert_returns(body: fn()) {
 }
 
 #[test]
-fn a_std_mutex_may_be_held_across_a_yield() {
+fn std_mutex_can_be_held_across_a_simulated_sleep() {
     assert_returns(|| {
         let counter = Arc::new(Mutex::new(0));
         let threads: Vec<_> = (0..5)
@@ -52,7 +52,7 @@ fn a_std_mutex_may_be_held_across_a_yield() {
 }
 
 #[test]
-fn a_std_condition_variable_parks_the_lab_thread() {
+fn std_condvar_works_in_a_simulation() {
     assert_returns(|| {
         let pair = Arc::new((Mutex::new(0), Condvar::new()));
         let other = Arc::clone(&pair);
@@ -74,7 +74,7 @@ fn a_std_condition_variable_parks_the_lab_thread() {
 }
 
 #[test]
-fn std_rwlock_and_oncelock_park_the_lab_thread() {
+fn std_rwlock_and_oncelock_work_in_a_simulation() {
     assert_returns(|| {
         static ONCE: OnceLock<u32> = OnceLock::new();
         let shared = Arc::new((RwLock::new(0), OnceLock::new()));
@@ -108,7 +108,7 @@ fn std_rwlock_and_oncelock_park_the_lab_thread() {
 }
 
 #[test]
-fn std_sleep_and_std_clocks_are_virtual() {
+fn std_sleep_and_std_clocks_use_simulated_time() {
     assert_returns(|| {
         let (start, date) = (Instant::now(), SystemTime::now());
         let lab = labrt::time::Instant::now();
@@ -122,7 +122,7 @@ fn std_sleep_and_std_clocks_are_virtual() {
 }
 
 #[test]
-fn a_deadlock_of_std_locks_is_found_with_their_lines() {
+fn deadlock_of_std_mutexes_is_reported_with_source_lines() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (left, right) = (Arc::new(Mutex::new(())), Arc::new(Mutex::new(())));
         let (other_left, other_right) = (Arc::clone(&left), Arc::clone(&right));
@@ -141,7 +141,7 @@ fn a_deadlock_of_std_locks_is_found_with_their_lines() {
 }
 
 #[test]
-fn a_std_lock_that_an_os_thread_holds_for_a_while_is_waited_for() {
+fn simulation_waits_for_a_std_mutex_held_by_an_os_thread() {
     let lock = Arc::new(Mutex::new(0));
     let other = Arc::clone(&lock);
     let (send, held) = mpsc::channel();
@@ -183,7 +183,7 @@ fn assert_blocked_outside(expected_location: &str, body: fn()) {
 }
 
 #[test]
-fn what_parks_the_os_thread_is_a_verdict_at_once() {
+fn parking_the_os_thread_fails_the_simulation() {
     assert_blocked_outside(&line_of!("park"), || {
         std::thread::park(); // park
         // Prevent a tail call, which could remove this closure's frame from the backtrace.
@@ -200,7 +200,7 @@ fn what_parks_the_os_thread_is_a_verdict_at_once() {
 }
 
 #[test]
-fn an_os_thread_started_in_a_lab_thread_is_a_verdict() {
+fn spawning_an_os_thread_fails_the_simulation() {
     let verdict = expect_verdict(VerdictKind::ForeignThread, || {
         let _ = std::thread::spawn(|| ()).join(); // spawn
     });
@@ -209,7 +209,7 @@ fn an_os_thread_started_in_a_lab_thread_is_a_verdict() {
 }
 
 #[test]
-fn an_endless_loop_is_named_with_thread_and_line() {
+fn endless_loop_is_reported_with_thread_name_and_source_line() {
     let verdict = expect_verdict(VerdictKind::EndlessLoop, || {
         Builder::new().server("server 1").name("spinner").spawn(|| {
             while std::hint::black_box(true) {} // spin
@@ -222,7 +222,7 @@ fn an_endless_loop_is_named_with_thread_and_line() {
 }
 
 #[test]
-fn a_read_that_never_ends_is_named_with_thread_and_line() {
+fn blocked_pipe_read_is_reported_with_thread_name_and_source_line() {
     use std::io::Read;
     let verdict = expect_verdict(VerdictKind::BlockedOutside, || {
         Builder::new().name("reader").spawn(|| {
@@ -236,7 +236,7 @@ fn a_read_that_never_ends_is_named_with_thread_and_line() {
 }
 
 #[test]
-fn many_sleeps_without_any_other_call_are_no_endless_loop() {
+fn long_loop_of_sleeps_is_not_reported_as_an_endless_loop() {
     let outcome = world::run(Config::sim(1), || {
         let start = std::time::Duration::from_secs(40_000);
         for _ in 0..400_000 {
@@ -248,8 +248,8 @@ fn many_sleeps_without_any_other_call_are_no_endless_loop() {
 }
 
 #[test]
-fn a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process() {
-    let test = "std_inside::a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process";
+fn runtime_call_from_an_unknown_os_thread_fails_the_simulation() {
+    let test = "std_inside::runtime_call_from_an_unknown_os_thread_fails_the_simulation";
     let output = run_to_completion(child_command(test, || {
         let (send, started) = mpsc::channel();
         std::thread::spawn(move || {
@@ -276,7 +276,7 @@ fn a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process() {
 }
 
 #[test]
-fn a_channel_of_a_world_used_outside_it_panics() {
+fn simulated_channel_panics_when_used_outside_the_simulation() {
     let (sender, receiver) =
         world::run(Config::sim(1), labrt::channel::unbounded::<u8>).returned().unwrap();
     let used = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| sender.send(1)));

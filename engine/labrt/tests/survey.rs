@@ -29,7 +29,7 @@ fn poll_blocked_threads(survey: &mut Survey, wait_reason: &str, count: usize) ->
 }
 
 #[test]
-fn threads_of_the_standard_library_say_what_they_wait_for_and_go_on() {
+fn thread_survey_reports_why_and_where_std_threads_are_blocked() {
     let (full, messages) = sync_channel(1);
     full.send(1).expect("there is room for one");
     let sum = Arc::new(Mutex::new(0));

@@ -25,7 +25,7 @@ fn run_in_threads(count: usize, body: impl Fn(usize) + Clone + Send + 'static) {
 }
 
 in_both_worlds! {
-    fn a_mutex_excludes() {
+    fn mutex_provides_mutual_exclusion() {
         let counter = Arc::new(Mutex::new(0));
         let inside = Arc::new(AtomicUsize::new(0));
         let shared = Arc::clone(&counter);
@@ -42,7 +42,7 @@ in_both_worlds! {
         assert_eq!(Arc::into_inner(counter).map(Mutex::into_inner), Some(100));
     }
 
-    fn try_lock_never_waits() {
+    fn try_lock_returns_none_while_the_mutex_is_locked() {
         let mutex = Arc::new(Mutex::new(1));
         let guard = mutex.lock();
         let other = Arc::clone(&mutex);
@@ -53,7 +53,7 @@ in_both_worlds! {
         assert_eq!(format!("{mutex:?}"), "Mutex(1)");
     }
 
-    fn a_caught_panic_poisons_nothing() {
+    fn caught_panic_does_not_poison_locks() {
         let mutex = Mutex::new(1);
         let rwlock = RwLock::new(1);
         let panicked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
@@ -68,7 +68,7 @@ in_both_worlds! {
         assert_eq!(format!("{mutex:?} {rwlock:?}"), "Mutex(2) RwLock(2)");
     }
 
-    fn readers_share_and_writers_do_not() {
+    fn rwlock_allows_many_readers_or_one_writer() {
         let lock = Arc::new(RwLock::new(0));
         let reading = Arc::new(AtomicUsize::new(0));
         let shared = Arc::clone(&lock);
@@ -94,7 +94,7 @@ in_both_worlds! {
         assert_eq!(Arc::into_inner(lock).map(RwLock::into_inner), Some(10));
     }
 
-    fn two_readers_that_need_each_other_go_on_together() {
+    fn rwlock_wakes_all_waiting_readers_when_the_writer_unlocks() {
         let lock = Arc::new(RwLock::new(()));
         let barrier = Arc::new(Barrier::new(3));
         let writer = lock.write();
@@ -112,7 +112,7 @@ in_both_worlds! {
         }
     }
 
-    fn a_condition_variable_wakes_one_or_all() {
+    fn condvar_notify_one_and_notify_all_wake_waiting_threads() {
         let state = Arc::new((Mutex::new((0, 0)), Condvar::new()));
         let shared = Arc::clone(&state);
         let consumers: Vec<_> = (0..4).map(|_| {
@@ -140,7 +140,7 @@ in_both_worlds! {
         assert_eq!(*lock.lock(), (0, 4));
     }
 
-    fn a_wait_ends_when_its_time_is_up() {
+    fn condvar_wait_times_out_without_a_notification() {
         let (lock, condvar) = (Mutex::new(5), Condvar::new());
         let start = Instant::now();
         let (guard, timed_out) = condvar.wait_timeout(lock.lock(), 10 * MILLI);
@@ -149,7 +149,7 @@ in_both_worlds! {
         assert!(lock.try_lock().is_none(), "the lock is held again");
     }
 
-    fn a_wait_that_is_notified_has_not_timed_out() {
+    fn notified_condvar_wait_does_not_report_a_timeout() {
         let pair = Arc::new((Mutex::new(false), Condvar::new()));
         let other = Arc::clone(&pair);
         let notifier = thread::spawn(move || {
@@ -166,7 +166,7 @@ in_both_worlds! {
         notifier.join().unwrap();
     }
 
-    fn a_notification_does_not_go_to_a_wait_that_has_timed_out() {
+    fn notify_one_skips_waiters_that_have_timed_out() {
         let pair = Arc::new((Mutex::new(0), Condvar::new()));
         for _ in 0..20 {
             drop(pair.1.wait_timeout(pair.0.lock(), Duration::from_micros(10)));
@@ -181,7 +181,7 @@ in_both_worlds! {
         waiter.join().unwrap();
     }
 
-    fn a_barrier_lets_all_pass_together_and_has_one_leader() {
+    fn barrier_releases_all_threads_together_with_one_leader() {
         let barrier = Arc::new(Barrier::new(4));
         let arrived = Arc::new(AtomicUsize::new(0));
         let leaders = Arc::new(AtomicUsize::new(0));
@@ -196,7 +196,7 @@ in_both_worlds! {
         assert_eq!(leaders.load(Ordering::SeqCst), 5);
     }
 
-    fn a_wait_group_waits_for_all_its_members() {
+    fn wait_group_blocks_until_all_members_are_dropped() {
         let group = WaitGroup::new();
         let done = Arc::new(AtomicUsize::new(0));
         for _ in 0..5 {
@@ -212,7 +212,7 @@ in_both_worlds! {
         WaitGroup::default().wait();
     }
 
-    fn a_slot_is_not_waited_for_longer_than_wanted() {
+    fn waiting_for_an_empty_oneshot_slot_times_out() {
         let slot = Slot::new();
         let began = Instant::now();
         assert_eq!(slot.wait_timeout(5 * MILLI), None);
@@ -222,7 +222,7 @@ in_both_worlds! {
         assert_eq!(slot.wait_timeout(Duration::MAX), Some(7));
     }
 
-    fn a_slot_hands_the_first_value_over() {
+    fn oneshot_slot_delivers_only_the_first_value() {
         let slot = Slot::new();
         assert!(!slot.is_set());
         let other = slot.clone();
@@ -235,7 +235,7 @@ in_both_worlds! {
         assert!(slot.is_set());
     }
 
-    fn many_slots_are_handed_over_quickly() {
+    fn many_oneshot_slots_deliver_values_between_threads() {
         for index in 0..500 {
             let slot = Slot::new();
             let other = slot.clone();
@@ -244,14 +244,14 @@ in_both_worlds! {
         }
     }
 
-    fn locks_in_statics_serve_one_world_after_another() {
+    fn static_mutex_can_be_reused_across_runs() {
         static COUNTER: Mutex<u64> = Mutex::new(0);
         let before = *COUNTER.lock();
         run_in_threads(3, |_| *COUNTER.lock() += 1);
         assert!(*COUNTER.lock() >= before + 3);
     }
 
-    fn a_lock_that_very_many_threads_want_goes_round() {
+    fn hundreds_of_competing_threads_all_acquire_a_mutex() {
         let counter = Arc::new(Mutex::new(0));
         let shared = Arc::clone(&counter);
         run_in_threads(300, move |_| {

@@ -13,13 +13,13 @@ use labrt::world::{self, Config};
 use rand::{Rng, RngExt};
 
 in_both_worlds! {
-    fn join_brings_the_value() {
+    fn join_returns_the_result_of_the_thread() {
         let handles: Vec<_> = (0..10).map(|n| thread::spawn(move || n * n)).collect();
         let squares: Vec<u32> = handles.into_iter().map(|h| h.join().unwrap()).collect();
         assert_eq!(squares, [0, 1, 4, 9, 16, 25, 36, 49, 64, 81]);
     }
 
-    fn a_thread_is_finished_when_it_has_ended_and_not_before() {
+    fn is_finished_returns_true_only_after_the_thread_exits() {
         let go = Arc::new(AtomicBool::new(false));
         let may = Arc::clone(&go);
         let thread = thread::spawn(move || {
@@ -35,7 +35,7 @@ in_both_worlds! {
         thread.join().unwrap();
     }
 
-    fn threads_start_threads() {
+    fn threads_can_spawn_threads_recursively() {
         fn count(depth: u32) -> u32 {
             if depth == 0 {
                 return 1;
@@ -47,7 +47,7 @@ in_both_worlds! {
         assert_eq!(count(5), 32);
     }
 
-    fn a_handle_may_be_dropped() {
+    fn thread_still_runs_after_the_join_handle_is_dropped() {
         let done = Arc::new(AtomicBool::new(false));
         let set = Arc::clone(&done);
         drop(thread::spawn(move || set.store(true, Ordering::SeqCst)));
@@ -56,7 +56,7 @@ in_both_worlds! {
         }
     }
 
-    fn sleep_lasts_at_least_as_long_as_asked() {
+    fn sleep_lasts_at_least_the_requested_duration() {
         for millis in [0, 1, 3, 10] {
             let asked = Duration::from_millis(millis);
             let (start, world) = (Instant::now(), world::elapsed());
@@ -66,7 +66,7 @@ in_both_worlds! {
         }
     }
 
-    fn a_longer_sleep_ends_later() {
+    fn concurrent_sleeps_each_last_the_requested_duration() {
         let order = Arc::new(AtomicU64::new(0));
         let sleepers = [40_u64, 20].map(|millis| {
             let order = Arc::clone(&order);
@@ -81,7 +81,7 @@ in_both_worlds! {
         assert_eq!(order.load(Ordering::SeqCst), 40);
     }
 
-    fn moments_can_be_reckoned_with() {
+    fn instant_supports_arithmetic_and_comparison() {
         let now = Instant::now();
         let hour = Duration::from_hours(1);
         assert_eq!(now + hour - hour, now);
@@ -98,7 +98,7 @@ in_both_worlds! {
         assert!((now - hour).elapsed() >= hour);
     }
 
-    fn threads_belong_to_the_server_of_those_who_start_them() {
+    fn spawned_thread_inherits_the_server_name_of_the_parent_thread() {
         assert_eq!(thread::label(), "main");
         let server = Builder::new().name("start").server("server 1").spawn(|| {
             let named = Builder::new().name("ticker").spawn(thread::label).join().unwrap();
@@ -119,7 +119,7 @@ in_both_worlds! {
         assert!(outside.starts_with("thread "), "{outside}");
     }
 
-    fn each_living_thread_has_a_number_of_its_own() {
+    fn each_thread_has_a_unique_and_stable_number() {
         let number = || {
             let before = thread::ordinal();
             thread::yield_now();
@@ -133,7 +133,7 @@ in_both_worlds! {
         assert_eq!(distinct.len(), 3, "{numbers:?}");
     }
 
-    fn the_server_comes_back_after_a_panic() {
+    fn thread_label_is_restored_after_a_panic_in_with_server() {
         let panicked = std::panic::catch_unwind(|| {
             thread::with_server("server 7", || std::panic::resume_unwind(Box::new("on purpose")))
         });
@@ -141,7 +141,7 @@ in_both_worlds! {
         assert_eq!(thread::label(), "main");
     }
 
-    fn atomics_lose_no_update() {
+    fn atomics_lose_no_concurrent_updates() {
         let total = Arc::new(AtomicUsize::new(0));
         let threads: Vec<_> = (0..4)
             .map(|_| {
@@ -163,7 +163,7 @@ in_both_worlds! {
         assert_eq!(Arc::into_inner(total).map(AtomicUsize::into_inner), Some(8));
     }
 
-    fn randomness_fills_what_it_is_asked_for() {
+    fn rng_generates_random_numbers_and_bytes() {
         let mut rng = labrt::rand::rng();
         assert!((0..100).map(|_| rng.random_range(0..10)).all(|n| n < 10));
         let mut bytes = [0; 37];
@@ -172,13 +172,13 @@ in_both_worlds! {
         assert_ne!(rng.next_u64(), rng.next_u64());
     }
 
-    fn a_caught_panic_goes_no_further() {
+    fn caught_panic_does_not_fail_the_run() {
         let caught = std::panic::catch_unwind(|| panic!("on purpose"));
         assert!(caught.is_err());
         assert_eq!(thread::spawn(|| 5).join().unwrap(), 5);
     }
 
-    fn many_threads_live_at_once() {
+    fn hundreds_of_threads_can_run_concurrently() {
         let threads: Vec<_> = (0..500)
             .map(|_| thread::spawn(|| thread::sleep(Duration::from_millis(20))))
             .collect();
@@ -189,7 +189,7 @@ in_both_worlds! {
 }
 
 #[test]
-fn outside_any_world_the_api_is_that_of_the_real_one() {
+fn runtime_uses_real_threads_and_clock_by_default() {
     assert_eq!(world::clock(), labrt::Clock::Real);
     let panicking = thread::spawn(|| panic!("on purpose"));
     assert!(panicking.join().is_err());
@@ -197,7 +197,7 @@ fn outside_any_world_the_api_is_that_of_the_real_one() {
 }
 
 #[test]
-fn the_time_of_a_simulated_world_is_virtual() {
+fn simulation_can_sleep_for_100_years_of_virtual_time() {
     let outcome = world::run(world::Config::sim(1), || {
         thread::sleep(Duration::from_hours(24 * 365 * 100));
         labrt::Clock::Sim == world::clock()
@@ -207,7 +207,7 @@ fn the_time_of_a_simulated_world_is_virtual() {
 }
 
 #[test]
-fn a_world_can_be_ended_from_any_thread() {
+fn spawned_thread_can_stop_the_whole_run() {
     for config in [world::Config::sim(1), world::Config::real(1)] {
         let outcome = world::run(config, || {
             thread::spawn(|| world::end(String::from("enough")));
@@ -219,7 +219,7 @@ fn a_world_can_be_ended_from_any_thread() {
 }
 
 #[test]
-fn more_threads_than_the_real_world_admits_wait_for_their_turn() {
+fn real_runtime_queues_threads_above_the_thread_limit() {
     const THREADS: usize = 8_200;
     let outcome = world::run(world::Config::real(1), || {
         // Each thread blocks until the sender is dropped. Polling would keep every core busy.
@@ -246,7 +246,7 @@ fn more_threads_than_the_real_world_admits_wait_for_their_turn() {
 /// Runs three simulations in parallel. They constantly pass coroutine stacks to each other, which
 /// must not block any of them.
 #[test]
-fn worlds_beside_each_other_do_not_wait_for_each_other() {
+fn parallel_simulations_do_not_block_each_other() {
     let run_simulations = || {
         for seed in 0..300 {
             let outcome = world::run(Config::sim(seed), || {

@@ -68,7 +68,7 @@ fn spawn_lock_cycle(threads: usize) {
 }
 
 #[test]
-fn locks_taken_in_a_cycle_are_a_deadlock_at_once_in_a_live_world() {
+fn lock_cycle_is_reported_as_a_deadlock_while_other_threads_run() {
     for threads in [2, 3] {
         let (verdict, _) = expect_verdict_with(Config::sim(1), VerdictKind::Deadlock, move || {
             spawn_lock_cycle(threads);
@@ -93,7 +93,7 @@ fn locks_taken_in_a_cycle_are_a_deadlock_at_once_in_a_live_world() {
 }
 
 #[test]
-fn a_lock_taken_twice_by_one_thread_is_a_deadlock() {
+fn locking_a_mutex_twice_in_one_thread_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Mutex::new(());
         let _first = lock.lock(); // first
@@ -120,7 +120,7 @@ fn starts(state: &Mutex<()>) {
 }
 
 #[test]
-fn of_a_lock_taken_twice_in_a_helper_the_callers_are_told() {
+fn deadlock_report_for_double_locking_includes_the_call_stack() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let state = Mutex::new(());
         let _first = locked(&state);
@@ -132,7 +132,7 @@ fn of_a_lock_taken_twice_in_a_helper_the_callers_are_told() {
 }
 
 #[test]
-fn a_reader_that_reads_again_while_a_writer_waits_is_a_deadlock() {
+fn second_read_lock_while_a_writer_waits_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(RwLock::new(()));
         let _first = lock.read();
@@ -145,7 +145,7 @@ fn a_reader_that_reads_again_while_a_writer_waits_is_a_deadlock() {
 }
 
 #[test]
-fn a_reader_that_wants_to_write_is_a_deadlock() {
+fn taking_a_write_lock_while_holding_the_read_lock_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = RwLock::new(());
         let _reader = lock.read();
@@ -155,7 +155,7 @@ fn a_reader_that_wants_to_write_is_a_deadlock() {
 }
 
 #[test]
-fn readers_that_wait_for_each_other_to_write_are_a_deadlock() {
+fn cycle_of_read_and_write_locks_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (left, right) = (Arc::new(RwLock::new(())), Arc::new(RwLock::new(())));
         for (first, second) in [(left.clone(), right.clone()), (right, left)] {
@@ -171,7 +171,7 @@ fn readers_that_wait_for_each_other_to_write_are_a_deadlock() {
 }
 
 #[test]
-fn a_lock_whose_holder_has_ended_is_a_deadlock_for_those_who_come_later() {
+fn locking_a_mutex_held_by_an_exited_thread_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let other = Arc::clone(&lock);
@@ -182,7 +182,7 @@ fn a_lock_whose_holder_has_ended_is_a_deadlock_for_those_who_come_later() {
 }
 
 #[test]
-fn a_lock_whose_holder_ends_is_a_deadlock_for_those_who_wait_already() {
+fn deadlock_is_reported_if_a_lock_holder_exits_while_a_thread_waits() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let (held, wanted) = (Arc::clone(&lock), lock);
@@ -224,7 +224,7 @@ fn threads_that_join_each_other_are_a_deadlock() {
 }
 
 #[test]
-fn a_thread_joined_under_the_lock_that_it_wants_is_a_deadlock() {
+fn joining_a_thread_that_needs_a_held_lock_is_a_deadlock() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let _guard = lock.lock();
@@ -235,7 +235,7 @@ fn a_thread_joined_under_the_lock_that_it_wants_is_a_deadlock() {
 }
 
 #[test]
-fn when_nothing_can_run_every_waiting_thread_is_listed() {
+fn deadlock_report_lists_every_blocked_thread() {
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (silent, receiver) = unbounded::<()>();
         let (full, idle) = bounded::<()>(0);
@@ -263,7 +263,7 @@ fn when_nothing_can_run_every_waiting_thread_is_listed() {
 }
 
 #[test]
-fn polling_without_a_rest_is_a_busy_wait() {
+fn polling_without_sleeping_is_reported_as_a_busy_wait() {
     let done = Arc::new(AtomicBool::new(false));
     let lock = Arc::new(Mutex::new(false));
     let verdict = expect_verdict(VerdictKind::BusyWait, move || {
@@ -290,7 +290,7 @@ fn polling_without_a_rest_is_a_busy_wait() {
 }
 
 #[test]
-fn a_loop_that_reads_the_clock_moves_the_clock() {
+fn reading_the_clock_in_a_loop_advances_simulated_time() {
     let outcome = world::run(Config::sim(1), || {
         let start = labrt::time::Instant::now();
         while start.elapsed() < Duration::from_millis(20) {}
@@ -313,7 +313,7 @@ fn reads() {
 }
 
 #[test]
-fn a_panic_comes_with_the_calls_that_led_to_it() {
+fn panic_report_includes_the_call_stack() {
     for config in [Config::sim(1), Config::real(1)] {
         let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, sends);
         let calls = verdict.details.iter().take(2);
@@ -330,7 +330,7 @@ fn a_panic_comes_with_the_calls_that_led_to_it() {
 }
 
 #[test]
-fn a_panic_names_its_thread_and_its_place() {
+fn panic_report_includes_thread_name_and_source_line() {
     for config in [Config::sim(1), Config::real(1)] {
         let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, || {
             Builder::new().server("server 2").name("ticker").spawn(|| {
@@ -344,7 +344,7 @@ fn a_panic_names_its_thread_and_its_place() {
 }
 
 #[test]
-fn a_panic_that_was_caught_before_is_not_taken_for_the_one_that_was_not() {
+fn panic_report_ignores_an_earlier_caught_panic() {
     let verdict = expect_verdict(VerdictKind::Panic, || {
         assert!(panic::catch_unwind(|| panic!("the first")).is_err());
         panic::resume_unwind(Box::new("the second"));
@@ -363,13 +363,13 @@ impl<F: FnMut()> Drop for OnDrop<F> {
 }
 
 #[test]
-fn a_panic_in_a_destructor_is_a_panic() {
+fn panic_in_a_destructor_fails_the_run() {
     let verdict = expect_verdict(VerdictKind::Panic, || drop(OnDrop(|| panic!("while dropping"))));
     assert_eq!(verdict.message, "main panicked: while dropping");
 }
 
 #[test]
-fn a_second_panic_while_the_first_unwinds_is_a_verdict_with_both() {
+fn double_panic_is_reported_with_both_messages() {
     for config in [Config::sim(1), Config::real(1)] {
         let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, || {
             let _second = OnDrop(|| panic!("the second"));
@@ -381,7 +381,7 @@ fn a_second_panic_while_the_first_unwinds_is_a_verdict_with_both() {
 }
 
 #[test]
-fn unwinding_lets_go_of_locks_and_lets_nobody_in() {
+fn unwinding_releases_locks_without_switching_threads() {
     let outcome = world::run(Config { policy: Policy::Fifo, ..Config::sim(1) }, || {
         let lock = Arc::new(Mutex::new(0));
         let (sender, receiver) = unbounded();
@@ -415,7 +415,7 @@ fn unwinding_lets_go_of_locks_and_lets_nobody_in() {
 }
 
 #[test]
-fn waiting_in_a_destructor_while_unwinding_is_a_verdict() {
+fn blocking_in_a_destructor_during_unwinding_is_reported() {
     let verdict = expect_verdict(VerdictKind::Panic, || {
         let _sleeper = OnDrop(|| thread::sleep(Duration::from_millis(1))); // destructor
         panic!("on purpose");
@@ -425,7 +425,7 @@ fn waiting_in_a_destructor_while_unwinding_is_a_verdict() {
 }
 
 #[test]
-fn a_destructor_that_polls_while_unwinding_is_still_found_out() {
+fn busy_wait_in_a_destructor_during_unwinding_is_reported() {
     let verdict = expect_verdict(VerdictKind::BusyWait, || {
         let done = AtomicBool::new(false);
         let _poller = OnDrop(move || while !done.load(Ordering::SeqCst) {});
@@ -435,7 +435,7 @@ fn a_destructor_that_polls_while_unwinding_is_still_found_out() {
 }
 
 #[test]
-fn threads_without_end_are_a_verdict() {
+fn spawning_too_many_threads_fails_the_run() {
     let verdict = expect_verdict(VerdictKind::TooManyThreads, || {
         loop {
             thread::spawn(|| thread::sleep(Duration::from_hours(1))); // spawn
@@ -446,7 +446,7 @@ fn threads_without_end_are_a_verdict() {
 }
 
 #[test]
-fn a_world_ends_at_its_time_limit() {
+fn run_fails_at_the_time_limit() {
     for config in [Config::sim(1), Config::real(1)] {
         let limit = Duration::from_millis(50);
         let config = Config { time_limit: Some(limit), ..config };
@@ -465,7 +465,7 @@ fn a_world_ends_at_its_time_limit() {
 }
 
 #[test]
-fn long_waits_for_a_lock_are_noted() {
+fn long_waits_for_a_lock_are_reported() {
     let config = Config { time_limit: Some(Duration::from_secs(30)), ..Config::sim(1) };
     let (_, notes) = expect_verdict_with(config, VerdictKind::TimeLimit, || {
         let lock = Arc::new(Mutex::new(()));
@@ -513,7 +513,7 @@ fn run_lock_wait_with_fault(held_s: u64, fault: fn()) -> (Vec<String>, Vec<Strin
 }
 
 #[test]
-fn a_pause_is_no_wait_for_a_lock() {
+fn lock_wait_time_excludes_time_while_the_server_is_paused() {
     let for_a_minute = || {
         machine::pause("server 0");
         thread::sleep(Duration::from_mins(1));
@@ -526,7 +526,7 @@ fn a_pause_is_no_wait_for_a_lock() {
 }
 
 #[test]
-fn only_waits_before_a_crash_are_noted() {
+fn lock_wait_time_excludes_time_after_a_server_crash() {
     for held_s in [10, 3600] {
         let (notes, threads) = run_lock_wait_with_fault(held_s, || machine::crash("server 0"));
         assert_eq!((notes, threads), (vec![], vec!["main".to_owned()]));
@@ -548,7 +548,7 @@ impl Drop for AbortOnDrop {
 }
 
 #[test]
-fn what_suspended_threads_hold_is_never_dropped() {
+fn simulation_ends_without_running_destructors_of_suspended_threads() {
     let outcome = world::run(Config::sim(1), || {
         for _ in 0..10 {
             thread::spawn(|| {
@@ -569,7 +569,7 @@ fn what_suspended_threads_hold_is_never_dropped() {
 }
 
 #[test]
-fn an_abort_is_a_verdict_in_a_simulated_world() {
+fn process_abort_is_reported_as_a_failure_in_a_simulation() {
     let verdict = expect_verdict(VerdictKind::Abort, || {
         std::process::abort(); // abort
     });
@@ -578,7 +578,7 @@ fn an_abort_is_a_verdict_in_a_simulated_world() {
 }
 
 #[test]
-fn code_that_is_not_written_is_told_apart_from_other_panics() {
+fn todo_macro_is_reported_as_not_implemented_instead_of_a_panic() {
     let verdict_of = |main: fn()| {
         [Config::sim(1), Config::real(1)]
             .map(|config| expect_verdict_with(config, VerdictKind::NotImplemented, main).0)

@@ -366,7 +366,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stale_read_is_blamed_and_a_stray_line_is_refused() {
+    fn checker_finds_a_stale_read_in_a_jepsen_history() {
         let history = r#"{:process 0, :type :invoke, :f :write, :value 1}
                          {:process 0, :type :ok, :f :write, :value 1}
                          {"process": 1, "type": "invoke", "f": "read"}

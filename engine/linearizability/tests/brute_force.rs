@@ -189,7 +189,7 @@ proptest! {
     })]
 
     #[test]
-    fn kv_verdicts_are_right_and_explanations_irreducible(ops in ops_strategy()) {
+    fn kv_checker_agrees_with_brute_force_search(ops in ops_strategy()) {
         let call = |op: &Op| {
             let (key, text) = (op.key.to_string(), usize::from(op.argument.0));
             match op.kind {
@@ -202,7 +202,7 @@ proptest! {
     }
 
     #[test]
-    fn register_verdicts_are_right_and_explanations_irreducible(ops in ops_strategy()) {
+    fn register_checker_agrees_with_brute_force_search(ops in ops_strategy()) {
         let call = |op: &Op| {
             let [from, to] = [op.argument.0, op.argument.1]
                 .map(|index| register_value(SAMPLE_VALUES[usize::from(index)]));
@@ -219,7 +219,7 @@ proptest! {
 }
 
 #[test]
-fn overlapping_reads_are_listed_with_their_writes_also_after_many_others() {
+fn violation_lists_only_the_conflicting_reads_and_writes() {
     for earlier in [0, 100] {
         let mut history = History::<Register>::new(Unit::Lines);
         let call = |action| register::Call { key: String::new(), action };
@@ -244,7 +244,7 @@ fn overlapping_reads_are_listed_with_their_writes_also_after_many_others() {
 }
 
 #[test]
-fn an_append_that_only_one_replica_has_repeated_is_named() {
+fn violation_names_an_append_that_was_applied_twice() {
     let mut history = History::<Kv>::new(Unit::Lines);
     for value in ["a", "b", "c"] {
         let append = history.invoke(0, kv::Call::append("x", value), 0);
@@ -261,7 +261,7 @@ fn an_append_that_only_one_replica_has_repeated_is_named() {
 }
 
 #[test]
-fn too_few_steps_leave_a_history_undetermined() {
+fn checker_returns_undetermined_at_the_step_limit() {
     let mut history = History::<Kv>::new(Unit::Lines);
     let puts: Vec<_> =
         (0..9).map(|client| history.invoke(client, kv::Call::put("x", "a"), 0)).collect();

@@ -259,13 +259,13 @@ mod tests {
     }
 
     #[test]
-    fn a_save_stays_before_the_answer_that_relies_on_it() {
+    fn output_buffer_keeps_a_state_save_before_the_following_reply() {
         let answer = Output::Answer { id: 0, result: answer::encoded(Ok(Vec::new())) };
         assert_eq!(saves_around(answer), [Some(1), None, Some(2)]);
     }
 
     #[test]
-    fn saves_that_nobody_can_tell_apart_are_merged() {
+    fn output_buffer_merges_state_saves_with_no_reply_in_between() {
         assert_eq!(saves_around(Output::Note("a note".into())), [None, Some(2)]);
     }
 }

@@ -172,7 +172,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn what_is_cut_begins_as_it_did_and_counts_what_is_missing(text in arb_text()) {
+        fn truncated_text_shows_the_number_of_omitted_characters(text in arb_text()) {
             let short = cut(&text);
             prop_assert!(short.chars().count() <= MAX_TEXT_CHARS);
             prop_assert_eq!(&cut(&short), &short);
@@ -188,7 +188,7 @@ mod tests {
         }
 
         #[test]
-        fn a_record_fits_whatever_was_said_and_keeps_its_verdict(
+        fn truncated_run_record_fits_the_size_limit_with_the_same_verdict(
             message in arb_text(),
             details in arb_lines(),
             more in arb_lines(),
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_of_all_records_fits() {
+    fn worst_case_run_record_fits_the_size_limit_after_truncation() {
         let worst = || "\u{1}".repeat(3_000_000);
         let long = record(worst(), vec![worst(); 100], vec!["\u{1}".repeat(1_900); 100]);
         let bytes = serde_json::to_vec(&long.bounded()).expect("JSON").len();
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_are_missing_are_counted() {
+    fn truncated_list_shows_the_number_of_omitted_lines() {
         let many: Vec<String> = (0..1_000).map(|number| format!("line {number}")).collect();
         let kept_lines = cut_lines(&many, DETAILS_LIMITS);
         assert_eq!(kept_lines.len(), 200);

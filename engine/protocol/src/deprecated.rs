@@ -20,7 +20,7 @@ mod tests {
     use crate::Weight::{self, Heavy, Light, Normal};
 
     #[test]
-    fn an_earlier_weight_equals_its_successor_and_is_read_back_as_that() {
+    fn deprecated_weight_variants_equal_the_new_variants() {
         for (deprecated, replacement) in [(Least, Light), (Usual, Normal), (Most, Heavy)] {
             assert_eq!(deprecated, replacement);
             let parsed: Weight = serde_json::from_value(serde_json::json!(deprecated)).unwrap();

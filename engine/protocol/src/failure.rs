@@ -251,7 +251,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_names_the_property_beside_its_kind() {
+    fn failure_message_includes_the_violated_property() {
         let mut failure = Failure::new(FailureKind::Safety, "two leaders in term 3");
         failure.property = Some("election safety".into());
         assert_eq!(failure.to_string(), "safety violated (election safety): two leaders in term 3");

@@ -430,7 +430,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_does_harm_and_once_is_enough(text in arb_hostile_text()) {
+        fn sanitizer_gives_safe_and_idempotent_output_for_any_text(text in arb_hostile_text()) {
             let single_line = line(&text);
             prop_assert!(is_harmless(&single_line), "{single_line:?}");
             prop_assert_eq!(&line(&single_line), &single_line);
@@ -441,7 +441,10 @@ mod tests {
         }
 
         #[test]
-        fn pieces_become_what_the_whole_becomes(text in arb_hostile_text(), bytes in 1_usize..40) {
+        fn sanitizer_gives_the_same_output_for_chunked_input(
+            text in arb_hostile_text(),
+            bytes in 1_usize..40,
+        ) {
             let mut stream = Stream::default();
             let mut output = String::new();
             text.as_bytes().chunks(bytes).for_each(|piece| output += &stream.take(piece));
@@ -450,7 +453,7 @@ mod tests {
         }
 
         #[test]
-        fn colours_hide_nothing(text in arb_hostile_text()) {
+        fn sanitizer_that_keeps_colors_still_escapes_unsafe_text(text in arb_hostile_text()) {
             let colored = colored_lines(&text);
             let mut uncolored = String::new();
             let mut rest = colored.as_str();
@@ -466,12 +469,12 @@ mod tests {
         }
 
         #[test]
-        fn what_does_nothing_stays(text in "[ -\"$-9;-~äß日🦀é]{0,40}") {
+        fn sanitizer_leaves_safe_text_unchanged(text in "[ -\"$-9;-~äß日🦀é]{0,40}") {
             prop_assert_eq!(line(&text), text);
         }
 
         #[test]
-        fn every_text_of_a_failure_is_one_line(
+        fn sanitized_failure_contains_only_safe_single_line_strings(
             message in arb_hostile_text(),
             detail in arb_hostile_text(),
         ) {
@@ -487,7 +490,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_read_is_harmless(text in arb_hostile_text()) {
+        fn json_strings_are_sanitized_except_in_exempt_fields(text in arb_hostile_text()) {
             let json = serde_json::json!({ text.clone(): [text.clone()], "path": text.clone() });
             let bytes = serde_json::to_vec(&json).expect("JSON");
             let parsed: serde_json::Map<String, Value> = from_json(&bytes, &[]).expect("read");
@@ -499,7 +502,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_said_can_still_be_read() {
+    fn sanitizer_escapes_control_characters_and_ci_commands_readably() {
         assert_eq!(line("\u{1b}[31mred\u{7}"), "red\\u{7}");
         assert_eq!(line("\u{1b}[1;38;2;9;9;9ma\u{1b}[m\u{1b}[2J\u{1b}[3"), "a\\u{1b}[2J\\u{1b}[3");
         assert_eq!(line(":\u{1b}[0m:error::"), ": :error::");
@@ -522,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn the_further_lines_of_a_message_are_details() {
+    fn sanitizer_moves_extra_lines_of_a_failure_message_to_details() {
         let mut failure = Failure::new(
             FailureKind::Panic,
             "assertion `left == right` failed\n  left: 1\n right: 2",

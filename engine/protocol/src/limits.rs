@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_over_a_limit_names_the_limit_and_the_figure() {
+    fn exceeded_limit_error_shows_the_limit_and_the_actual_value() {
         let limits = Limits { time_s: Some(120.0), rpcs: Some(10), ..Limits::default() };
         assert_eq!(limits.exceeded(120.0, 10, u64::MAX), None);
         let failure = limits.exceeded(1.0, 11, 0).unwrap();

@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_is_read_back() {
+    fn failure_fingerprint_round_trips_through_text() {
         for text in ["00a91c:2/50", "3fa900", "3fa9", "1c", "1c:1/1"] {
             assert_eq!(mark(text).to_string(), text);
         }
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_do_not_change_the_way_of_failing() {
+    fn failure_fingerprint_ignores_numbers_in_the_message() {
         let mark_for =
             |message: &str| Mark::of(Some("0123456789abcdef"), Some(&Failure::check(message)));
         assert_eq!(mark_for("server 1 at raft.py:88"), mark_for("server 2 at raft.py:101"));
@@ -263,14 +263,14 @@ mod tests {
     }
 
     #[test]
-    fn a_reworded_failure_with_the_same_trace_is_the_same_run() {
+    fn replay_with_the_same_trace_matches_despite_a_different_message() {
         let text = |replay: &str| mark("3fa91c").compare(mark(replay), Clock::Sim).unwrap().text;
         assert!(text("3fa977").contains("the same events as the original failed run"));
         assert!(text("000077").contains("fails in a different way"));
     }
 
     #[test]
-    fn a_rarer_failure_needs_more_runs() {
+    fn replay_suggests_more_runs_for_a_rarer_failure() {
         let runs = |original: &str| mark(original).compare(mark("0000"), Clock::Sim).unwrap().runs;
         assert_eq!(runs("3fa91c:50/50"), None);
         assert_eq!(runs("3fa91c:1/1"), Some(20));

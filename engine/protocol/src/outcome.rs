@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_read_is_harmless() {
+    fn run_outcome_is_sanitized_when_parsed_from_json() {
         let text = || "a\u{1b}[2J\n::error::b".to_owned();
         let run = RunOutcome {
             test: text(),

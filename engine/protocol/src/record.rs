@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_property_that_was_not_observed_does_not_hold() {
+    fn unchecked_property_is_reported_as_not_observed() {
         assert_eq!(watched(1, None).observation(None), Observation::Held);
         let unread = watched(1, Some("a message could not be read"));
         let reason = Observation::NotObserved("a message could not be read");
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_failure_that_names_it_violates_a_property() {
+    fn property_is_violated_only_if_the_failure_names_that_property() {
         let unread = watched(0, Some("a message could not be read"));
         for kind in [FailureKind::Safety, FailureKind::Check, FailureKind::Liveness] {
             let mut failure = Failure::new(kind, "entries differ");
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn figures_are_five_numbers() {
+    fn run_statistics_show_time_servers_rpcs_bytes_and_commits() {
         let figures =
             Figures { virtual_s: 3.5, servers: 3, rpcs: 120, bytes: 14_312, commits: Some(1) };
         assert_eq!(figures.to_string(), "3.500 s, 3 servers, 120 RPCs, 14312 bytes, 1 commit");
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn figures_leave_out_what_a_lab_does_not_have() {
+    fn run_statistics_omit_counters_that_a_lab_does_not_use() {
         let figures = Figures { virtual_s: 3.5, servers: 4, rpcs: 0, bytes: 0, commits: Some(0) };
         assert_eq!(figures.to_string(), "3.500 s, 4 servers");
         assert_eq!(Figures { servers: 0, ..figures }.to_string(), "3.500 s");

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_never_sleeps_always_wants_a_core_however_busy_the_machine() {
+    fn spinning_process_has_full_cpu_demand_even_on_a_busy_machine() {
         let thread = |process, worked_ms: u64, waited_ms: u64| Thread {
             process,
             id: 10 * process,

@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_shown_can_be_read_again() {
+    fn policy_and_clock_names_round_trip_through_text() {
         let policies = [
             Policy::Fifo,
             Policy::Random { delay_one_in: 0 },
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_refused() {
+    fn parser_rejects_invalid_policy_and_clock_names() {
         for text in ["", "FIFO", "random:", "random:1:2", "pct:1", "pct:1:2:3"] {
             assert!(text.parse::<Policy>().is_err(), "{text}");
         }

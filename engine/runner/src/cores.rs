@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn runs_are_spread_over_all_cores_and_give_them_back() {
+    fn runs_are_distributed_over_all_cpu_cores() {
         let core_count = crate::shares::cores();
         let assigned: Vec<_> =
             (0..2 * core_count).map(|_| AssignedCore::least_busy().unwrap()).collect();

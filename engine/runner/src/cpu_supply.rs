@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn idle_time_counts_only_the_given_cores() {
+    fn idle_time_is_summed_only_over_the_given_cores() {
         let stat = "cpu  9 9 9 330 3 9\ncpu0 9 9 9 10 1 9\ncpu1 9 9 9 320 2 9\nintr 9 9 9 9 9\n";
         assert_eq!(parse_idle_time(stat, &[0]), Some(Duration::from_millis(110)));
         assert_eq!(parse_idle_time(stat, &[0, 1]), Some(Duration::from_millis(3330)));
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn throttling_is_found_in_both_versions_of_control_groups() {
+    fn cpu_throttling_is_detected_in_cgroup_v1_and_v2() {
         let mount = tempfile::tempdir().unwrap();
         for (folder, count) in [("jobs", 3), ("jobs/ours", 4), ("cpu", 20)] {
             let folder = mount.path().join(folder);

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_regular_files_within_the_size_limit_are_kept() {
+    fn only_regular_output_files_within_the_size_limit_are_collected() {
         let scratch = tempfile::tempdir().unwrap();
         let (out, secret) = (scratch.path().join("job/out"), scratch.path().join("secret"));
         fs::create_dir_all(&out).unwrap();
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_symlink_in_place_of_the_kept_folder_is_not_followed() {
+    fn output_folder_that_is_a_symlink_is_not_followed() {
         let (scratch, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         fs::write(other.path().join("secret"), "secret").unwrap();
         symlink(other.path(), scratch.path().join(KEPT_FOLDER)).unwrap();

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_that_prints_for_ever_is_shown_in_part() {
+    fn live_log_truncates_output_at_the_size_limit() {
         let mut out = Vec::new();
         let mut live = LiveLog::new(&mut out);
         let chunk = "äb\n".repeat(1 << 20);

@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_loses_the_time_that_other_programs_or_a_quota_take_from_it() {
+    fn lost_time_includes_delays_from_other_programs_and_cpu_quotas() {
         assert_eq!(lost_ms(1.0, 0.2, 0.8, 0.8), 800, "one thread and four busy loops");
         assert_eq!(lost_ms(1.0, 0.01, 0.04, 0.99), 40, "a thread that mostly sleeps");
         assert_eq!(lost_ms(4.0, 2.0, 98.0, 2.0), 500, "many threads on half of the machine");
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_gains_no_time_by_sleeping_or_by_waiting_for_itself() {
+    fn lost_time_excludes_sleeping_and_cpu_contention_within_the_run() {
         assert_eq!(lost_ms(1.0, 0.0, 0.0, 1.0), 0, "a deadlock on a busy machine");
         assert_eq!(lost_ms(2.0, 1.9, 98.0, 0.1), 0, "many threads that spin");
         assert_eq!(lost_ms(2.0, 0.05, 3.0, 0.02), 0, "many threads that wake up together");
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn load_excuses_only_the_failures_that_it_can_cause() {
+    fn machine_load_makes_only_timing_related_failures_inconclusive() {
         let record = |cause| Some(Record { cause, ..Record::passed(&Request::new("test", 1, "")) });
         assert!(is_undetermined(record(Some(Cause::Timing)), 300, false));
         assert!(!is_undetermined(record(Some(Cause::Timing)), 10, false));

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keeps_the_first_and_the_last_bytes() {
+    fn full_log_keeps_the_first_and_last_bytes() {
         let mut log = Log::new(4);
         for piece in ["ab", "cdef", "g", "hijklmnop", "q"] {
             log.push(piece.as_bytes());
@@ -146,14 +146,14 @@ mod tests {
     }
 
     #[test]
-    fn keeps_all_of_what_fits() {
+    fn log_keeps_all_output_within_the_size_limit() {
         let mut log = Log::new(3);
         log.push(b"abcdef");
         assert_eq!((log.to_bytes(), log.cut()), (b"abcdef".to_vec(), 0));
     }
 
     #[test]
-    fn finds_the_last_panic_with_its_message_on_the_next_line() {
+    fn log_parser_finds_a_panic_with_the_message_on_the_next_line() {
         let mut log = Log::new(1000);
         log.push(b"labrt: thread 'a' panicked at src/x.rs:1:2: no\nmore\n");
         log.push(b"thread 'main' (77) panicked at src/y.rs:3:4:\nboom\nnote: run with\n");
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_during_a_panic_is_told_by_the_one_in_the_destructor() {
+    fn log_parser_returns_the_destructor_panic_after_a_double_panic() {
         let mut log = Log::new(1000);
         log.push(b"labrt: thread 'a' panicked at src/x.rs:1:2: first\n");
         log.push(b"labrt: thread 'a' panicked at src/x.rs:3:4: second\n");
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_whose_stack_overflowed() {
+    fn log_parser_finds_a_stack_overflow_message() {
         let mut log = Log::new(1000);
         assert_eq!(log.stack_overflow(), None);
         log.push(b"labrt: stack overflow: a used up its 256 KiB of stack\nmore");
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_the_allocation_that_failed() {
+    fn log_parser_finds_a_failed_allocation_message() {
         let mut log = Log::new(1000);
         log.push(b"memory allocation of things has not failed yet\n");
         assert_eq!(log.failed_allocation(), None);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_lines_are_in_order() {
+    fn last_lines_returns_non_empty_lines_in_order() {
         let mut log = Log::new(1000);
         log.push(b"one\n\ntwo\nthree\n\n");
         assert_eq!(log.last_lines(2), ["two", "three"]);

@@ -66,14 +66,14 @@ mod tests {
     }
 
     #[test]
-    fn cgroup_v1_limit_is_found_in_a_container_that_sees_only_its_own_group() {
+    fn cgroup_v1_memory_limit_is_found_inside_a_container() {
         let groups = "5:cpu,cpuacct:/ecs/task/id\n4:memory:/ecs/task/id\n0::/\n";
         let files = [("memory/memory.limit_in_bytes", "805306368\n")];
         assert_eq!(limit(groups, &files), Some(768 << 20));
     }
 
     #[test]
-    fn cgroup_v2_limit_is_the_lowest_of_the_group_and_its_parents() {
+    fn cgroup_v2_memory_limit_is_the_minimum_over_all_parent_groups() {
         let own_group = ("job/step/memory.max", "max\n");
         let parents = [("job/memory.max", "1000\n"), ("memory.max", "2000\n")];
         assert_eq!(limit("0::/job/step\n", &[own_group, parents[0], parents[1]]), Some(1000));

@@ -165,7 +165,7 @@ mod tests {
     use crate::Log;
 
     #[test]
-    fn a_panic_of_a_strict_reader_voids_a_pass_and_excuses_no_failure() {
+    fn observer_panic_turns_only_a_passed_run_into_an_internal_error() {
         let amended = |ending| {
             let (clock, exit, log) = (protocol::Clock::Sim, String::new(), Log::new(0));
             let (cause, record, pages) = (None, None, Vec::new());

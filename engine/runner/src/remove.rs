@@ -100,7 +100,7 @@ mod tests {
     const NAME_LENGTH: usize = 200;
 
     #[test]
-    fn a_folder_goes_however_deep_and_however_closed_it_is() {
+    fn remove_folder_deletes_deeply_nested_and_unreadable_folders() {
         let temp = tempfile::tempdir().unwrap();
         let folder = temp.path().join("run");
         fs::create_dir_all(folder.join("a/b/c")).unwrap();
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_link_leads_to_stays() {
+    fn remove_folder_does_not_follow_symlinks() {
         let temp = tempfile::tempdir().unwrap();
         let (folder, other) = (temp.path().join("run"), temp.path().join("other"));
         fs::create_dir_all(folder.join("below")).unwrap();

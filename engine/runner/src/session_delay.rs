@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn only_waiting_for_other_programs_is_a_delay() {
+    fn delay_includes_only_cpu_waits_caused_by_other_programs() {
         let cases: [(&[(u32, f64)], f64); 6] = [
             (&[(1, 1.0), (2, 2.0)], 0.0),
             (&[(0, 0.0), (0, 0.0)], 0.0),
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suspension_is_a_delay_but_no_wait_for_a_cpu() {
+    fn suspended_time_is_measured_as_delay_but_not_as_cpu_wait() {
         let mut reading = Reading::default();
         reading.add(10 * SECOND, SECOND, 1, SECOND);
         assert_eq!((reading.delay(), reading.undelayed_time()), (9 * SECOND, SECOND));
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_name_cannot_shift_the_fields() {
+    fn proc_stat_parser_handles_parentheses_in_a_process_name() {
         let text = format!("7 (a) R 1 (b) S 5 {}1 2 3 4 {}3 0", "0 ".repeat(9), "0 ".repeat(21));
         let expected = Stat { id: 7, is_runnable: false, cpu_ticks: 10, core: 3 };
         assert_eq!(Stat::parse(&text), Some(expected));
@@ -262,7 +262,7 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn the_tree_contains_children_but_not_the_parent() {
+    fn process_tree_contains_children_but_not_the_parent() {
         let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
         let ids: Vec<u32> = process_tree().iter().map(|process| process.id).collect();
         child.kill().unwrap();

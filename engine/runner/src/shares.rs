@@ -307,7 +307,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_more_is_taken_than_there_is_and_who_takes_all_has_its_turn() {
+    fn concurrent_requests_never_exceed_the_total_cpu_shares() {
         let (shares, taken, peak) = (Shares::new(4), AtomicUsize::new(0), AtomicUsize::new(0));
         let holders = [shares.join(), shares.join()];
         thread::scope(|scope| {
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn who_keeps_what_it_has_does_not_get_its_neighbours_part() {
+    fn submission_cannot_take_the_cpu_shares_of_another_submission() {
         let shares = Shares::new(4);
         let (greedy, honest) = (shares.join(), shares.join());
         let held = greedy.take(2);
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn what_takes_all_is_not_overtaken_by_its_own_holder() {
+    fn small_cpu_share_request_waits_behind_an_earlier_large_request() {
         let shares = Shares::new(2);
         let holder = shares.join();
         let held = holder.take(1);
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn untimed_shares_are_taken_but_stop_the_clock() {
+    fn untimed_cpu_shares_do_not_add_to_the_used_time() {
         let shares = Shares::new(1);
         let holder = shares.join();
         let held = holder.take_untimed(Load::Core);
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_runs_while_its_holder_has_shares() {
+    fn used_time_grows_only_while_cpu_shares_are_held() {
         let shares = Shares::new(1);
         let (first, second) = (shares.join(), shares.join());
         let tick = Duration::from_millis(20);

@@ -286,7 +286,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_processor_time_of_children_that_have_ended_is_counted() {
+    fn cpu_time_includes_exited_child_processes() {
         // The kernel kills the child process after one second of CPU time.
         let script = "(ulimit -c 0; ulimit -t 1; while :; do :; done) 2>/dev/null & wait";
         let allowance = Allowance::for_test(protocol::Clock::Sim, 0.0);
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_counted_for_a_process_whose_name_is_not_utf8() {
+    fn memory_is_measured_for_a_process_with_a_non_utf8_name() {
         use std::io::Read;
         use std::process::{Command, Stdio};
 
@@ -313,13 +313,13 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_told_in_words() {
+    fn format_bytes_prints_large_sizes_in_gib() {
         assert_eq!(format_bytes(2 << 30), "2 GiB");
         assert_eq!(format_bytes((2 << 30) + (20 << 20)), "2.02 GiB");
     }
 
     #[test]
-    fn files_are_counted_wherever_they_are_until_there_are_too_many() {
+    fn disk_usage_includes_nested_and_empty_files() {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir_all(folder.path().join("a/b")).unwrap();
         fs::write(folder.path().join("a/b/file"), vec![1; 1 << 20]).unwrap();
@@ -331,7 +331,7 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn memory_is_counted_once_it_is_used() {
+    fn memory_usage_excludes_reserved_but_untouched_pages() {
         let (reserved, used) = (4 << 30, 64 << 20);
         let mut bytes: Vec<u8> = Vec::with_capacity(reserved);
         bytes.resize(used, 1);

@@ -27,25 +27,52 @@ fn main() -> ExitCode {
         })
     };
     let trials = vec![
-        trial("the_environment_is_its_own", the_environment_is_its_own),
-        trial("memory_is_limited", memory_is_limited),
-        trial("memory_of_a_group_is_limited", memory_of_a_group_is_limited),
-        trial("a_failed_allocation_is_recognized", a_failed_allocation_is_recognized),
-        trial("disk_is_limited", disk_is_limited),
-        trial("a_long_file_is_cut_off", a_long_file_is_cut_off),
-        Trial::ignorable_test("files_that_cannot_be_counted_are_too_many", || {
+        trial(
+            "run_does_not_inherit_environment_variables",
+            run_does_not_inherit_environment_variables,
+        ),
+        trial("run_fails_above_the_memory_limit", run_fails_above_the_memory_limit),
+        trial(
+            "memory_limit_applies_to_the_whole_process_group",
+            memory_limit_applies_to_the_whole_process_group,
+        ),
+        trial(
+            "failed_allocation_is_reported_as_a_memory_failure",
+            failed_allocation_is_reported_as_a_memory_failure,
+        ),
+        trial(
+            "run_fails_if_many_files_exceed_the_disk_limit",
+            run_fails_if_many_files_exceed_the_disk_limit,
+        ),
+        trial(
+            "run_fails_if_one_file_exceeds_the_disk_limit",
+            run_fails_if_one_file_exceeds_the_disk_limit,
+        ),
+        Trial::ignorable_test("unreadable_folder_fails_the_disk_usage_check", || {
             if rustix::process::geteuid().is_root() {
                 return Ok(Completion::ignored_with("nothing is closed to root"));
             }
-            files_that_cannot_be_counted();
+            unreadable_folder_fails_the_disk_usage_check();
             Ok(Completion::Completed)
         }),
-        trial("a_folder_is_taken_away_whatever_it_holds", a_folder_is_taken_away_whatever_it_holds),
-        trial("a_trace_reaches_the_file_that_was_named", a_trace_reaches_the_file_that_was_named),
-        trial("what_cannot_be_started_says_so", what_cannot_be_started_says_so),
-        trial("daemons_do_not_stay", daemons_do_not_stay),
-        trial("started_programs_share_a_tmp", started_programs_share_a_tmp),
-        trial("tools_work_in_the_folder", tools_work_in_the_folder),
+        trial(
+            "temp_folder_is_removed_even_with_unreadable_subfolders",
+            temp_folder_is_removed_even_with_unreadable_subfolders,
+        ),
+        trial("trace_is_written_to_the_requested_file", trace_is_written_to_the_requested_file),
+        trial(
+            "missing_program_is_an_internal_error_in_the_sandbox",
+            missing_program_is_an_internal_error_in_the_sandbox,
+        ),
+        trial(
+            "background_processes_are_killed_after_the_run",
+            background_processes_are_killed_after_the_run,
+        ),
+        trial(
+            "programs_of_one_run_share_a_private_tmp_folder",
+            programs_of_one_run_share_a_private_tmp_folder,
+        ),
+        trial("common_shell_tools_work_in_the_sandbox", common_shell_tools_work_in_the_sandbox),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
@@ -97,7 +124,7 @@ fn expect_verdict(
     result
 }
 
-fn the_environment_is_its_own() {
+fn run_does_not_inherit_environment_variables() {
     // Cargo sets this variable for tests, so it serves as a variable that the run must not inherit.
     assert!(std::env::var_os("CARGO_PKG_NAME").is_some());
     let result = run(r#"echo "<$CARGO_PKG_NAME> <$OWN> <$TMPDIR>" >&2"#, &allowance(false));
@@ -108,7 +135,7 @@ fn the_environment_is_its_own() {
 /// A shell script that doubles the size of a variable in an endless loop.
 const MEMORY_HOG_SCRIPT: &str = "x=0123456789; while :; do x=$x$x; done";
 
-fn memory_is_limited() {
+fn run_fails_above_the_memory_limit() {
     expect_verdict(
         MEMORY_HOG_SCRIPT,
         &allowance(false),
@@ -119,7 +146,7 @@ fn memory_is_limited() {
 
 /// Checks that the memory limit applies to the sum over a process group. Each single process stays
 /// below the limit.
-fn memory_of_a_group_is_limited() {
+fn memory_limit_applies_to_the_whole_process_group() {
     // Each process holds 40 MB in a shell variable.
     let member = "x=0123456789; for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22; \
                   do x=$x$x; done; read line";
@@ -134,7 +161,7 @@ fn memory_of_a_group_is_limited() {
     );
 }
 
-fn a_failed_allocation_is_recognized() {
+fn failed_allocation_is_reported_as_a_memory_failure() {
     let script = "echo 'memory allocation of 7 bytes failed' >&2; kill -ABRT $$";
     let message = "memory allocation of 7 bytes failed: the run tried to allocate more memory than \
                    its limit allows";
@@ -146,7 +173,7 @@ const DISK_FILL_SCRIPT: &str = r#"x=0123456789abcdef
     for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
     n=0; while :; do n=$((n + 1)); echo "$x" > "$TMPDIR/$n"; done"#;
 
-fn disk_is_limited() {
+fn run_fails_if_many_files_exceed_the_disk_limit() {
     expect_verdict(
         DISK_FILL_SCRIPT,
         &allowance(false),
@@ -155,7 +182,7 @@ fn disk_is_limited() {
     );
 }
 
-fn a_long_file_is_cut_off() {
+fn run_fails_if_one_file_exceeds_the_disk_limit() {
     let script = r#"x=0123456789abcdef
         for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
         exec > "$TMPDIR/long"; while :; do echo "$x"; done"#;
@@ -166,7 +193,7 @@ fn a_long_file_is_cut_off() {
     assert_eq!(failure.kind, FailureKind::Disk, "{result:?}");
 }
 
-fn files_that_cannot_be_counted() {
+fn unreadable_folder_fails_the_disk_usage_check() {
     let script = r#"mkdir -m 0 "$TMPDIR/closed"; sleep 1000"#;
     expect_verdict(
         script,
@@ -176,7 +203,7 @@ fn files_that_cannot_be_counted() {
     );
 }
 
-fn a_folder_is_taken_away_whatever_it_holds() {
+fn temp_folder_is_removed_even_with_unreadable_subfolders() {
     let script = r#"echo "$TMPDIR" >&2; cd "$TMPDIR"
         mkdir -p a/b; ln -s /usr link; mkdir -m 0 a/closed; exit 3"#;
     let result = run(script, &allowance(true));
@@ -185,7 +212,7 @@ fn a_folder_is_taken_away_whatever_it_holds() {
     assert!(!fs::exists(&folder).expect("a path"), "{folder} is still there");
 }
 
-fn a_trace_reaches_the_file_that_was_named() {
+fn trace_is_written_to_the_requested_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let trace_path = folder.path().join("trace");
     let request = Request { trace: Some(trace_path.clone()), ..request(Clock::Sim) };
@@ -196,7 +223,7 @@ fn a_trace_reaches_the_file_that_was_named() {
     assert_eq!(fs::read_to_string(trace_path).ok().as_deref(), Some("events\n"), "{result:?}");
 }
 
-fn what_cannot_be_started_says_so() {
+fn missing_program_is_an_internal_error_in_the_sandbox() {
     let program = Program { path: "/no/such/harness".into(), ..confined_shell("") };
     let cancel = CancelToken::new().expect("a token");
     let result = run_once(&program, &request(Clock::Sim), &allowance(false), &cancel);
@@ -205,7 +232,7 @@ fn what_cannot_be_started_says_so() {
     assert!(failure.message.contains("`/no/such/harness`: No such file"), "{failure}");
 }
 
-fn daemons_do_not_stay() {
+fn background_processes_are_killed_after_the_run() {
     // The first `sleep` leaves its process group, unless the sandbox blocks `setsid`.
     let script = "setsid sleep 1000 & echo $! >&2; sleep 1000 & echo $! >&2; exit 3";
     let result = run(script, &allowance(true));
@@ -227,7 +254,7 @@ fn run_with_programs(script: &str, starts: Vec<PathBuf>) -> String {
     result.log.last_lines(1).remove(0)
 }
 
-fn started_programs_share_a_tmp() {
+fn programs_of_one_run_share_a_private_tmp_folder() {
     let outer = open_folder("starts-", "/tmp".as_ref()).expect("a folder");
     let programs = open_folder("programs-", outer.path()).expect("a folder");
     let tool = programs.path().join("tool");
@@ -248,7 +275,7 @@ fn started_programs_share_a_tmp() {
     assert!(!fs::exists(format!("{outer}.note")).expect("a path"));
 }
 
-fn tools_work_in_the_folder() {
+fn common_shell_tools_work_in_the_sandbox() {
     let script = r#"cd "$(mktemp -d)"; printf 'b\na\n' > list; cp -p list copy; touch copy . new
         chmod +x copy; cp /bin/cat own; timeout 60 bash -c 'cmp <(./own copy) list'
         echo $(sort list) $(find . -name 'n*') >&2"#;

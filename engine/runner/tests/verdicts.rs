@@ -75,7 +75,7 @@ fn expect_verdict(script: &str, record: &Record, expected: &ExpectedVerdict) -> 
 const PRINT_RECORD: &str = r#"printf '%s\n' "$RECORD""#;
 
 #[test]
-fn only_a_record_and_status_0_pass() {
+fn run_passes_only_with_one_valid_result_record_and_exit_code_0() {
     let no_record = Fail(FailureKind::NoRecord);
     let exit = Fail(FailureKind::Exit);
     expect_verdict(PRINT_RECORD, &passing_record(), &Pass);
@@ -92,7 +92,7 @@ fn only_a_record_and_status_0_pass() {
 }
 
 #[test]
-fn a_record_must_answer_this_request() {
+fn runner_rejects_a_result_record_that_does_not_match_the_request() {
     let others = [
         Record { nonce: "guessed".into(), ..passing_record() },
         Record { seed: 8, ..passing_record() },
@@ -109,7 +109,7 @@ fn a_record_must_answer_this_request() {
 }
 
 #[test]
-fn a_failure_in_a_record_stands_however_the_process_ends() {
+fn recorded_failure_is_reported_regardless_of_the_exit_status() {
     for ending in ["exit 0", "exit 1", "kill -ABRT $$"] {
         let result = expect_verdict(
             &format!("{PRINT_RECORD}; {ending}"),
@@ -121,7 +121,7 @@ fn a_failure_in_a_record_stands_however_the_process_ends() {
 }
 
 #[test]
-fn each_kind_of_death_has_its_own_name() {
+fn signals_and_exit_codes_map_to_the_correct_failure_kinds() {
     let deaths = [
         ("kill -ABRT $$", FailureKind::Abort),
         ("kill -SEGV $$", FailureKind::Crash),
@@ -135,7 +135,7 @@ fn each_kind_of_death_has_its_own_name() {
 }
 
 #[test]
-fn a_death_quotes_the_last_panic() {
+fn failure_of_an_aborted_process_includes_the_panic_message() {
     let script =
         "echo \"labrt: thread 'server 2/ticker' panicked at src/x.rs:1:2: oh\" >&2; kill -ABRT $$";
     let result = run(script, &passing_record(), LONG_TIMEOUT);
@@ -145,7 +145,7 @@ fn a_death_quotes_the_last_panic() {
 }
 
 #[test]
-fn what_is_printed_and_quoted_does_nothing() {
+fn process_output_is_sanitized_in_the_log_and_failure_details() {
     let printed_text = r"a\033[2J\n::error::b\n##[group]c\n";
     let result = expect_verdict(
         &format!("printf '{printed_text}' >&2; exit 3"),
@@ -159,7 +159,7 @@ fn what_is_printed_and_quoted_does_nothing() {
 }
 
 #[test]
-fn a_flood_of_output_is_cut_and_said() {
+fn runner_truncates_very_long_output() {
     let result = expect_verdict(
         &format!("head -c 3000000 /dev/zero | tr '\\0' x >&2; echo end >&2; {PRINT_RECORD}"),
         &passing_record(),
@@ -171,7 +171,7 @@ fn a_flood_of_output_is_cut_and_said() {
 }
 
 #[test]
-fn a_grandchild_that_holds_the_pipes_neither_hangs_the_run_nor_outlives_it() {
+fn runner_kills_a_grandchild_process_that_keeps_the_pipes_open() {
     let result = expect_verdict(
         &format!("sleep 1000 & echo grandchild $! >&2; {PRINT_RECORD}"),
         &passing_record(),
@@ -198,14 +198,14 @@ fn wait_until_gone(pid: &str) -> bool {
 }
 
 #[test]
-fn closing_the_pipes_early_is_not_the_end() {
+fn runner_waits_for_a_process_that_closes_stdout_and_stderr_early() {
     let script = "exec >&- 2>&-; sleep 0.05; exit 5";
     let result = expect_verdict(script, &passing_record(), &Fail(FailureKind::Exit));
     assert_eq!(result.exit, "status 5");
 }
 
 #[test]
-fn temporary_files_on_the_real_clock_go_with_the_run() {
+fn temp_folder_is_removed_after_a_real_clock_run() {
     let request = Request { clock: Clock::Real, ..request() };
     let script = r#"(while touch "$TMPDIR/file"; do :; done) & echo "$TMPDIR"; exit 3"#;
     let result =
@@ -216,7 +216,7 @@ fn temporary_files_on_the_real_clock_go_with_the_run() {
 }
 
 #[test]
-fn a_process_that_does_not_end_is_killed() {
+fn hanging_process_is_killed_at_the_timeout() {
     for script in ["sleep 1000", "trap '' TERM INT; sleep 1000 & wait", "kill -STOP $$"] {
         let result = run(script, &passing_record(), Duration::from_millis(50));
         // On a very busy machine, the shell may wait for a CPU for most of this short limit.
@@ -226,7 +226,7 @@ fn a_process_that_does_not_end_is_killed() {
 }
 
 #[test]
-fn a_run_can_be_cancelled_from_another_thread() {
+fn run_can_be_cancelled_from_another_thread() {
     let program =
         Program { args: vec!["-c".into(), "sleep 1000".into()], ..Program::new("/bin/sh") };
     let allowance = Allowance::for_test(Clock::Sim, 120.0);
@@ -242,7 +242,7 @@ fn a_run_can_be_cancelled_from_another_thread() {
 /// Ctrl-C in a terminal also reaches a new child process that has not yet left the runner's process
 /// group. The runner may notice the child's exit before its own signal.
 #[test]
-fn who_dies_of_our_ctrl_c_was_cancelled() {
+fn sigint_after_cancellation_is_not_reported_as_a_crash() {
     // Reset `SIGINT` to its default action. A shell starts background jobs with this signal
     // ignored, and child processes inherit that setting.
     let words = ["--default-signal=INT", "sh", "-c", "kill -INT $$"];
@@ -257,7 +257,7 @@ fn who_dies_of_our_ctrl_c_was_cancelled() {
 }
 
 #[test]
-fn what_cannot_be_started_says_nothing_about_the_submission() {
+fn missing_program_is_reported_as_an_internal_error() {
     let program = Program::new("/no/such/harness");
     let allowance = Allowance::for_test(Clock::Sim, 120.0);
     let result = run_once(&program, &request(), &allowance, &CancelToken::new().unwrap());
@@ -268,7 +268,7 @@ fn what_cannot_be_started_says_nothing_about_the_submission() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn cpu_time_is_limited() {
+fn process_is_killed_at_the_cpu_time_limit() {
     let program = Program {
         args: vec!["-c".into(), "while :; do :; done".into()],
         ..Program::new("/bin/sh")
@@ -281,7 +281,7 @@ fn cpu_time_is_limited() {
 }
 
 #[test]
-fn nonces_differ() {
+fn two_generated_nonces_are_different() {
     let (first, second) = (runner::secret::nonce().unwrap(), runner::secret::nonce().unwrap());
     assert_eq!(first.len(), 32);
     assert_ne!(first, second);

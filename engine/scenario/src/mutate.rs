@@ -115,7 +115,7 @@ mod tests {
     use crate::Options;
 
     #[test]
-    fn what_is_changed_can_be_read_and_is_seldom_the_same() {
+    fn mutation_gives_a_valid_and_usually_different_scenario() {
         let mut unchanged_count = 0;
         for seed in 0..500 {
             let options = Options::test_variant(seed);

@@ -247,7 +247,7 @@ mod tests {
     use crate::Options;
 
     #[test]
-    fn every_candidate_is_smaller_and_can_be_read() {
+    fn every_shrink_candidate_is_a_smaller_valid_scenario() {
         for seed in 0..40 {
             let scenario = Scenario::draw(seed, &Options::test_variant(seed));
             for candidate in candidates(&scenario, seed as usize) {
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn what_matters_stays_and_the_rest_goes() {
+    fn shrinking_keeps_only_the_events_that_cause_the_failure() {
         let text = "servers 7; latency 3ms; loss 10%; hangs; until 8s; 0.5 submit all x9; \
                     1 crash leader; 2 partition 0 1 | 2 3; 3 start; 4 restart 6; 5 submit; 6 heal";
         let scenario: Scenario = text.parse().unwrap();
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn partitions_lose_groups_and_members() {
+    fn shrinking_removes_groups_and_members_from_a_partition() {
         let scenario: Scenario = "servers 5; until 3s; 2 partition leader 1 | 2 3".parse().unwrap();
         let smallest = shrink_fully(scenario, |candidate| !candidate.events.is_empty());
         let Action::Partition(groups) = &smallest.events[0].action else { panic!("{smallest}") };
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_after_the_failure_goes_at_once() {
+    fn shrinking_removes_events_after_the_failure_time() {
         let scenario: Scenario =
             "servers 3; until 8s; 1 submit; 2 crash 0; 2.5 start 0; 7 heal".parse().unwrap();
         let cut = up_to(&scenario, Millis(2100)).unwrap();

@@ -17,7 +17,7 @@ fn crates_with_features(options: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_judge_is_built_with_the_features_of_the_whole_workspace() {
+fn harness_build_uses_the_same_cargo_features_as_the_workspace() {
     let judge =
         crates_with_features("--edges normal,build --package harness --package submission-deps");
     let all = crates_with_features("--workspace");
@@ -26,7 +26,7 @@ fn the_judge_is_built_with_the_features_of_the_whole_workspace() {
 }
 
 #[test]
-fn adding_a_lab_compiles_no_library_again() {
+fn enabling_labs_does_not_rebuild_dependencies() {
     let judge = "--edges normal,build --package harness --package submission-deps";
     let (minimal, all) = (
         crates_with_features(&format!("{judge} --no-default-features")),
@@ -52,7 +52,7 @@ fn rebuilt_dependencies(options: &str, workspace: &BTreeSet<String>) -> Vec<Stri
 }
 
 #[test]
-fn the_readmes_commands_share_their_dependencies_with_the_whole_workspace() {
+fn readme_commands_reuse_the_dependencies_built_for_the_workspace() {
     let workspace = crates_with_features("--workspace");
     for options in ["--edges normal,build", "--edges normal,build,dev", "--package raft"] {
         assert_eq!(rebuilt_dependencies(options, &workspace), [""; 0], "{options}");
@@ -61,7 +61,7 @@ fn the_readmes_commands_share_their_dependencies_with_the_whole_workspace() {
 
 #[test]
 #[ignore = "slow"]
-fn testing_one_package_compiles_no_dependency_again() {
+fn testing_one_package_does_not_rebuild_dependencies() {
     let workspace = crates_with_features("--workspace");
     let with_tests = crates_with_features("--workspace --invert test-features --depth 1");
     assert!(with_tests.len() > 30, "{with_tests:?}");

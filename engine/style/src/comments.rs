@@ -125,13 +125,13 @@ mod tests {
     }
 
     #[test]
-    fn what_looks_like_a_comment_in_a_string_is_none() {
+    fn comment_markers_inside_string_literals_are_ignored() {
         let text = "let a = \"// no\"; // yes\nlet b = r#\"/* no \"// no\" */\"#; let c = '/';\n";
         assert_eq!(lines(text), [(1, 18, false, vec![" yes".to_owned()])]);
     }
 
     #[test]
-    fn documentation_is_told_apart() {
+    fn doc_comments_are_distinguished_from_plain_comments() {
         let text = "//! in\n/// out\n//// neither\n/** out */ /*! in */ /*** neither */\n";
         let docs: Vec<bool> = extract(text).iter().map(|comment| comment.is_doc).collect();
         assert_eq!(docs, [true, true, false, true, true, false]);
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_lose_what_makes_them_a_comment() {
+    fn comment_markers_are_stripped_from_extracted_lines() {
         let text = "#!/usr/bin/env run\n  /* a\n   * b\n   *\n   * c */\n/* d\n   e */ x // f\n";
         let text_of =
             |lines: &[&str]| lines.iter().map(|&line| line.to_owned()).collect::<Vec<_>>();
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn nested_and_open_comments_are_one() {
+    fn nested_or_unclosed_block_comment_is_parsed_as_one_comment() {
         assert_eq!(lines("/* a /* b */ c */"), [(1, 1, false, vec![" a /* b */ c".to_owned()])]);
         assert_eq!(lines("/* a"), [(1, 1, false, vec![" a".to_owned()])]);
     }

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lint_decides_on_the_rule() {
+    fn each_lint_warning_maps_to_the_correct_style_rule() {
         let spans_at = |line| json!([span("src/a.rs", line, true, Value::Null)]);
         let lines = [
             warning("missing_docs", "missing documentation for a struct", spans_at(1)),
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finding_stands_where_somebody_wrote_it() {
+    fn warning_inside_a_macro_is_reported_at_the_call_site() {
         let called =
             json!({ "span": span("src/a.rs", 7, false, Value::Null), "macro_decl_name": "m!" });
         let inner =
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_looked_at_is_not_known_to_be_clean() {
+    fn compile_error_or_unparsable_clippy_output_is_a_tool_error() {
         let error = diagnostic_line(
             "error",
             json!({ "code": "E0425", "explanation": null }),

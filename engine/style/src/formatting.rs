@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_hidden_from_it() {
+    fn rustfmt_skip_attribute_is_reported() {
         let text = "#[rustfmt::skip]\nfn a(){}\n// #[rustfmt::skip]\n";
         assert_one_finding(
             text,
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn each_run_of_lines_is_one_finding_at_its_first_line() {
+    fn consecutive_misformatted_lines_are_reported_once() {
         let text = "fn a(){}\n\nfn b() {}\n\n\n\nfn c()\n{\n}\n";
         let formatted = "fn a() {}\n\nfn b() {}\n\nfn c() {}\n";
         assert_eq!(
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn says_in_words_what_differs_only_in_space() {
+    fn whitespace_differences_are_described_in_words() {
         assert_one_finding(
             "a;  \nb;\n",
             "a;\nb;\n",
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn quotes_the_first_of_the_lines_that_it_would_write_and_not_all_of_a_long_one() {
+    fn formatting_message_quotes_only_the_start_of_the_corrected_code() {
         let long = "x".repeat(100);
         assert_one_finding(
             "f( a,\n b)\n",
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_rustfmt_cannot_read_is_a_finding() {
+    fn file_that_rustfmt_cannot_parse_is_reported() {
         let error = ToolError("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
         let findings = findings("src/lib.rs", "fn a( {}", Err(&error));
         let expected = "rustfmt cannot format this file: error: expected `;`, found `}`";

@@ -386,7 +386,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_lint_is_named_once_and_has_its_reason() {
+    fn each_lint_is_listed_once_with_a_reason() {
         for (index, Lint { lint, why, .. }) in LOOKED_FOR.iter().enumerate() {
             assert!(LOOKED_FOR[..index].iter().all(|other| other.lint != *lint), "{lint} twice");
             assert!(!why.is_empty(), "{lint}");

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rule_is_read_by_its_id_in_text_and_in_json() {
+    fn style_rule_uses_the_same_id_in_text_and_json() {
         for rule in Rule::ALL {
             assert_eq!(rule.to_string().parse(), Ok(rule));
             assert_eq!(serde_json::to_string(&rule).unwrap(), format!("{:?}", rule.id()));

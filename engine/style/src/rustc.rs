@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_deep_in_macros_is_read() {
+    fn parser_accepts_a_diagnostic_with_deeply_nested_macro_expansions() {
         let span = (0..128).fold(Value::Null, |call, _| {
             let call = json!({ "span": call });
             json!({ "file_name": "a.rs", "line_start": 3, "is_primary": true, "expansion": call })

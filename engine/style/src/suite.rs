@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_fails_with_its_findings_and_the_others_do_not() {
+    fn only_the_violated_style_rule_fails() {
         let outcome = sample_findings(Rule::Unused, MOST_LISTED + 23);
         let failure = failure(&outcome, Rule::Unused).unwrap();
         assert_eq!((failure.kind, &*failure.message), (FailureKind::Style, "123 findings"));
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn all_findings_are_listed_where_there_is_room() {
+    fn failure_lists_all_style_violations_up_to_the_limit() {
         let failure = failure(&sample_findings(Rule::Lints, MOST_LISTED), Rule::Lints).unwrap();
         assert_eq!(failure.details.len(), MOST_LISTED);
         assert_eq!(
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_that_could_not_be_judged_is_no_pass_and_no_fault_of_the_submission() {
+    fn style_rule_that_cannot_be_checked_gives_an_internal_error() {
         let mut outcome = sample_findings(Rule::Lints, 3);
         outcome.mark_unchecked(Rule::Lints, "clippy-driver is not installed");
         let failure = failure(&outcome, Rule::Lints).unwrap();
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_a_test_for_each_rule_with_the_points_that_a_course_gives() {
+    fn style_suite_has_one_test_per_rule_with_the_configured_points() {
         let info = info(|rule| if rule == Rule::Lints { 7 } else { rule.default_points() });
         assert_eq!(info.kind, SuiteKind::Reads);
         let tests = info.tests.iter().map(|test| (test.id.as_str(), test.points));

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_that_hides_from_a_rule_is_found() {
+    fn module_wide_allow_attribute_is_reported() {
         let text = r#"
 #![allow(dead_code, missing_docs, reason = "later")]
 #[cfg_attr(debug_assertions, allow(clippy::all))]
@@ -195,7 +195,7 @@ mod b {
     }
 
     #[test]
-    fn an_exception_for_one_item_or_one_lint_is_none_of_that() {
+    fn allow_attribute_for_one_item_or_one_lint_is_accepted() {
         let text = r#"
 #![allow(clippy::module_name_repetitions, reason = "they read well")]
 #![cfg_attr(test, allow(dead_code))]

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn markers_are_words_in_comments_of_any_kind() {
+    fn todo_markers_are_detected_in_every_kind_of_comment() {
         let text = "\
 // TODO: locks
 /// Explains. FIXME later
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_resembles_a_marker_is_none() {
+    fn text_that_only_resembles_a_todo_marker_is_ignored() {
         let text = "\
 // Todo lists are kept elsewhere, and nobody shall hack: it is said why.
 // TODOS, XXXX, MY_TODO; what is marked `TODO` is found, and so is \"FIXME\".
@@ -132,7 +132,7 @@ fn todo() { let s = \"// TODO\"; r#todo!(); }
     }
 
     #[test]
-    fn macros_that_stand_for_missing_code_are_found_wherever_they_are_called() {
+    fn todo_and_unimplemented_macro_calls_are_reported() {
         let text = "fn f() {\n    vec![todo!()];\n    std::unimplemented ! {};\n    todo;\n}\n";
         assert_eq!(
             messages(text),

@@ -84,7 +84,7 @@ fn format_report(outcome: &Findings) -> String {
 }
 
 #[test]
-fn a_messy_sample() {
+fn style_check_reports_violations_in_messy_code() {
     let messy = [
         ("src/lib.rs", include_str!("samples/messy.rs")),
         ("src/log.rs", include_str!("samples/log.rs")),
@@ -95,7 +95,7 @@ fn a_messy_sample() {
 /// This test also detects lint names that the toolchain does not know, because clippy would warn
 /// about them.
 #[test]
-fn a_clean_sample_of_which_clippy_says_nothing() {
+fn style_check_reports_nothing_for_clean_code() {
     let (folder, sources) = write_package(&[("src/lib.rs", include_str!("samples/clean.rs"))]);
     let tool_output = run_tools(folder.path(), &sources);
     assert_eq!(tool_output.diagnostics.as_deref(), Ok(""));
@@ -108,14 +108,14 @@ fn a_clean_sample_of_which_clippy_says_nothing() {
 }
 
 #[test]
-fn what_does_not_compile_is_judged_only_as_far_as_it_can_be() {
+fn code_that_does_not_compile_is_only_partly_checked() {
     let outcome =
         check_files(&[("src/lib.rs", "//! A server.\n\npub fn f() -> u8 {\n    g() // TODO\n}\n")]);
     assert_snapshot!(format_report(&outcome));
 }
 
 #[test]
-fn what_is_no_rust_is_no_pass() {
+fn code_with_a_syntax_error_does_not_pass_the_style_check() {
     let outcome = check_files(&[("src/lib.rs", "//! A server.\n\npub fn f( -> u8 {}\n")]);
     assert_snapshot!(format_report(&outcome));
 }
@@ -123,7 +123,7 @@ fn what_is_no_rust_is_no_pass() {
 /// A submission's `rustfmt.toml` applies as it does for `cargo fmt`, except for settings that
 /// disable all formatting.
 #[test]
-fn a_submission_may_set_its_form_but_not_do_without_one() {
+fn rustfmt_toml_cannot_disable_the_formatting_check() {
     let text = "//! A server.\n\nfn f() {\n  g( )\n}\n";
     let with = |settings: &str| {
         let (folder, sources) = write_package(&[("src/lib.rs", text)]);
@@ -139,7 +139,7 @@ fn a_submission_may_set_its_form_but_not_do_without_one() {
 /// A submission can neither turn warnings into errors, nor suppress the finding for an `allow`
 /// attribute without a reason.
 #[test]
-fn a_submission_cannot_silence_clippy() {
+fn submission_cannot_silence_clippy_without_a_reason() {
     let outcome = check_files(&[(
         "src/lib.rs",
         "//! A server.\n#![deny(warnings)]\n#![allow(clippy::allow_attributes_without_reason)]\n\n\

@@ -40,7 +40,7 @@ fn is_intentional(finding: &str) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
+fn workspace_has_no_todo_comments_or_commented_out_code() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let mut sources = Sources::new();
     collect_sources(root, root, &mut sources);
@@ -60,7 +60,7 @@ fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
 
 /// Students must be able to look up each style rule and its points in `docs/suites.md`.
 #[test]
-fn the_documentation_names_each_rule_with_its_points() {
+fn manual_lists_each_style_rule_with_the_default_points() {
     let book = testkit::manual_page("suites.md");
     for rule in Rule::ALL {
         let row = format!("| `{rule}` | {} | ", rule.default_points());

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sealed_memory_is_told_by_its_flags() {
+    fn sealed_vvar_mapping_is_detected_from_the_vm_flags() {
         let maps = |flags: &str| {
             format!(
                 "7ff0-7ff1 rw-p 0 00:00 0 [heap]\nVmFlags: rd sl\n\

@@ -21,10 +21,10 @@ pub(crate) fn trials() -> Vec<Trial> {
         })
     };
     vec![
-        subprocess_trial("ended"),
-        subprocess_trial("spared"),
-        Trial::test("orphans::parent", || {
-            exits_with_its_parent();
+        subprocess_trial("cleanup_kills_orphaned_daemons"),
+        subprocess_trial("cleanup_skips_process_groups_of_running_children"),
+        Trial::test("orphans::sandboxed_program_exits_when_the_parent_is_killed", || {
+            sandboxed_program_exits_when_the_parent_is_killed();
             Ok(())
         }),
     ]
@@ -34,8 +34,10 @@ pub(crate) fn trials() -> Vec<Trial> {
 /// children of the process that runs it.
 pub(crate) fn run_case(case_name: &str) -> ExitCode {
     match case_name {
-        "ended" => daemons_are_killed(),
-        "spared" => children_and_their_groups_are_spared(),
+        "cleanup_kills_orphaned_daemons" => cleanup_kills_orphaned_daemons(),
+        "cleanup_skips_process_groups_of_running_children" => {
+            cleanup_skips_process_groups_of_running_children()
+        }
         "waits" => return wait_for_a_confined_child(),
         other => panic!("no scene is called {other}"),
     }
@@ -44,7 +46,7 @@ pub(crate) fn run_case(case_name: &str) -> ExitCode {
 
 /// Checks that `end_orphans` kills a daemon and its child. Both have left the job's process group
 /// and session, so killing the group would miss them.
-fn daemons_are_killed() {
+fn cleanup_kills_orphaned_daemons() {
     let mut earlier_child = Command::new("/bin/sleep").arg("1000").spawn().expect("a child");
     children::adopt_orphans().expect("it is Linux");
     let daemon = "setsid sh -c 'echo $$; sleep 1000 & echo $!; wait' &";
@@ -68,7 +70,7 @@ fn daemons_are_killed() {
 
 /// Checks that `end_orphans` kills neither a running child nor an orphan in the process group of
 /// that child.
-fn children_and_their_groups_are_spared() {
+fn cleanup_skips_process_groups_of_running_children() {
     children::adopt_orphans().expect("it is Linux");
     let inner = "sh -c 'sleep 1000 & echo $!'; read line";
     let mut job = children::spawn(shell_command(inner).process_group(0)).expect("a job");
@@ -86,7 +88,7 @@ fn children_and_their_groups_are_spared() {
 
 /// Checks that a confined program exits when its parent is killed, although the parent has no
 /// chance to stop it.
-fn exits_with_its_parent() {
+fn sandboxed_program_exits_when_the_parent_is_killed() {
     let test_binary = std::env::current_exe().expect("a path");
     let mut parent = Command::new(test_binary)
         .args(["orphans", "waits"])

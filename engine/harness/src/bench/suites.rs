@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn neither_a_drift_nor_a_stall_changes_the_cost_of_checkers() {
+    fn overhead_estimate_ignores_machine_slowdowns_and_stalls() {
         let steady = [1.0, 1.1, 1.1, 1.0];
         let slowing = [1.0, 1.1 * 1.2, 1.1 * 1.4, 1.6];
         let stalled = [9.0, 1.1, 1.1, 1.0];

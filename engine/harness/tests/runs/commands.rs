@@ -8,28 +8,64 @@ use crate::processes::{run_harness, stdout_and_stderr};
 
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
-        check("list_is_for_people", list_is_for_people),
-        check("list_is_for_programs", list_is_for_programs),
-        check("run_prints_its_record", run_prints_its_record),
-        check("run_refuses_what_is_wrong", run_refuses_what_is_wrong),
-        check("nextest_can_list", nextest_can_list),
-        check("cargo_test_passes", cargo_test_passes),
-        check("cargo_test_takes_several_filters", cargo_test_takes_several_filters),
-        check("cargo_test_shows_prints_on_request", cargo_test_shows_prints_on_request),
-        check("a_filter_that_matches_nothing_gets_a_hint", a_filter_without_a_match),
-        check("cargo_test_fails_with_a_replay", cargo_test_fails),
-        check("cargo_test_is_not_fooled", cargo_test_is_not_fooled),
-        check("a_long_test_runs_for_those_who_name_one", a_long_test_runs_for_those_who_name_one),
-        check("not_implemented_is_ignored", not_implemented_is_ignored),
-        check("count_stops_at_a_failure", count_stops_at_a_failure),
-        check("warnings_are_shown_or_denied", warnings_are_shown_or_denied),
-        check("settings_are_checked", settings_are_checked),
-        check("a_run_is_nothing_else", a_run_is_nothing_else),
-        check("a_role_is_nothing_else", a_role_is_nothing_else),
+        check(
+            "list_command_prints_suites_and_tests_as_text",
+            list_command_prints_suites_and_tests_as_text,
+        ),
+        check(
+            "list_command_prints_suites_and_tests_as_json",
+            list_command_prints_suites_and_tests_as_json,
+        ),
+        check("run_command_prints_the_result_as_json", run_command_prints_the_result_as_json),
+        check("run_command_rejects_invalid_arguments", run_command_rejects_invalid_arguments),
+        check(
+            "list_flag_prints_tests_in_the_format_for_nextest",
+            list_flag_prints_tests_in_the_format_for_nextest,
+        ),
+        check("cargo_test_succeeds_for_a_passing_test", cargo_test_succeeds_for_a_passing_test),
+        check("cargo_test_accepts_several_filters", cargo_test_accepts_several_filters),
+        check(
+            "cargo_test_shows_output_with_the_nocapture_flag",
+            cargo_test_shows_output_with_the_nocapture_flag,
+        ),
+        check("misspelled_test_filter_gets_a_suggestion", misspelled_test_filter_gets_a_suggestion),
+        check(
+            "cargo_test_prints_a_replay_command_after_a_failure",
+            cargo_test_prints_a_replay_command_after_a_failure,
+        ),
+        check(
+            "cargo_test_fails_if_a_test_exits_early_or_forges_a_result",
+            cargo_test_fails_if_a_test_exits_early_or_forges_a_result,
+        ),
+        check(
+            "long_test_is_ignored_unless_selected_explicitly",
+            long_test_is_ignored_unless_selected_explicitly,
+        ),
+        check(
+            "cargo_test_ignores_a_suite_that_is_not_implemented",
+            cargo_test_ignores_a_suite_that_is_not_implemented,
+        ),
+        check("repeated_runs_stop_at_the_first_failure", repeated_runs_stop_at_the_first_failure),
+        check(
+            "warning_fails_a_test_only_if_warnings_are_denied",
+            warning_fails_a_test_only_if_warnings_are_denied,
+        ),
+        check(
+            "harness_rejects_an_invalid_environment_variable",
+            harness_rejects_an_invalid_environment_variable,
+        ),
+        check(
+            "harness_ignores_arguments_if_the_run_env_var_is_set",
+            harness_ignores_arguments_if_the_run_env_var_is_set,
+        ),
+        check(
+            "harness_ignores_arguments_if_the_role_env_var_is_set",
+            harness_ignores_arguments_if_the_role_env_var_is_set,
+        ),
     ]
 }
 
-fn list_is_for_people() {
+fn list_command_prints_suites_and_tests_as_text() {
     let (out, _) = stdout_and_stderr(&run_harness(&["list"], &[]));
     assert!(out.starts_with("submission: fixture\n\ntiny: Tiny fixtures (none; budget 10 s)\n"));
     assert!(out.contains("  tiny/passes               TestTiny  behaves in one way\n"), "{out}");
@@ -37,7 +73,7 @@ fn list_is_for_people() {
     assert!(out.contains("budget 60 s, real clock only)"), "{out}");
 }
 
-fn list_is_for_programs() {
+fn list_command_prints_suites_and_tests_as_json() {
     let output = run_harness(&["list", "--json"], &[]);
     let catalogue: Catalogue = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(catalogue.submission, "fixture");
@@ -48,7 +84,7 @@ fn list_is_for_programs() {
     assert_eq!(catalogue.suites[0].tests[0].id, "tiny/passes");
 }
 
-fn run_prints_its_record() {
+fn run_command_prints_the_result_as_json() {
     let args = ["run", "--test", "tiny/passes", "--seed", "5", "--policy", "fifo"];
     let output = run_harness(&args, &[]);
     assert!(output.status.success(), "{output:?}");
@@ -61,7 +97,7 @@ fn run_prints_its_record() {
     assert!(err.contains("overflowed its stack of 256 KiB"), "{err}");
 }
 
-fn run_refuses_what_is_wrong() {
+fn run_command_rejects_invalid_arguments() {
     for (args, culprit) in [
         (&["run", "--test", "tiny/passe"][..], "tiny/passe"),
         (&["run", "--test", "tiny/passes", "--seed", "-1"], "-1"),
@@ -81,21 +117,21 @@ fn run_refuses_what_is_wrong() {
     );
 }
 
-fn nextest_can_list() {
+fn list_flag_prints_tests_in_the_format_for_nextest() {
     let (out, _) = stdout_and_stderr(&run_harness(&["--list", "--format", "terse"], &[]));
     assert_eq!(out.lines().next(), Some("tiny/passes::TestTiny: test"));
     assert!(out.lines().all(|line| line.ends_with(": test")), "{out}");
     assert!(!out.contains("other/"), "{out}");
 }
 
-fn cargo_test_takes_several_filters() {
+fn cargo_test_accepts_several_filters() {
     let words = ["tiny/passes", "--skip", "fails", "takes-long", "tiny/fails"];
     let (out, err) = stdout_and_stderr(&run_harness(&words, &[]));
     assert!(out.contains("2 passed; 0 failed") && !out.contains(" 0 filtered"), "{out}");
     assert!(err.lines().all(|line| line.contains("warning") || line.starts_with("note")), "{err}");
 }
 
-fn cargo_test_passes() {
+fn cargo_test_succeeds_for_a_passing_test() {
     for filter in ["tiny/passes", "tiny/passes::TestTiny"] {
         let output = run_harness(&["--exact", filter, "--no-capture"], &[("LAB_SEED", "3")]);
         let (out, err) = stdout_and_stderr(&output);
@@ -104,7 +140,7 @@ fn cargo_test_passes() {
     }
 }
 
-fn cargo_test_shows_prints_on_request() {
+fn cargo_test_shows_output_with_the_nocapture_flag() {
     for flag in ["--nocapture", "--no-capture", "--show-output", "--quiet"] {
         let (out, _) =
             stdout_and_stderr(&run_harness(&["--exact", "tiny/closes-its-streams", flag], &[]));
@@ -113,7 +149,7 @@ fn cargo_test_shows_prints_on_request() {
     }
 }
 
-fn a_filter_without_a_match() {
+fn misspelled_test_filter_gets_a_suggestion() {
     for (filter, suggestion) in [("tniy", "tiny"), ("takes_long", "takes-long")] {
         let output = run_harness(&[filter, "tiny/passes"], &[]);
         let (_, err) = stdout_and_stderr(&output);
@@ -126,7 +162,7 @@ fn a_filter_without_a_match() {
     }
 }
 
-fn cargo_test_fails() {
+fn cargo_test_prints_a_replay_command_after_a_failure() {
     let output = run_harness(&["--exact", "tiny/fails"], &[("LAB_SEED", "3")]);
     assert_eq!(output.status.code(), Some(101));
     let (out, _) = stdout_and_stderr(&output);
@@ -156,14 +192,14 @@ fn cargo_test_fails() {
     );
 }
 
-fn cargo_test_is_not_fooled() {
+fn cargo_test_fails_if_a_test_exits_early_or_forges_a_result() {
     for test in ["exits", "exits-in-a-thread", "prints-a-record", "finds-the-pipe", "aborts"] {
         let output = run_harness(&["--exact", &format!("tiny/{test}")], &[]);
         assert_eq!(output.status.code(), Some(101), "{test}: {output:?}");
     }
 }
 
-fn a_long_test_runs_for_those_who_name_one() {
+fn long_test_is_ignored_unless_selected_explicitly() {
     let id = "tiny/takes-long";
     let ignored = stdout_and_stderr(&run_harness(&["--list", "--ignored"], &[])).0;
     assert!(ignored.contains(id) && !ignored.contains("tiny/passes"), "{ignored}");
@@ -174,14 +210,14 @@ fn a_long_test_runs_for_those_who_name_one() {
     }
 }
 
-fn not_implemented_is_ignored() {
+fn cargo_test_ignores_a_suite_that_is_not_implemented() {
     let output = run_harness(&["other/"], &[]);
     let (out, _) = stdout_and_stderr(&output);
     assert!(output.status.success(), "{output:?}");
     assert!(out.contains("not implemented") && out.contains("1 ignored"), "{out}");
 }
 
-fn count_stops_at_a_failure() {
+fn repeated_runs_stop_at_the_first_failure() {
     let env = [("LAB_SEED", "3"), ("LAB_COUNT", "4")];
     let (out, err) =
         stdout_and_stderr(&run_harness(&["--exact", "tiny/passes", "--show-output"], &env));
@@ -193,7 +229,7 @@ fn count_stops_at_a_failure() {
     assert!(out.contains("run 1 of 4, seed 3"), "{out}");
 }
 
-fn warnings_are_shown_or_denied() {
+fn warning_fails_a_test_only_if_warnings_are_denied() {
     let test = ["--exact", "tiny/passes"];
     let (out, err) = stdout_and_stderr(&run_harness(&test, &[("LAB_COUNT", "3")]));
     assert!(out.contains("1 passed"), "{out}");
@@ -206,7 +242,7 @@ fn warnings_are_shown_or_denied() {
     assert!(out.contains("warning: only just\nrun 1 of 1, seed 3, simulated clock: "), "{out}");
 }
 
-fn settings_are_checked() {
+fn harness_rejects_an_invalid_environment_variable() {
     let output = run_harness(&["tiny/passes"], &[("LAB_CLOCK", "wall")]);
     assert_eq!(output.status.code(), Some(2));
     assert_eq!(
@@ -217,7 +253,7 @@ fn settings_are_checked() {
 }
 
 /// Checks that the harness ignores its arguments if `RUN_MARKER` is set in the environment.
-fn a_run_is_nothing_else() {
+fn harness_ignores_arguments_if_the_run_env_var_is_set() {
     for args in [&["list"][..], &["--list"], &["run", "--test", "tiny/passes"]] {
         let output = run_harness(args, &[(protocol::RUN_MARKER, "1")]);
         assert_eq!(output.status.code(), Some(2), "{args:?}");
@@ -227,7 +263,7 @@ fn a_run_is_nothing_else() {
 
 /// Checks that the harness ignores its arguments if `ROLE_MARKER` is set in the environment. If
 /// `RUN_MARKER` is also set, it takes precedence.
-fn a_role_is_nothing_else() {
+fn harness_ignores_arguments_if_the_role_env_var_is_set() {
     let role = (protocol::ROLE_MARKER, "{}");
     for args in [&["list"][..], &["--list"], &["run", "--test", "tiny/passes"]] {
         let output = run_harness(args, &[role]);

@@ -10,11 +10,20 @@ use crate::processes::{request, run, run_harness, stdout_and_stderr};
 
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
-        check("two_processes_run_alike", two_processes_run_alike),
-        check("forks_run_like_a_new_process", forks_run_like_a_new_process),
-        check("looking_changes_nothing", looking_changes_nothing),
-        check("the_level_only_filters", the_level_only_filters),
-        check("cargo_test_runs_alike", cargo_test_runs_alike),
+        check(
+            "same_seed_gives_the_same_run_in_two_processes",
+            same_seed_gives_the_same_run_in_two_processes,
+        ),
+        check(
+            "forked_process_gives_the_same_run_as_a_new_process",
+            forked_process_gives_the_same_run_as_a_new_process,
+        ),
+        check("logging_and_tracing_do_not_change_a_run", logging_and_tracing_do_not_change_a_run),
+        check("log_level_selects_which_lines_are_logged", log_level_selects_which_lines_are_logged),
+        check(
+            "cargo_test_gives_the_same_random_values_as_the_runner",
+            cargo_test_gives_the_same_random_values_as_the_runner,
+        ),
     ]
 }
 
@@ -32,7 +41,7 @@ fn hash_and_random_values(request: &Request) -> (String, String) {
     (trace_hash, message)
 }
 
-fn two_processes_run_alike() {
+fn same_seed_gives_the_same_run_in_two_processes() {
     let first_run = hash_and_random_values(&random_test_request());
     assert_eq!(first_run, hash_and_random_values(&random_test_request()));
     let other_request = Request { seed: 8, ..random_test_request() };
@@ -41,7 +50,7 @@ fn two_processes_run_alike() {
     assert_ne!(first_run.1, other_run.1, "another seed gives other draws");
 }
 
-fn forks_run_like_a_new_process() {
+fn forked_process_gives_the_same_run_as_a_new_process() {
     let path = std::env::current_exe().unwrap();
     let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, obeys: true };
     let program = Program { judge: Some(judge), ..Program::new(path) };
@@ -60,7 +69,7 @@ fn forks_run_like_a_new_process() {
     }
 }
 
-fn looking_changes_nothing() {
+fn logging_and_tracing_do_not_change_a_run() {
     let plain = hash_and_random_values(&random_test_request());
     let verbose_request = Request { vlevel: 11, ..random_test_request() };
     assert_eq!(plain, hash_and_random_values(&verbose_request), "the level of logging");
@@ -74,7 +83,7 @@ fn looking_changes_nothing() {
 
 /// Checks the number of lab and network log lines at each log level. Also checks that two processes
 /// write identical logs, including the simulated timestamps.
-fn the_level_only_filters() {
+fn log_level_selects_which_lines_are_logged() {
     for (vlevel, lab_lines, network_lines) in [(0, 0, 0), (1, 0, 0), (2, 160, 0), (11, 160, 160)] {
         let request = Request { vlevel, ..random_test_request() };
         let log = |request| String::from_utf8(run(request).log.to_bytes()).unwrap();
@@ -87,7 +96,7 @@ fn the_level_only_filters() {
     }
 }
 
-fn cargo_test_runs_alike() {
+fn cargo_test_gives_the_same_random_values_as_the_runner() {
     let (_, message) = hash_and_random_values(&random_test_request());
     let output = run_harness(&["--exact", "tiny/draws"], &[("LAB_SEED", "7")]);
     let (out, _) = stdout_and_stderr(&output);

@@ -21,9 +21,18 @@ use crate::processes::request;
 
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
-        check("reuse::no_run_changes_the_next_one", no_run_changes_the_next_one),
-        check("reuse::a_later_run_gets_no_new_pages", a_later_run_gets_no_new_pages),
-        check("reuse::a_server_that_has_grown_is_replaced", a_server_that_has_grown_is_replaced),
+        check(
+            "reuse::fork_server_leaks_no_state_between_runs",
+            fork_server_leaks_no_state_between_runs,
+        ),
+        check(
+            "reuse::run_that_reuses_memory_causes_no_page_faults",
+            run_that_reuses_memory_causes_no_page_faults,
+        ),
+        check(
+            "reuse::fork_server_is_replaced_after_using_too_much_memory",
+            fork_server_is_replaced_after_using_too_much_memory,
+        ),
     ]
 }
 
@@ -104,7 +113,7 @@ fn hash_and_message(program: &Program, test: &str) -> (String, String) {
     (record.trace_hash, record.failure.unwrap().message)
 }
 
-fn no_run_changes_the_next_one() {
+fn fork_server_leaks_no_state_between_runs() {
     let reusing_program = judge_program(ForkServers::for_own_code(), true);
     let run_both_probes =
         |program| ["tiny/leaves-traces", "tiny/draws"].map(|test| hash_and_message(program, test));
@@ -147,12 +156,12 @@ fn min_page_faults(program: &Program) -> u64 {
         .unwrap()
 }
 
-fn a_later_run_gets_no_new_pages() {
+fn run_that_reuses_memory_causes_no_page_faults() {
     assert_eq!(min_page_faults(&judge_program(ForkServers::for_own_code(), true)), 0);
     assert_ne!(min_page_faults(&judge_program(ForkServers::default(), true)), 0);
 }
 
-fn a_server_that_has_grown_is_replaced() {
+fn fork_server_is_replaced_after_using_too_much_memory() {
     let reusing_program = judge_program(ForkServers::for_own_code(), true);
     assert_eq!(run(&reusing_program, "tiny/fills-stacks").ending, Ending::Passed);
     assert_eq!(run(&reusing_program, "tiny/passes").ending, Ending::Passed);

@@ -17,15 +17,33 @@ pub(crate) fn trials() -> Vec<Trial> {
     });
     fixtures
         .chain([
-            check("a_pass_has_its_figures", a_pass_has_its_figures),
-            check("a_failure_names_its_step", a_failure_names_its_step),
-            check("a_panic_names_its_source", a_panic_names_its_source),
-            check("what_is_said_at_length_is_cut", what_is_said_at_length_is_cut),
-            check("limits_can_be_replaced", limits_can_be_replaced),
-            check("a_flood_is_cut", a_flood_is_cut),
-            check("descriptors_do_not_leak", descriptors_do_not_leak),
-            check("what_spins_is_killed", what_spins_is_killed),
-            check("grandchildren_do_not_stay", grandchildren_do_not_stay),
+            check(
+                "result_of_a_passed_run_includes_statistics",
+                result_of_a_passed_run_includes_statistics,
+            ),
+            check("failure_includes_the_current_test_step", failure_includes_the_current_test_step),
+            check(
+                "panic_failure_includes_the_source_location",
+                panic_failure_includes_the_source_location,
+            ),
+            check(
+                "long_panic_messages_and_warnings_are_truncated",
+                long_panic_messages_and_warnings_are_truncated,
+            ),
+            check("run_request_can_override_the_rpc_limit", run_request_can_override_the_rpc_limit),
+            check(
+                "very_long_output_is_truncated_in_the_log",
+                very_long_output_is_truncated_in_the_log,
+            ),
+            check(
+                "submission_does_not_inherit_open_file_descriptors",
+                submission_does_not_inherit_open_file_descriptors,
+            ),
+            check("endless_loop_is_killed_at_the_timeout", endless_loop_is_killed_at_the_timeout),
+            check(
+                "grandchild_process_is_killed_after_the_run",
+                grandchild_process_is_killed_after_the_run,
+            ),
         ])
         .collect()
 }
@@ -40,7 +58,7 @@ fn assert_verdict(test: &str, clock: Clock, expected: ExpectedVerdict) {
     assert_eq!(actual, expected, "{result:?}");
 }
 
-fn a_pass_has_its_figures() {
+fn result_of_a_passed_run_includes_statistics() {
     let record = run(&request("tiny/passes")).record.unwrap();
     assert_eq!((record.servers, record.commits), (3, 12));
     assert_eq!(record.warnings, ["only just"]);
@@ -50,14 +68,14 @@ fn a_pass_has_its_figures() {
     assert_eq!(record.trace_hash.len(), 16);
 }
 
-fn a_failure_names_its_step() {
+fn failure_includes_the_current_test_step() {
     let result = run(&request("tiny/fails"));
     let failure = result.failure().unwrap();
     assert_eq!(failure.message, "expected a leader, saw none");
     assert_eq!(failure.step.as_deref(), Some("1. Look"));
 }
 
-fn a_panic_names_its_source() {
+fn panic_failure_includes_the_source_location() {
     for test in ["tiny/panics", "tiny/panics-in-drop"] {
         let result = run(&request(test));
         let location = result.failure().unwrap().location.clone();
@@ -66,7 +84,7 @@ fn a_panic_names_its_source() {
     }
 }
 
-fn what_is_said_at_length_is_cut() {
+fn long_panic_messages_and_warnings_are_truncated() {
     let result = run(&request("tiny/panics-at-length"));
     let message = &result.failure().unwrap().message;
     let cut_notice = message.trim_start_matches(|c| c != 'x').trim_start_matches('x');
@@ -77,7 +95,7 @@ fn what_is_said_at_length_is_cut() {
     assert!(record.warnings.last().unwrap().ends_with(" lines omitted]"));
 }
 
-fn limits_can_be_replaced() {
+fn run_request_can_override_the_rpc_limit() {
     let higher_limits = Limits { rpcs: Some(3), ..Limits::default() };
     let result = run(&Request { limits: higher_limits, ..request("tiny/sends-too-much") });
     assert!(result.passed(), "{result:?}");
@@ -85,7 +103,7 @@ fn limits_can_be_replaced() {
     assert_eq!(result.failure().unwrap().message, "the run sent 3 RPCs, but the limit is 2");
 }
 
-fn a_flood_is_cut() {
+fn very_long_output_is_truncated_in_the_log() {
     let result = run(&request("tiny/prints-a-lot"));
     assert!(result.passed(), "{:?}", result.ending);
     assert!(result.log.cut() > 700_000, "{} bytes", result.log.cut());
@@ -93,7 +111,7 @@ fn a_flood_is_cut() {
 }
 
 /// Checks that the submission does not inherit a file descriptor that the parent process left open.
-fn descriptors_do_not_leak() {
+fn submission_does_not_inherit_open_file_descriptors() {
     let mut secret = tempfile::NamedTempFile::with_prefix("grades").unwrap();
     rustix::io::fcntl_setfd(secret.as_file_mut(), rustix::io::FdFlags::empty()).unwrap();
     let result = run(&request("tiny/lists-its-files"));
@@ -102,7 +120,7 @@ fn descriptors_do_not_leak() {
     assert!(!open_files.contains("grades"), "{open_files}");
 }
 
-fn what_spins_is_killed() {
+fn endless_loop_is_killed_at_the_timeout() {
     let spinning = Request { clock: Clock::Real, ..request("tiny/spins-outside") };
     let result = run_within(&spinning, Duration::from_millis(200));
     // The run is undetermined if it got less than a fifth of a CPU.
@@ -110,7 +128,7 @@ fn what_spins_is_killed() {
     assert!(is_starved || result.failure().unwrap().kind == FailureKind::Killed, "{result:?}");
 }
 
-fn grandchildren_do_not_stay() {
+fn grandchild_process_is_killed_after_the_run() {
     let result = run(&Request { clock: Clock::Real, ..request("tiny/leaves-a-grandchild") });
     assert!(result.passed(), "{result:?}");
     let last_line = result.log.last_lines(1).remove(0);

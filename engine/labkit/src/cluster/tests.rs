@@ -143,7 +143,7 @@ fn with_echo_cluster(test: fn(&EchoCluster)) {
 }
 
 #[test]
-fn a_held_request_reaches_the_next_life_although_its_sender_is_gone() {
+fn held_request_reaches_a_restarted_server_after_the_sender_crashes() {
     with_echo_cluster(|echo| {
         let hold = echo.cluster.hold(Messages::requests().from(0).to(1).method("Say").at_most(2));
         let sent = [(1, 1), (2, 2), (1, 3), (1, 4)].map(|(to, number)| echo.send(0, to, number));
@@ -159,7 +159,7 @@ fn a_held_request_reaches_the_next_life_although_its_sender_is_gone() {
 }
 
 #[test]
-fn a_held_reply_keeps_its_caller_waiting_until_it_is_released_or_discarded() {
+fn held_reply_blocks_the_caller_until_released_or_discarded() {
     with_echo_cluster(|echo| {
         for is_released in [true, false] {
             let is_seven = |_: &[u8], reply: Option<&[u8]>| {
@@ -194,7 +194,7 @@ fn only_requests_between_servers_are_duplicated() {
 }
 
 #[test]
-fn a_link_is_cut_with_or_without_its_replies() {
+fn cut_link_drops_replies_only_if_configured() {
     with_echo_cluster(|echo| {
         echo.cluster.cut(0, 1);
         assert_eq!([echo.send(0, 1, 1), echo.send(1, 0, 2)], [false, true]);
@@ -207,7 +207,7 @@ fn a_link_is_cut_with_or_without_its_replies() {
 }
 
 #[test]
-fn a_paused_server_does_nothing_until_it_resumes_or_crashes() {
+fn paused_server_handles_no_messages_until_resumed_or_restarted() {
     with_echo_cluster(|echo| {
         echo.cluster.pause(1);
         let [to, from] =
@@ -222,7 +222,7 @@ fn a_paused_server_does_nothing_until_it_resumes_or_crashes() {
 }
 
 #[test]
-fn every_wait_of_a_server_follows_its_clock() {
+fn clock_drift_scales_every_sleep_and_timeout_of_a_server() {
     with_echo_cluster(|echo| {
         for percent in [-10, 10, 0] {
             let (start, caller) = (world::elapsed(), echo.spawn_call(1, EchoCall::Wait));
@@ -238,7 +238,7 @@ fn every_wait_of_a_server_follows_its_clock() {
 }
 
 #[test]
-fn a_one_way_message_names_its_sender_and_meets_the_faults() {
+fn network_faults_apply_to_one_way_messages() {
     with_echo_cluster(|echo| {
         let post =
             |from, to, number| assert!(join(echo.spawn_call(from, EchoCall::Post(to, number))));
@@ -260,7 +260,7 @@ fn a_one_way_message_names_its_sender_and_meets_the_faults() {
 }
 
 #[test]
-fn one_way_answers_are_late_and_their_questions_are_not() {
+fn long_reordering_delays_one_way_replies_but_not_requests() {
     with_echo_cluster(|echo| {
         echo.cluster.long_reordering(true);
         (0..90).for_each(|number| assert!(join(echo.spawn_call(0, EchoCall::Ask(1, number)))));
@@ -274,7 +274,7 @@ fn one_way_answers_are_late_and_their_questions_are_not() {
 }
 
 #[test]
-fn a_one_way_answer_crosses_a_cut_as_a_reply_does() {
+fn cut_link_treats_a_one_way_reply_like_an_rpc_reply() {
     with_echo_cluster(|echo| {
         echo.cluster.cut(1, 0);
         assert_eq!(echo.ask(), [1, 1]);
@@ -294,7 +294,7 @@ fn a_one_way_answer_crosses_a_cut_as_a_reply_does() {
 }
 
 #[test]
-fn a_one_way_answer_is_duplicated_and_held_as_a_reply_is() {
+fn one_way_reply_is_duplicated_and_held_like_an_rpc_reply() {
     with_echo_cluster(|echo| {
         echo.cluster.duplicate(100);
         assert_eq!(echo.ask(), [2, 2], "one answer to each copy");
@@ -317,7 +317,7 @@ fn a_one_way_answer_is_duplicated_and_held_as_a_reply_is() {
 }
 
 #[test]
-fn a_second_cluster_takes_no_messages_of_the_first() {
+fn second_cluster_does_not_receive_messages_of_the_first_cluster() {
     with_echo_cluster(|echo| {
         let second =
             Cluster::<Objects<Echo>>::of(echo.cluster.ctx(), 3, |_| (), |_, _| Ok(())).unwrap();
@@ -329,7 +329,7 @@ fn a_second_cluster_takes_no_messages_of_the_first() {
 }
 
 #[test]
-fn faults_and_healing_leave_fixed_links_alone() {
+fn cluster_keeps_a_custom_topology_after_partitions_and_restarts() {
     with_echo_cluster(|echoes| {
         let line = Topology::new().group("", 3).clients(1).links([(0, 1), (2, 1)]);
         let objects = || Objects::new(|_| (), |_, _| Ok(()));

@@ -50,17 +50,17 @@ fn assert_suite_passes(config: &Config, ignored: &[&str]) {
 }
 
 #[test]
-fn passes_in_a_simulated_world() {
+fn network_suite_passes_on_the_simulated_clock() {
     (0..5).for_each(|seed| assert_suite_passes(&Config::sim(seed), &[]));
 }
 
 #[test]
-fn passes_in_a_real_world() {
+fn network_suite_passes_on_the_real_clock() {
     assert_suite_passes(&Config::real(0), TIMING_FAILURES);
 }
 
 #[test]
-fn fails_on_networks_that_do_less() {
+fn network_suite_fails_on_misconfigured_networks() {
     let full = Knobs::comp385();
     let short_waits = Knobs { unreachable_long: full.unreachable, ..full };
     let long_waits = Knobs { unreachable: full.unreachable_long, ..full };
@@ -88,7 +88,7 @@ fn fails_on_networks_that_do_less() {
 }
 
 #[test]
-fn ids_and_course_names_are_unique_and_steps_are_named() {
+fn every_network_test_has_a_unique_id_and_at_least_one_step() {
     for (index, test) in SUITE.tests.iter().enumerate() {
         assert!(!test.steps.is_empty(), "{} has no steps", test.id);
         for other in &SUITE.tests[index + 1..] {

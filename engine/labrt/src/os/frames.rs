@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_function_is_told_by_its_bare_name() {
+    fn unqualified_name_strips_module_paths_generics_and_closures() {
         for (function, name) in [
             ("<mine::Account as api::Ledger>::deposit::{closure#0}", "deposit"),
             ("mine::Server::tick::{{closure}}::h0123456789abcdef", "tick"),
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn the_runtime_and_the_toolchain_are_nobodys_place() {
+    fn is_user_code_excludes_the_runtime_std_and_dependencies() {
         let runtime_file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/sim/mod.rs");
         for file in
             [runtime_file, "/rustc/0123/library/core/src/option.rs", "library/std/src/lib.rs"]

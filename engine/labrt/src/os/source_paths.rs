@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_submissions_file_is_shown_as_the_submission_has_it() {
+    fn source_path_is_displayed_relative_to_the_submission_folder() {
         let built_file =
             "/home/me/.cache/target/grader/programs/mine-0123/source/src/deep/server.rs";
         assert_eq!(display_path(Path::new(built_file)), Path::new("src/deep/server.rs"));

@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_function_is_found_by_its_address() {
+    fn symbol_lookup_finds_a_function_by_address() {
         let mut symbols = Vec::new();
         let address = looked_for as fn() -> u32 as usize + 1;
         look_up(address, |symbol| {
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crate_is_known_by_its_first_file() {
+    fn crate_root_file_is_found_from_a_function_address() {
         let labrt_root =
             crate_root_file(looked_for as fn() -> u32 as usize + 1).expect("this crate");
         assert!(labrt_root.ends_with("labrt/src/lib.rs"), "{labrt_root:?}");
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_known_of_an_address_elsewhere() {
+    fn symbol_lookup_finds_nothing_for_an_invalid_address() {
         assert_eq!(crate_root_file(1), None);
         look_up(1, |symbol| panic!("{symbol:?}"));
     }

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn readers_share_and_a_writer_does_not() {
+    fn lock_allows_many_readers_or_one_writer() {
         let mut lock = Lock::default();
         assert!(lock.try_take(Access::Shared, hold(1)));
         assert!(lock.try_take(Access::Shared, hold(2)));
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_begins_to_read_while_a_writer_waits() {
+    fn waiting_writer_blocks_new_readers() {
         let mut lock = Lock::default();
         assert!(lock.try_take(Access::Shared, hold(1)));
         lock.enqueue(waiter(2), Access::Exclusive, false);
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn one_writer_is_woken_at_a_time_in_order_of_arrival() {
+    fn lock_wakes_one_writer_at_a_time_in_fifo_order() {
         let mut lock = Lock::default();
         lock.enqueue(waiter(1), Access::Exclusive, false);
         lock.enqueue(waiter(2), Access::Exclusive, false);
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn all_are_woken_when_one_of_them_may_share() {
+    fn lock_wakes_all_waiters_if_a_reader_is_waiting() {
         let mut lock = Lock::default();
         lock.enqueue(waiter(1), Access::Exclusive, false);
         lock.enqueue(waiter(2), Access::Shared, false);
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_used_again_with_nothing_left_of_the_thing_before() {
+    fn slab_reuses_a_freed_index_with_an_empty_value() {
         let mut table = Slab::<Vec<u8>>::default();
         assert_eq!((table.add(), table.add()), (0, 1));
         table.get_mut(0).push(7);

@@ -207,7 +207,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_timer_fires_at_the_first_moment_that_its_clock_shows_the_deadline(
+        fn timer_fires_exactly_when_a_drifting_clock_reaches_the_deadline(
             global in 0_u64..1 << 40,
             local in 0_u64..1 << 40,
             rate in 90_i128..=110,

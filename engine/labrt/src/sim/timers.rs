@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn timers_come_up_by_deadline_and_then_in_the_order_they_were_set() {
+    fn timers_fire_by_deadline_then_in_insertion_order() {
         let mut timers = Timers::default();
         for (deadline, slot) in [(20, 1), (10, 2), (20, 3), (10, 4)] {
             timers.set(deadline, waiter(slot));
@@ -95,7 +95,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn timers_come_up_as_a_stable_sort_would_have_them(
+        fn timer_order_matches_a_stable_sort_by_deadline(
             deadlines in proptest::collection::vec(0_u64..20, 0..100),
         ) {
             let mut timers = Timers::default();
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn timers_that_are_not_kept_are_gone() {
+    fn retain_removes_timers_that_fail_the_predicate() {
         let mut timers = Timers::default();
         (0..10).for_each(|slot| timers.set(u64::from(slot), waiter(slot)));
         timers.retain(|waiter| waiter.slot % 5 == 0);

@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_of_two_messages_is_none() {
+    fn receiver_rejects_a_frame_with_two_messages() {
         let mut sender = channel(&[]);
         sender.send(&(report(&[]), report(&[]))).unwrap();
         let mut receiver = channel(&sender.sender.writer);
@@ -206,14 +206,14 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_that_is_too_long_is_refused_unread() {
+    fn receiver_rejects_an_oversized_frame_without_buffering() {
         let mut receiver = channel(&[0xff; 100]);
         assert!(matches!(receiver.receive::<Report>(), Err(Broken::TooLong(_))));
         assert!(receiver.receiver.buffer.len() <= 4096);
     }
 
     #[test]
-    fn a_length_without_its_frame_takes_no_memory() {
+    fn length_prefix_alone_does_not_cause_a_large_allocation() {
         let length = (MOST_BYTES as u32).to_le_bytes();
         let mut receiver = channel(&length);
         assert!(matches!(receiver.receive::<Report>(), Err(Broken::Closed)));
@@ -232,7 +232,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn messages_arrive_as_they_were_sent(
+        fn messages_arrive_intact_despite_short_reads(
             sizes in vec(vec(0_usize..9000, 0..4), 1..6),
             pieces in vec(1_usize..5000, 1..5),
         ) {
@@ -249,7 +249,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_a_message_or_an_error(bytes: Vec<u8>) {
+        fn receiver_never_panics_on_arbitrary_bytes(bytes: Vec<u8>) {
             let mut framed = (bytes.len() as u32).to_le_bytes().to_vec();
             framed.extend(&bytes);
             let _ = channel(&framed).receive::<Report>();
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_keeps_its_fields() {
+    fn message_with_events_round_trips_through_a_frame() {
         let reply = Event::Reply { id: 4, result: Err(crate::node::CallError::Failed) };
         let turn = Turn {
             now: 1,

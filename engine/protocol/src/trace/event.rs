@@ -240,7 +240,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_means_one_event() {
+    fn each_trace_event_has_a_unique_code() {
         for event in TraceEvent::ALL {
             assert_eq!(TraceEvent::of(event.kind().code), Some(*event));
         }

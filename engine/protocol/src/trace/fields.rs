@@ -180,7 +180,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(index: u64, term: u64, command: String) {
+        fn trace_fields_round_trip_through_text(index: u64, term: u64, command: String) {
             let command = command.as_str();
             let accepted = Accepted { index, term, command };
             let text = accepted.to_string();
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lacks_a_field_is_not_read() {
+    fn parser_rejects_missing_or_invalid_trace_fields() {
         assert_eq!(Applied::read(""), None);
         assert_eq!(Applied::read("index=x command=1"), None);
         assert_eq!(Accepted::read("index=1 command=1"), None);

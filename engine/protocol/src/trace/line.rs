@@ -117,7 +117,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(
+        fn trace_line_round_trips_through_json(
             (ns, thread, object, data) in any::<(u64, u32, u32, u64)>(),
             code in 0_u16..300,
             [label, kind, text] in prop::array::uniform3(r#"(.|\n|\x01|\\|"code":7){0,20}"#),
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_without_an_end_is_cut() {
+    fn endless_display_output_is_truncated_in_a_trace_line() {
         // A submission's value may have a formatting implementation that never ends.
         let endless = fmt::from_fn(|f| {
             loop {

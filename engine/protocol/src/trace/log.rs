@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read() {
+    fn log_level_and_target_round_trip_through_the_trace_format() {
         for (_, level) in Level::NAMES {
             assert_eq!(Level::of(level.number().into()), Some(level));
         }

@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_printed_is_read_back() {
+    fn panic_message_round_trips_through_text() {
         let panic = Panic {
             thread: "server 2/ticker".into(),
             location: "src/server.rs:120:9".into(),
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_may_be_the_standard_librarys() {
+    fn parser_accepts_the_std_panic_format() {
         let lines = ["thread 'main' (77) panicked at src/y.rs:3:4:", "boom", "note: run with"];
         let panic = Panic::read(&lines).expect("a panic");
         assert_eq!((&*panic.location, &*panic.message), ("src/y.rs:3:4", "boom"));

@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_scenario_can_be_read_and_has_only_allowed_faults() {
+    fn extended_scenarios_are_parsable_and_use_only_allowed_faults() {
         for seed in 0..600 {
             let options = Options::test_variant(seed);
             let scenario = Scenario::draw_widely(seed, &options);

@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seed_is_one_scenario() {
+    fn each_seed_generates_a_distinct_reproducible_scenario() {
         let options = Options::default();
         assert_eq!(Scenario::draw(7, &options), Scenario::draw(7, &options));
         let texts: BTreeSet<String> =
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn every_scenario_is_one_that_can_be_read() {
+    fn generated_scenarios_round_trip_through_text() {
         for scenario in (0..600).map(|seed| Scenario::draw(seed, &Options::test_variant(seed))) {
             assert_eq!(Scenario::from_history(&scenario.to_history()).as_ref(), Some(&scenario));
             assert_eq!(scenario.to_string().parse(), Ok(scenario));
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn options_are_kept() {
+    fn generator_respects_the_server_count_and_duration_options() {
         let options =
             Options { servers: vec![5], until: Some(Millis(10_000)), ..Options::default() };
         for seed in 0..100 {
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn small_clusters_are_there_and_take_little_time_from_the_others() {
+    fn generator_only_occasionally_picks_one_or_two_servers() {
         let count_with_size =
             |size: usize| default_scenarios().filter(|scenario| scenario.servers == size).count();
         let sizes = [1, 2, 3, 5, 7].map(count_with_size);
@@ -339,7 +339,7 @@ mod tests {
     /// Swarm testing requires that each kind of fault occurs in some scenarios and is absent from
     /// others.
     #[test]
-    fn kinds_are_sometimes_there_and_sometimes_not() {
+    fn each_fault_kind_appears_in_some_but_not_all_scenarios() {
         let verbs = ["submit", "crash", "restart", "start", "disconnect", "connect", "partition"];
         for verb in verbs.into_iter().chain([
             "cut",
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn an_optional_fault_is_drawn_only_for_a_lab_that_asks_for_it() {
+    fn optional_fault_is_generated_only_when_enabled() {
         let words = [" hold ", " duplicate ", " with replies", " pause ", " clock "];
         for clients in [vec![], vec![3]] {
             for (fault, expected_word) in OptionalFault::ALL.into_iter().zip(words) {
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn scenarios_have_something_to_shrink_and_fit_into_a_command_line() {
+    fn generated_scenarios_have_a_moderate_number_of_events() {
         let mut counts: Vec<usize> =
             default_scenarios().map(|scenario| scenario.events.len()).collect();
         counts.sort_unstable();

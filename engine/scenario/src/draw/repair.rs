@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_raft_is_disturbed_at_each_step_of_a_repair() {
+    fn scenarios_inject_faults_at_each_step_of_raft_log_repair() {
         let text = generated_text(&Options::test_variant(1));
         for step in ["entry-refuser", "repaired-follower", "snapshot-installer"] {
             for fault in ["hold requests to", "hold replies from", "restart"] {
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn other_labs_get_no_repair_scenarios() {
+    fn log_repair_scenarios_are_not_generated_for_non_raft_labs() {
         let options = Options { contract: Some("chain".into()), ..Options::test_variant(1) };
         assert!(!generated_text(&options).contains("wait"));
     }

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_excluded_kind_is_missing() {
+    fn generator_omits_only_the_excluded_fault_kind() {
         let words: [&[&str]; 4] = [
             &[" crash ", " restart "],
             &[" disconnect ", " partition ", " cut "],
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_aimed_at_roles_in_place_of_rafts() {
+    fn faults_target_custom_roles_instead_of_raft_roles() {
         let text =
             generated_text(&Options { roles: vec!["primary", "backup"], ..Options::default() });
         assert!(text.contains("crash backup") && text.contains("partition primary"));

@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_service_with_snapshots_and_holds_gets_these_scenarios() {
+    fn leader_takeover_scenarios_require_snapshots_and_held_messages() {
         let has_takeover =
             |options| (0..200).any(|seed| is_takeover(&Scenario::draw(seed, &options)));
         let service = || Options {

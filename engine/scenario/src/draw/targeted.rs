@@ -74,7 +74,7 @@ mod tests {
     use crate::CommonFault;
 
     #[test]
-    fn an_aimed_scenario_can_be_read_and_has_only_allowed_faults() {
+    fn targeted_scenarios_are_parsable_and_use_only_allowed_faults() {
         for seed in 0..300 {
             let without = Vec::from_iter((seed % 2 == 0).then_some(CommonFault::Crash));
             let options = Options { without, ..Options::test_variant(seed) };

@@ -15,7 +15,7 @@ const FULL_SCENARIO: &str = "servers 5; latency 2ms; delay 27ms; loss 10%; reply
                           6.5 submit refuser; 7 restart follower";
 
 #[test]
-fn every_word_is_read_and_written() {
+fn scenario_with_all_basic_keywords_round_trips_through_text() {
     let scenario: Scenario = FULL_SCENARIO.parse().unwrap();
     assert_eq!(scenario.to_string(), FULL_SCENARIO);
     assert_eq!(scenario.events.len(), 18);
@@ -23,7 +23,7 @@ fn every_word_is_read_and_written() {
 }
 
 #[test]
-fn the_words_for_clients_and_optional_faults_are_read_and_written() {
+fn client_and_optional_fault_keywords_round_trip_through_text() {
     let text = "contract kv; servers 3; clients 4; duplicate 20%; values 500B; until 8s; \
                 0 clock 1 -10%; 0 clock leader +5%; 1 write clients; 1.1 read c3 x2; \
                 2 partition leader c0 | 1 c1; 2.1 cut c2 to 0; 2.2 cut 0 to 1 with replies; \
@@ -43,14 +43,14 @@ fn the_words_for_clients_and_optional_faults_are_read_and_written() {
 }
 
 #[test]
-fn the_words_for_repairs_are_read_and_written() {
+fn log_repair_keywords_round_trip_through_text() {
     let text = "servers 3; until 8s; 1 crash entry-refuser; 2 wait for repaired-follower; \
                 3 restart snapshot-installer";
     assert_eq!(text.parse::<Scenario>().unwrap().to_string(), text);
 }
 
 #[test]
-fn order_spaces_and_line_breaks_do_not_matter() {
+fn parser_ignores_statement_order_and_whitespace() {
     let scenario: Scenario = "  2 heal;until 8;\n 1.50   crash 0 ; servers 3 ;".parse().unwrap();
     assert_eq!(scenario.to_string(), "servers 3; until 8s; 1.5 crash 0; 2 heal");
 }
@@ -63,7 +63,7 @@ fn error_message(text: &str) -> String {
 }
 
 #[test]
-fn an_error_names_the_word_and_what_would_be_right() {
+fn parse_error_shows_the_unexpected_word_and_the_expected_input() {
     assert_eq!(
         error_message("servers 5; until 8s; 0.9 crush leader"),
         "unexpected `crush` in `0.9 crush leader`: expected one of the actions `submit`, `read`, \
@@ -107,7 +107,7 @@ fn an_error_names_the_word_and_what_would_be_right() {
 }
 
 #[test]
-fn a_scenario_must_make_sense() {
+fn parser_rejects_incomplete_or_inconsistent_scenarios() {
     assert_eq!(error_message(""), "the scenario is missing the required setting `servers N`");
     assert_eq!(
         error_message("servers 3"),
@@ -199,12 +199,12 @@ fn any_scenario() -> impl Strategy<Value = Scenario> {
 
 proptest! {
     #[test]
-    fn what_is_written_reads_back(scenario in any_scenario()) {
+    fn arbitrary_scenario_round_trips_through_text(scenario in any_scenario()) {
         prop_assert_eq!(scenario.to_string().parse(), Ok(scenario));
     }
 
     #[test]
-    fn no_text_makes_the_reader_panic(text in "[a-z0-9.;| %]{0,60}") {
+    fn parser_never_panics_on_arbitrary_text(text in "[a-z0-9.;| %]{0,60}") {
         let _ = text.parse::<Scenario>();
     }
 }

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_piece_ends_where_its_brackets_are_closed() {
+    fn code_fragment_ends_when_all_brackets_are_closed() {
         assert_eq!(end_lines("f(\n  a,\n);\n\ng();\n"), [3, 5]);
         assert_eq!(end_lines("let s = \"a {\n\" + '{';\nlet x;\n"), [2, 3]);
         let text = "a // (\nb\n";
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_rust_ends_it_before() {
+    fn code_fragment_ends_before_text_that_is_not_rust() {
         assert_eq!(end_lines("a\nsay \u{201c}b\u{201d}\nc\n"), [1]);
         assert_eq!(end_lines("a\nservers' own\n"), [1]);
         assert_eq!(end_lines("a\nb)\nc\n"), [1]);
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_head_can_be_closed() {
+    fn missing_closing_brackets_are_computed_for_an_unfinished_block() {
         assert_eq!(find_ends("spawn(move || {\n  f();\n").closers.as_deref(), Some("})"));
         assert_eq!(find_ends("f(\n{\n").closers, None);
         assert_eq!(find_ends("f()\n").closers, None);

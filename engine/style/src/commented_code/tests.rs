@@ -96,7 +96,7 @@ const CODE_SAMPLES: &[&str] = &[
 ];
 
 #[test]
-fn code_is_found_as_a_whole() {
+fn commented_out_code_is_detected_as_one_block() {
     for code in CODE_SAMPLES {
         let expected = if code.starts_with('}') { vec![] } else { vec![(1, code.lines().count())] };
         assert_eq!(blocks_after_commenting(code), expected, "{code}");
@@ -107,7 +107,7 @@ fn code_is_found_as_a_whole() {
 }
 
 #[test]
-fn code_is_found_between_words_at_its_own_line() {
+fn commented_out_code_is_detected_between_lines_of_prose() {
     for code in CODE_SAMPLES.iter().filter(|code| !code.starts_with('}')) {
         let text = format!(
             "fn f() {{\n    // This was too slow, in a\n    // word:\n{}",
@@ -119,7 +119,7 @@ fn code_is_found_between_words_at_its_own_line() {
 }
 
 #[test]
-fn comments_that_stand_apart_are_not_taken_together() {
+fn separate_comments_are_not_merged_into_one_code_block() {
     let text =
         "f( // one,\n   2); // f(\n// 3);\n/* let x */\n/* = 3; */\ng(); // let y =\n     // 4;\n";
     assert_eq!(find_blocks(text), [(6, 2)]);
@@ -239,7 +239,7 @@ const PROSE_SAMPLES: &[&str] = &[
 ];
 
 #[test]
-fn words_are_not_found() {
+fn prose_is_not_reported_as_commented_out_code() {
     for words in PROSE_SAMPLES {
         assert!(find_blocks(&format!("// {words}\n")).is_empty(), "{words}");
         assert!(find_blocks(&format!("/* {words} */\n")).is_empty(), "{words}");
@@ -249,7 +249,7 @@ fn words_are_not_found() {
 }
 
 #[test]
-fn documentation_and_strings_are_not_looked_at() {
+fn detector_ignores_doc_comments_and_string_literals() {
     let text = "/// let x = 1;\n//! let x = 1;\n/** let x = 1; */\nfn f() { \"// let x = 1;\" }\n";
     assert_eq!(find_blocks(text), []);
 }
@@ -257,7 +257,7 @@ fn documentation_and_strings_are_not_looked_at() {
 /// Checks that unusual comments neither overflow the stack nor take minutes to check.
 #[test]
 #[ignore = "slow"]
-fn odd_comments_do_no_harm() {
+fn detector_handles_huge_or_deeply_nested_comments() {
     let many = 20_000;
     let patterns = [
         "(",
@@ -351,7 +351,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(128))]
 
     #[test]
-    fn code_that_is_commented_out_is_found(pieces in prop::collection::vec(any_code(), 1..4)) {
+    fn random_commented_out_code_is_detected(pieces in prop::collection::vec(any_code(), 1..4)) {
         let code = pieces.join("\n");
         let lines = code.lines().count();
         let text = format!("fn live() {{\n    // It was like this.\n{}}}\n", comment_out(&code));
@@ -361,7 +361,7 @@ proptest! {
     }
 
     #[test]
-    fn no_text_is_too_odd(text in "(// [a-z(){};=.\"'! ]{0,40}\n){0,8}") {
+    fn detector_never_panics_on_arbitrary_comments(text in "(// [a-z(){};=.\"'! ]{0,40}\n){0,8}") {
         find_blocks(&text);
     }
 }

@@ -71,7 +71,7 @@ fn evaluate(options: &FilterOptions, call: i64, arguments: &[u64]) -> u32 {
 }
 
 #[test]
-fn what_a_program_needs_is_allowed() {
+fn filter_allows_basic_syscalls() {
     for call in [libc::SYS_read, libc::SYS_write, libc::SYS_openat, libc::SYS_mmap, libc::SYS_futex]
     {
         assert_eq!(evaluate(&basic_options(), call, &[]), ALLOW, "{call}");
@@ -91,14 +91,14 @@ fn what_a_program_needs_is_allowed() {
 }
 
 #[test]
-fn who_is_alone_asks_for_its_own_processors_only() {
+fn isolated_process_cannot_read_cpu_affinity_of_other_processes() {
     let isolated = FilterOptions::isolated(Pid::from_raw(OWN_PID.cast_signed()).unwrap());
     let affinity = |pid: u32| evaluate(&isolated, libc::SYS_sched_getaffinity, &[pid.into()]);
     assert_eq!((affinity(0), affinity(OWN_PID + 1)), (ALLOW, NOT_IMPLEMENTED));
 }
 
 #[test]
-fn who_is_alone_learns_nothing_from_what_is_counted_for_a_user() {
+fn isolated_process_cannot_probe_per_user_resource_limits() {
     let isolated = FilterOptions::isolated(Pid::from_raw(OWN_PID.cast_signed()).unwrap());
     let limit = |resource: u32, new_limit: u64| {
         evaluate(&isolated, libc::SYS_prlimit64, &[0, resource.into(), new_limit])
@@ -111,7 +111,7 @@ fn who_is_alone_learns_nothing_from_what_is_counted_for_a_user() {
 }
 
 #[test]
-fn a_guest_has_no_clock_no_file_and_no_second_thread() {
+fn compute_only_filter_denies_clocks_files_and_new_threads() {
     let compute_only = FilterOptions::compute_only(Pid::from_raw(OWN_PID.cast_signed()).unwrap());
     let thread = (libc::CLONE_VM | libc::CLONE_THREAD | libc::CLONE_SIGHAND) as u64;
     assert_eq!(evaluate(&compute_only, libc::SYS_clone, &[thread]), REFUSE);
@@ -156,13 +156,13 @@ fn a_guest_has_no_clock_no_file_and_no_second_thread() {
 }
 
 #[test]
-fn modes_and_times_of_open_files_stay_as_they_are() {
+fn filter_ignores_mode_and_timestamp_changes_on_open_files() {
     assert_eq!(evaluate(&basic_options(), libc::SYS_fchmod, &[3, 0o4755]), IGNORE);
     assert_eq!(evaluate(&basic_options(), libc::SYS_utimensat, &[3, 0]), IGNORE);
 }
 
 #[test]
-fn every_number_meets_its_fate() {
+fn filter_returns_the_configured_action_for_every_syscall_number() {
     let actions = syscalls::actions_by_number(&basic_options());
     for number in 0..2 * syscalls::MAX_KNOWN_SYSCALL {
         let (_, action) = actions.iter().rfind(|(first, _)| *first <= number).unwrap();
@@ -179,7 +179,7 @@ fn every_number_meets_its_fate() {
 }
 
 #[test]
-fn numbers_beyond_those_known_are_absent_and_so_are_those_of_x32() {
+fn filter_reports_unknown_and_x32_syscalls_as_not_implemented() {
     assert_eq!(evaluate(&basic_options(), syscalls::MAX_KNOWN_SYSCALL.into(), &[]), ALLOW);
     assert_eq!(
         evaluate(&basic_options(), i64::from(syscalls::MAX_KNOWN_SYSCALL) + 1, &[]),
@@ -191,7 +191,7 @@ fn numbers_beyond_those_known_are_absent_and_so_are_those_of_x32() {
 }
 
 #[test]
-fn a_call_of_another_architecture_kills() {
+fn syscall_from_another_architecture_kills_the_process() {
     let i386 = 0x4000_0003;
     assert_eq!(
         evaluate_on_arch(i386, &basic_options(), libc::SYS_read, &[]),
@@ -200,7 +200,7 @@ fn a_call_of_another_architecture_kills() {
 }
 
 #[test]
-fn what_touches_others_is_refused() {
+fn filter_denies_syscalls_that_can_affect_other_processes() {
     let inet = [libc::AF_INET as u64, libc::SOCK_STREAM as u64];
     let datagrams = [libc::AF_UNIX as u64, (libc::SOCK_DGRAM | libc::SOCK_CLOEXEC) as u64];
     let denied_calls = [
@@ -224,7 +224,7 @@ fn what_touches_others_is_refused() {
 }
 
 #[test]
-fn with_processes_their_group_and_parent_stay_out_of_reach() {
+fn filter_that_allows_spawning_still_denies_killing_the_parent() {
     let options = FilterOptions {
         may_spawn: true,
         may_use_sockets: true,
@@ -246,7 +246,7 @@ fn with_processes_their_group_and_parent_stay_out_of_reach() {
 }
 
 #[test]
-fn who_is_sealed_asks_about_nobody_else() {
+fn isolated_process_cannot_use_syscalls_that_leak_information() {
     let sealed = FilterOptions::isolated(Pid::from_raw(OWN_PID.cast_signed()).unwrap());
     let flags = |flags: i32| u64::from(flags.cast_unsigned());
     let (empty, private) = (flags(libc::AT_EMPTY_PATH), flags(libc::FUTEX_PRIVATE_FLAG));
@@ -283,7 +283,7 @@ fn who_is_sealed_asks_about_nobody_else() {
 }
 
 #[test]
-fn a_fork_may_do_no_more_than_a_process_that_was_executed() {
+fn filter_is_at_least_as_strict_after_fork_as_after_exec() {
     const SERVER_PID: u32 = 4000;
     let executed = build_filters(&basic_options()).unwrap();
     let mut forked =

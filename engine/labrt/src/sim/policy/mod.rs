@@ -80,7 +80,7 @@ mod tests {
         /// Checks that a policy chooses each runnable thread once, and never chooses a thread that
         /// is not runnable.
         #[test]
-        fn a_policy_loses_and_invents_no_thread(
+        fn scheduling_policy_picks_each_runnable_thread_exactly_once(
             policy in policies(),
             seed: u64,
             steps in proptest::collection::vec((0_u32..8, any::<bool>()), 0..200),
@@ -101,7 +101,7 @@ mod tests {
         }
 
         #[test]
-        fn a_policy_picks_one_of_those_who_wait(
+        fn scheduling_policy_picks_a_valid_waiter_index(
             policy in policies(),
             seed: u64,
             count in 1_u32..8,

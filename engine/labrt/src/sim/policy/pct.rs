@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_thread_runs_on_while_nothing_changes() {
+    fn scheduler_picks_the_same_thread_while_priorities_are_unchanged() {
         let mut policy = with_threads(0, 1, 3);
         let first = policy.next_thread().expect("ready");
         for _ in 0..100 {
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_that_yields_lets_all_others_go_first() {
+    fn yielding_thread_runs_after_all_other_threads() {
         let mut policy = with_threads(0, 1, 3);
         let first = policy.next_thread().expect("ready");
         policy.on_yield(first);
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_point_makes_the_running_thread_drop() {
+    fn priority_change_point_lets_another_thread_run() {
         let mut policy = with_threads(1, 50, 2);
         let mut runs = [0; 2];
         for _ in 0..100 {
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_that_never_waits_drops_in_the_end() {
+    fn thread_that_never_blocks_eventually_loses_priority() {
         let mut policy = with_threads(0, 1, 2);
         let first = policy.next_thread().expect("ready");
         policy.mark_ready(first);

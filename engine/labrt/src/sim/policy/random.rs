@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn delays_come_about_as_often_as_asked_and_within_their_range() {
+    fn random_delays_have_the_expected_frequency_and_range() {
         let mut policy = Random::new(7, 50);
         let delays: Vec<u64> = (0..100_000).filter_map(|_| policy.next_delay()).collect();
         assert!((1_800..2_200).contains(&delays.len()), "{} delays", delays.len());
@@ -123,13 +123,13 @@ mod tests {
     }
 
     #[test]
-    fn no_delays_when_switched_off() {
+    fn random_policy_adds_no_delays_when_delays_are_disabled() {
         let mut policy = Random::new(7, 0);
         assert!((0..10_000).all(|_| policy.next_delay().is_none()));
     }
 
     #[test]
-    fn every_ready_thread_is_chosen_sooner_or_later() {
+    fn random_policy_sometimes_picks_each_ready_thread_first() {
         let mut policy = Random::new(1, 0);
         let mut first_counts = [0; 4];
         for _ in 0..400 {
