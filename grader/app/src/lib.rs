@@ -37,6 +37,8 @@ pub fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(error) => return cli::report_parse_error(&error).into(),
     };
+    // Ignore an error, because every command also works without status requests.
+    let _ = session::progress::answer_status_signals();
     // Catch panics. Otherwise a bug in the grader would produce the exit code that means "the
     // submission does not build".
     let outcome = panic::catch_unwind(|| commands::run_command(cli));

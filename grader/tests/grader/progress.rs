@@ -50,18 +50,33 @@ fn progress_output_without_a_terminal_is_plain_text_unless_disabled() {
     assert_eq!(progress_output(""), "");
 }
 
-#[test]
-fn run_prints_the_current_status_on_sigusr1() {
+/// Sends `SIGUSR1` to a session as soon as the process of its first run exists. Returns the first
+/// two lines of the answer.
+fn status_on_sigusr1(args: &[&str]) -> [String; 2] {
     let dir = TestDir::new();
-    let (grader, stderr) = spawn_stuck_session(&dir, &[]);
+    let (grader, stderr) = spawn_stuck_session(&dir, args);
     dir.wait_for_runs(1);
     kill_process(Pid::from_child(&grader), Signal::USR1).expect("sent");
-    let mut lines = stderr.lines().map_while(Result::ok);
-    let answer = lines.find(|line| line.starts_with("0 of 9 runs, 0 failed, after "));
-    assert!(answer.is_some_and(|line| line.ends_with(", seed 7")));
-    let worker = lines.next().expect("a worker");
-    assert!(worker.starts_with("  stuck/hangs, run 1, seed "), "{worker}");
+    let lines = stderr.lines().map_while(Result::ok);
+    let mut answer = lines.skip_while(|line| !line.starts_with(char::is_numeric));
+    let answer = [(); 2].map(|()| answer.next().expect("a line of the answer"));
     interrupt_and_wait(grader);
+    answer
+}
+
+#[test]
+fn run_prints_the_current_status_on_sigusr1() {
+    let [heading, run] = status_on_sigusr1(&[]);
+    assert!(heading.starts_with("0 of 9 runs, 0 failed, after "), "{heading}");
+    assert!(heading.ends_with(", seed 7"), "{heading}");
+    assert!(run.starts_with("  stuck/hangs, seed "), "{run}");
+}
+
+#[test]
+fn run_lists_active_runs_on_sigusr1_even_without_progress_output() {
+    let [heading, run] = status_on_sigusr1(&["--progress", "none"]);
+    assert_eq!(heading, "1 active run");
+    assert!(run.starts_with("  stuck/hangs, seed "), "{run}");
 }
 
 /// Spawns a session whose runs hang, in a pseudo-terminal created by `script`. When the session
@@ -100,7 +115,7 @@ fn run_prints_the_current_status_on_a_key_press() {
         }
     };
     until("0 of 9 runs, 0 failed, after ");
-    until("  stuck/hangs, run 1, seed ");
+    until("  stuck/hangs, seed ");
     keyboard.write_all(b"\x03").expect("Ctrl-C");
     until(" icanon");
     until(" echo ");

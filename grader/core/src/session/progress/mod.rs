@@ -2,8 +2,8 @@
 //! otherwise. All output goes to standard error, so that standard output contains only the result.
 
 mod bars;
+mod key_listener;
 mod status;
-mod status_listener;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -17,8 +17,9 @@ use reports::units::on_real_clock;
 use reports::{Overrun, RunOutcome, TestVerdict};
 
 use self::bars::ProgressBars;
+use self::key_listener::KeyListener;
 use self::status::SessionStatus;
-use self::status_listener::StatusListener;
+pub use self::status::answer_status_signals;
 use super::Session;
 use super::event::{Event, Reporter};
 use crate::terminal::{Progress, ProgressMode};
@@ -54,12 +55,13 @@ impl Reporter for ProgressReporter {
 
 /// The progress display of a running session. Dropping it clears the progress bars.
 struct ProgressView {
-    /// Prints the status on a key press or on `SIGUSR1`, and prevents typed characters from
-    /// appearing among the progress bars.
-    listener: Option<StatusListener>,
-    progress: Arc<Progress>,
-    bars: Option<ProgressBars>,
+    /// Prints the status on a key press, and prevents typed characters from appearing among the
+    /// progress bars.
+    listener: Option<KeyListener>,
     status: Arc<SessionStatus>,
+    bars: Option<ProgressBars>,
+    /// The full ID of each test, by test index.
+    test_ids: Vec<String>,
     /// For each test, its planned clock and the number of its runs that used a different clock.
     clocks: Vec<(Clock, u64)>,
     /// The build error message for each test whose lab failed to build, by test index.
@@ -73,21 +75,17 @@ impl ProgressView {
     fn new(session: &Session, mode: ProgressMode) -> Self {
         let progress = Progress::new(mode, Some(session.total_planned_runs()), "");
         let bars = progress.bar.as_ref().map(|total| ProgressBars::new(session, total));
-        let (progress, status) =
-            (Arc::new(progress.spinning()), Arc::new(SessionStatus::new(session)));
-        let print_status = {
-            let (progress, status) = (Arc::clone(&progress), Arc::clone(&status));
-            move || progress.line(&status.full_status())
-        };
-        // Ignore a listener that fails to start, because progress can still be shown without it.
-        let listener = StatusListener::spawn(bars.is_some(), print_status).ok();
+        let status = Arc::new(SessionStatus::new(session, progress.spinning()));
+        status::set_shown_session(Some(Arc::clone(&status)));
+        let listener = bars.as_ref().and_then(|_| KeyListener::spawn(status::print_status));
+        let test_ids = session.tests.iter().map(|test| test.id.clone()).collect();
         let clocks = session.tests.iter().map(|test| (test.clock, 0)).collect();
         let printed_causes = (!session.fail_fast).then(BTreeSet::new);
         Self {
             listener,
-            progress,
-            bars,
             status,
+            bars,
+            test_ids,
             clocks,
             build_errors: BTreeMap::new(),
             printed_causes,
@@ -95,17 +93,18 @@ impl ProgressView {
     }
 
     fn on_event(&mut self, event: &Event<'_>) {
-        let Self { listener, progress, bars, status, clocks, build_errors, printed_causes } = self;
-        status.on_event(event);
+        let Self { listener, status, bars, test_ids, clocks, build_errors, printed_causes } = self;
+        let progress = &status.progress;
         match (event, bars) {
             (Event::RunStarted { job, seed }, Some(bars)) => {
-                let has_keys = listener.as_ref().is_some_and(StatusListener::has_keys);
+                let has_keys = listener.is_some();
                 let hint =
                     if has_keys { "press a key to list active runs; last started: " } else { "" };
-                let run = format!("{hint}{}, run {}", status.test_ids[job.test], job.iteration + 1);
+                let run = format!("{hint}{}, run {}", test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
             (Event::RunFinished { job, outcome, effect: noted }, bars) => {
+                status.record_run(noted.passed);
                 if let Some(bars) = bars {
                     bars.record_run(job.test, noted.passed);
                 }
@@ -141,7 +140,7 @@ impl ProgressView {
             (Event::TestDecided { test, .. }, _) if build_errors.contains_key(test) => {}
             (Event::TestDecided { test, verdict: TestVerdict::NotImplemented, .. }, None) => {
                 let label = styled(TODO_STYLE, "todo ");
-                progress.line(&format!("{label} {} is not implemented", status.test_ids[*test]));
+                progress.line(&format!("{label} {} is not implemented", test_ids[*test]));
             }
             (Event::TestDecided { test, verdict, runs, failed, figures }, None) => {
                 let label = match verdict {
@@ -150,7 +149,7 @@ impl ProgressView {
                     TestVerdict::Undetermined => styled(FAIL_STYLE, "?    "),
                     TestVerdict::Fail | TestVerdict::NotImplemented => styled(FAIL_STYLE, "fail "),
                 };
-                let (id, passed) = (&status.test_ids[*test], runs - failed);
+                let (id, passed) = (&test_ids[*test], runs - failed);
                 let median_prefix = if *runs > 1 { "median " } else { "" };
                 let figures = figures.map_or_else(String::new, |f| format!(": {median_prefix}{f}"));
                 let mark = on_real_clock(clocks[*test].1, *runs);
@@ -159,6 +158,12 @@ impl ProgressView {
             }
             _ => {}
         }
+    }
+}
+
+impl Drop for ProgressView {
+    fn drop(&mut self) {
+        status::set_shown_session(None);
     }
 }
 

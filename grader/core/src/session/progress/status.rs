@@ -1,76 +1,92 @@
-//! Tracks how many runs of a session have finished, and which run each worker is executing.
+//! Answers status requests with the list of active runs. A user requests the status by sending the
+//! signal `SIGUSR1`, or by pressing a key while the progress bars are shown.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
 use std::time::Instant;
 
 use reports::units::{duration, plural};
+use runner::active_runs;
+use signal_hook::consts::SIGUSR1;
+use signal_hook::iterator::Signals;
 
 use crate::session::Session;
-use crate::session::event::Event;
+use crate::terminal::{self, Progress};
 
-/// The current state of a session, shared with the thread that handles status requests.
+/// The session whose progress is on the screen, if any.
+static SHOWN_SESSION: Mutex<Option<Arc<SessionStatus>>> = Mutex::new(None);
+
+/// Spawns a thread that prints the status for each `SIGUSR1` until the process exits. Without this
+/// thread, the signal would kill the process.
+///
+/// # Errors
+/// Fails if the signal handler or the thread cannot be created.
+pub fn answer_status_signals() -> io::Result<()> {
+    let mut signals = Signals::new([SIGUSR1])?;
+    thread::Builder::new().spawn(move || signals.forever().for_each(|_| print_status()))?;
+    Ok(())
+}
+
+/// Prints a heading, followed by one line for each active run, oldest first.
+pub(super) fn print_status() {
+    let age = |since: Instant| duration(since.elapsed().as_secs_f64());
+    let runs = active_runs::list();
+    let lines = runs.iter().map(|run| {
+        format!("\n  {}, seed {}: running for {}", run.test, run.seed, age(run.started))
+    });
+    let lines: String = lines.collect();
+    // Hold the lock while printing, so that the session's progress bars are not cleared meanwhile.
+    match &*lock_shown_session() {
+        Some(session) => {
+            let (summary, age, seed) = (session.summary(), age(session.started), session.seed);
+            session.progress.line(&format!("{summary}, after {age}, seed {seed}{lines}"));
+        }
+        None => terminal::tell(&format!("{}{lines}\n", plural(runs.len() as u64, "active run"))),
+    }
+}
+
+/// Sets the session whose run counts are the heading of the status.
+pub(super) fn set_shown_session(session: Option<Arc<SessionStatus>>) {
+    *lock_shown_session() = session;
+}
+
+fn lock_shown_session() -> MutexGuard<'static, Option<Arc<SessionStatus>>> {
+    SHOWN_SESSION.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The run counts of a session, shared with the threads that answer status requests.
 pub(super) struct SessionStatus {
-    /// The full ID of each test, by test index.
-    pub(super) test_ids: Vec<String>,
+    /// The display that prints the session's lines above the progress bars.
+    pub(super) progress: Progress,
     seed: u64,
     planned_runs: u64,
     started: Instant,
-    run_state: Mutex<RunState>,
-}
-
-#[derive(Default)]
-struct RunState {
-    finished: u64,
-    failed: u64,
-    /// The start time and seed of each active run, by (test index, iteration).
-    running: BTreeMap<(usize, u64), (Instant, u64)>,
+    finished_runs: AtomicU64,
+    failed_runs: AtomicU64,
 }
 
 impl SessionStatus {
-    pub(super) fn new(session: &Session) -> Self {
+    pub(super) fn new(session: &Session, progress: Progress) -> Self {
         Self {
-            test_ids: session.tests.iter().map(|test| test.id.clone()).collect(),
+            progress,
             seed: session.seed,
             planned_runs: session.total_planned_runs(),
             started: Instant::now(),
-            run_state: Mutex::default(),
+            finished_runs: AtomicU64::new(0),
+            failed_runs: AtomicU64::new(0),
         }
     }
 
-    /// Records the start or the end of a run. Ignores other events.
-    pub(super) fn on_event(&self, event: &Event<'_>) {
-        let mut runs = self.lock_runs();
-        if let Event::RunStarted { job, seed } = event {
-            runs.running.insert((job.test, job.iteration), (Instant::now(), *seed));
-        } else if let Event::RunFinished { job, effect: noted, .. } = event {
-            runs.running.remove(&(job.test, job.iteration));
-            runs.finished += 1;
-            runs.failed += u64::from(!noted.passed);
-        }
+    pub(super) fn record_run(&self, passed: bool) {
+        self.finished_runs.fetch_add(1, Relaxed);
+        self.failed_runs.fetch_add(u64::from(!passed), Relaxed);
     }
 
     /// Returns a summary such as "3 of 20 runs, 1 failed".
     pub(super) fn summary(&self) -> String {
-        let runs = self.lock_runs();
-        format!("{} of {}, {} failed", runs.finished, plural(self.planned_runs, "run"), runs.failed)
-    }
-
-    /// Returns the summary of the run counts, followed by one line for each active run, oldest
-    /// first.
-    pub(super) fn full_status(&self) -> String {
-        let age = |since: Instant| duration(since.elapsed().as_secs_f64());
-        let head = format!("{}, after {}, seed {}", self.summary(), age(self.started), self.seed);
-        let mut running = Vec::from_iter(self.lock_runs().running.clone());
-        running.sort_by_key(|(_, (since, _))| *since);
-        let lines = running.into_iter().map(|((test, iteration), (since, seed))| {
-            let (id, number) = (&self.test_ids[test], iteration + 1);
-            format!("\n  {id}, run {number}, seed {seed}: running for {}", age(since))
-        });
-        std::iter::once(head).chain(lines).collect()
-    }
-
-    fn lock_runs(&self) -> MutexGuard<'_, RunState> {
-        self.run_state.lock().unwrap_or_else(PoisonError::into_inner)
+        let (finished, failed) = (self.finished_runs.load(Relaxed), self.failed_runs.load(Relaxed));
+        format!("{finished} of {}, {failed} failed", plural(self.planned_runs, "run"))
     }
 }
