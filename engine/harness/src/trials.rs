@@ -19,14 +19,16 @@
 use std::fmt::{Display, Write};
 use std::io::{self, Write as _};
 use std::process::{Command, ExitCode};
+use std::sync::LazyLock;
 
 use clap::builder::{PossibleValuesParser, Resettable, TypedValueParser};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory, FromArgMatches};
 use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
-use protocol::{Catalogue, Clock, Failure, FailureKind, Policy, Record, Request};
+use protocol::{Catalogue, Cause, Clock, Failure, FailureKind, Policy, Record, Request};
 use runner::shares::{Load, Shares};
+use runner::solo_run::SoloRuns;
 use runner::{Ending, RunResult};
 
 use crate::settings::{self, Settings, WarningPolicy};
@@ -42,6 +44,10 @@ const NEXTEST_VAR: &str = "NEXTEST";
 /// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
 /// verbosity, the whole log is shown.
 const QUIET_LOG_LINES: usize = 20;
+
+/// The reason for ignoring a test whose only failures may have been caused by the machine's load.
+const BUSY_MACHINE_REASON: &str = "undetermined: the machine was too busy to judge this test. Run \
+    the test again when the machine has less load";
 
 /// Runs the tests that the command line selects.
 pub(crate) fn main(harness: Harness) -> ExitCode {
@@ -193,7 +199,6 @@ fn run_trial(
     is_verbose: bool,
 ) -> Result<Completion, Failed> {
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
-    let _reservation = Shares::of_machine().take_for(Load::of(settings.clock, suite.effort));
     let first_seed = match settings.seed {
         Some(seed) => seed,
         None => runner::secret::seed().map_err(|error| Failed::from(error.to_string()))?,
@@ -204,12 +209,13 @@ fn run_trial(
     }
     let mut last_figures = None;
     let mut has_warned = false;
+    let mut has_undetermined_run = false;
     for number in 0..settings.count {
         let seed = first_seed.wrapping_add(number);
         let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
         let isolation = settings.isolation.of_run(is_first, settings.clock);
         let settings = Settings { isolation, ..settings };
-        let result = run_with_seed(suite, test, seed, settings)
+        let result = run_when_machine_has_room(suite, test, seed, settings)
             .map_err(|error| Failed::from(error.to_string()))?;
         if is_verbose {
             // Write the log in a single call, because tests run in parallel. Errors are ignored, so
@@ -250,17 +256,49 @@ fn run_trial(
             {
                 return Ok(Completion::ignored_with(ignore_reason(failure)));
             }
+            Ending::Failed(_)
+                if result.cause == Some(Cause::Machine) && can_ignore_at_runtime() =>
+            {
+                has_undetermined_run = true;
+            }
             Ending::Failed(_) | Ending::Cancelled => {
                 let failure = result.failure().map(ToString::to_string);
                 return Err(to_failed(failure.as_deref().unwrap_or("cancelled")));
             }
         }
     }
+    if has_undetermined_run {
+        return Ok(Completion::ignored_with(BUSY_MACHINE_REASON));
+    }
     if let Some(figures) = last_figures.filter(|_| is_verbose) {
         let suffix = if settings.count == 1 { "" } else { ", last run" };
         eprintln!("{id}: passed{suffix}: {figures}");
     }
     Ok(Completion::Completed)
+}
+
+/// Waits until the machine has capacity for `test`, and then runs the test with `seed`.
+///
+/// The tests that run in parallel may cause the load that leaves a run undetermined. As in
+/// `grader run`, such a run is repeated alone, so that the load does not hide a real failure.
+fn run_when_machine_has_room(
+    suite: &Suite,
+    test: &Test,
+    seed: u64,
+    settings: Settings,
+) -> io::Result<RunResult> {
+    static SOLO_RUNS: LazyLock<SoloRuns> = LazyLock::new(SoloRuns::default);
+    let machine = Shares::of_machine();
+    let load = Load::of(settings.clock, suite.effort);
+    let reservation = machine.take_for(load);
+    let result = run_with_seed(suite, test, seed, settings)?;
+    drop(reservation);
+    if load == Load::Alone || !SOLO_RUNS.claim(&result, || full_id(suite, test)) {
+        return Ok(result);
+    }
+    let _reservation = machine.take_for(Load::Alone);
+    let repeat = || run_with_seed(suite, test, seed, settings).unwrap_or_else(|_| result.clone());
+    Ok(SOLO_RUNS.final_result(result.clone(), repeat))
 }
 
 /// Runs `test` once with `seed`.

@@ -1,5 +1,8 @@
 //! Tests the command line of the harness binary, as used by people and by `cargo test`.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::thread;
+
 use libtest_mimic::Trial;
 use protocol::{Catalogue, Clock, Record, Verdict};
 
@@ -44,6 +47,10 @@ pub(crate) fn trials() -> Vec<Trial> {
         check(
             "cargo_test_ignores_a_suite_that_is_not_implemented",
             cargo_test_ignores_a_suite_that_is_not_implemented,
+        ),
+        check(
+            "cargo_test_ignores_a_failure_caused_by_machine_load",
+            cargo_test_ignores_a_failure_caused_by_machine_load,
         ),
         check("repeated_runs_stop_at_the_first_failure", repeated_runs_stop_at_the_first_failure),
         check(
@@ -215,6 +222,29 @@ fn cargo_test_ignores_a_suite_that_is_not_implemented() {
     let (out, _) = stdout_and_stderr(&output);
     assert!(output.status.success(), "{output:?}");
     assert!(out.contains("not implemented") && out.contains("1 ignored"), "{out}");
+}
+
+fn cargo_test_ignores_a_failure_caused_by_machine_load() {
+    let args = ["--exact", "wall/fails-after-a-delay"];
+    let is_done = AtomicBool::new(false);
+    let [cargo_test, nextest] = thread::scope(|scope| {
+        for _ in 0..2 * runner::shares::cores() {
+            scope.spawn(|| {
+                while !is_done.load(Relaxed) {
+                    std::hint::spin_loop();
+                }
+            });
+        }
+        let outputs = [run_harness(&args, &[]), run_harness(&args, &[("NEXTEST", "1")])];
+        is_done.store(true, Relaxed);
+        outputs
+    });
+    let (out, _) = stdout_and_stderr(&cargo_test);
+    assert!(cargo_test.status.success() && out.contains("0 passed; 0 failed; 1 ignored"), "{out}");
+    assert!(out.contains("undetermined: the machine was too busy"), "{out}");
+    // nextest would show an ignored test as passed.
+    let (out, _) = stdout_and_stderr(&nextest);
+    assert!(!nextest.status.success() && out.contains("the machine was too busy"), "{out}");
 }
 
 fn repeated_runs_stop_at_the_first_failure() {

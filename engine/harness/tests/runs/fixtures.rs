@@ -14,6 +14,7 @@ use labrt::sync::Mutex;
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::trace::{Kind, emit};
+use protocol::lost_time::MIN_DISTURBANCE;
 use protocol::{Clock, FailureKind, PROTOCOL};
 use raft_suite::{Setup, on_cluster};
 use rand::Rng;
@@ -173,7 +174,15 @@ const SUITES: &[Suite] = &[
         title: "Needs the real clock",
         needs: None,
         clock: Some(labrt::Clock::Real),
-        tests: &[tiny_test("passes", passes)],
+        tests: &[
+            tiny_test("passes", passes),
+            tiny_test("fails-after-a-delay", |_| {
+                while labrt::load::lost_time() < 2 * MIN_DISTURBANCE {
+                    std::hint::spin_loop();
+                }
+                Err(Failure::check("the reply came too late"))
+            }),
+        ],
         ..raft_suite::DEFAULT
     },
     Suite {

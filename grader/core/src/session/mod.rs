@@ -26,7 +26,6 @@ pub mod queue;
 pub mod repeat;
 pub mod replay_line;
 pub mod second_opinion;
-mod solo_run;
 pub mod timelines;
 pub mod unfinished;
 

@@ -8,11 +8,11 @@ use std::time::Duration;
 use protocol::{Clock, Failure, FailureKind, Request};
 use runner::parallel;
 use runner::shares::{Holder, Taken};
+use runner::solo_run::SoloRuns;
 use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_and_measure, stall};
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
-use super::solo_run::SoloRuns;
 
 /// A source of runs for the worker pool.
 pub trait RunSource: Sync {

@@ -11,12 +11,13 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 
 use protocol::{Cause, Clock};
-use runner::RunResult;
+
+use crate::RunResult;
 
 /// Decides which runs are repeated while no other run of the worker pool executes. This is done for
 /// real-clock runs that got no verdict because the machine was busy.
 #[derive(Debug, Default)]
-pub(super) struct SoloRuns {
+pub struct SoloRuns {
     /// IDs of the tests that already had a run repeated alone. Each test gets only one such
     /// repetition, because all other runs must wait for it.
     repeated_tests: Mutex<BTreeSet<String>>,
@@ -27,14 +28,14 @@ pub(super) struct SoloRuns {
 
 impl SoloRuns {
     /// Creates the state for a pool with the given number of `workers`.
-    pub(super) fn new(workers: u64) -> Self {
+    pub fn new(workers: u64) -> Self {
         Self { is_load_external: AtomicBool::new(workers == 1), ..Self::default() }
     }
 
     /// Returns whether the run with this `result` must be repeated while no other run executes. If
     /// so, records that the run's test has had its one repetition. The callback `test` returns the
     /// test's ID.
-    pub(super) fn claim(&self, result: &RunResult, test: impl FnOnce() -> String) -> bool {
+    pub fn claim(&self, result: &RunResult, test: impl FnOnce() -> String) -> bool {
         is_disturbed(result)
             && !self.is_load_external.load(Relaxed)
             && self.repeated_tests.lock().unwrap_or_else(PoisonError::into_inner).insert(test())
@@ -43,11 +44,7 @@ impl SoloRuns {
     /// Calls `repeat` to run the test again, unless that is known to be useless. Returns the new
     /// result if it is a conclusive failure, and otherwise returns `first`. The caller must have
     /// reserved the whole machine.
-    pub(super) fn final_result(
-        &self,
-        first: RunResult,
-        repeat: impl FnOnce() -> RunResult,
-    ) -> RunResult {
+    pub fn final_result(&self, first: RunResult, repeat: impl FnOnce() -> RunResult) -> RunResult {
         if self.is_load_external.load(Relaxed) {
             return first;
         }
@@ -65,9 +62,9 @@ fn is_disturbed(result: &RunResult) -> bool {
 #[cfg(test)]
 mod tests {
     use protocol::{Failure, FailureKind};
-    use runner::{Ending, Log};
 
     use super::*;
+    use crate::{Ending, Log};
 
     fn run_result(ending: Ending, cause: Option<Cause>) -> RunResult {
         let clock = Clock::Real;
