@@ -114,7 +114,7 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
     if let Err(reason) = runner::addresses::fix() {
         eprintln!("note: {reason}");
     }
-    let seed = args.seed.map_or_else(runner::secret::seed, Ok)?;
+    let seed = args.seed.map_or_else(runner::secret::default_seed, Ok)?;
     let request = Request {
         clock: suite.clock.unwrap_or(args.clock),
         policy: args.policy,

@@ -201,7 +201,7 @@ fn run_trial(
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
     let first_seed = match settings.seed {
         Some(seed) => seed,
-        None => runner::secret::seed().map_err(|error| Failed::from(error.to_string()))?,
+        None => runner::secret::default_seed().map_err(|error| Failed::from(error.to_string()))?,
     };
     let id = full_id(suite, test);
     if is_verbose {

@@ -24,6 +24,18 @@ pub fn seed() -> io::Result<u64> {
     random_bytes().map(u64::from_le_bytes)
 }
 
+/// Returns the seed for a user who has specified none. The seed is random, unless the variable
+/// `LAB_TEST_SEED` is set. The toolkit's own tests set that variable, to be repeatable.
+///
+/// # Errors
+/// Fails if the variable is not a number, or if the system's random device cannot be read.
+#[doc(hidden)]
+pub fn default_seed() -> io::Result<u64> {
+    let Some(value) = std::env::var_os("LAB_TEST_SEED") else { return seed() };
+    let number = value.to_str().and_then(|text| text.parse().ok());
+    number.ok_or_else(|| io::Error::other("the variable `LAB_TEST_SEED` must be a number"))
+}
+
 fn random_bytes<const N: usize>() -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     File::open("/dev/urandom")?.read_exact(&mut bytes)?;

@@ -29,6 +29,8 @@ use grader_core::{
 };
 use grader_course::{intake, proof, scaffold, workers};
 use reports::suggest;
+#[cfg(test)]
+use testkit as _;
 
 /// Parses the command line, runs the subcommand and returns the exit code.
 pub fn main() -> ExitCode {

@@ -73,7 +73,7 @@ impl TestDir {
     fn set_harness_var(&self, name: &str, value: impl AsRef<Path>) {
         let file = self.path("fake-harness.env");
         let mut file = File::options().create(true).append(true).open(file).expect("a file");
-        writeln!(file, "{name}='{}'", value.as_ref().display()).expect("written");
+        writeln!(file, "{name}={}", shell_word(value.as_ref())).expect("written");
     }
 
     /// Waits until the fake harness has started at least `count` runs.
@@ -92,13 +92,9 @@ impl TestDir {
     /// that the settings of a developer or a CI service cannot affect the test.
     fn process(&self, program: &Path) -> process::Command {
         let mut command = process::Command::new(program);
-        command
+        self.isolate(&mut command)
             .current_dir(self.root())
-            .env_clear()
-            .env("PATH", std::env::var_os("PATH").unwrap_or_default())
-            .env("TMPDIR", self.root())
             .env("CARGO_TARGET_DIR", self.path("target"))
-            .env("GRADER_HISTORY", self.path("history"))
             .env("XDG_DATA_HOME", self.path("data"));
         command
     }
@@ -138,6 +134,11 @@ fn grader_path() -> &'static Path {
 /// Returns the name of the folder in which `grader` builds a toolkit: `debug` or `release`.
 fn profile_folder() -> &'static str {
     if grader_path().ends_with("release/grader") { "release" } else { "debug" }
+}
+
+/// Returns `path` as one word of a shell command.
+fn shell_word(path: &Path) -> String {
+    shlex::try_quote(path.to_str().expect("UTF-8")).expect("no NUL").into_owned()
 }
 
 fn fixture_path(name: &str) -> PathBuf {

@@ -296,6 +296,7 @@ fn installed_grader(dir: &TestDir, args: &str) -> Command {
         .env_clear()
         .env("PATH", std::env::var_os("PATH").unwrap_or_default())
         .env("HOME", dir.path("home"))
+        .env(testkit::campaign::SEED_VAR, testkit::campaign::seed().to_string())
         .args(args.split_whitespace())
 }
 

@@ -1,6 +1,9 @@
 //! Runs every suite on the reference solutions, with one process for each test. A student's package
 //! runs its tests in the same way.
 
+// This crate fixes the seed. A student's package draws a new seed for each test instead.
+use testkit as _;
+
 fn main() -> std::process::ExitCode {
     harness::main_of(&harness::BUILT_IN, reference::submission)
 }

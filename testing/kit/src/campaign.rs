@@ -1,4 +1,13 @@
-//! Chooses how many cases a test with generated inputs runs: a small sample, or the full set.
+//! Chooses the cases that a test with generated inputs runs: their seed, and whether they are a
+//! small sample or the full set.
+
+/// The variable that replaces the random seed of `grader` and of the labs' suites.
+pub const SEED_VAR: &str = "LAB_TEST_SEED";
+
+/// Returns the seed of this test program. The seed is 1, unless [`SEED_VAR`] specifies another.
+pub fn seed() -> u64 {
+    std::env::var(SEED_VAR).map_or(1, |text| text.parse().expect("`LAB_TEST_SEED` is a number"))
+}
 
 /// Returns whether `LAB_FULL=1` is set, which requests the full set of test cases. The release
 /// checks set that variable.

@@ -5,16 +5,27 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use tempfile::TempDir;
+use tempfile::{Builder, TempDir};
+
+use crate::campaign;
+
+/// The start of the name of each temporary folder. A caller's `TMPDIR` may contain a space, so all
+/// tests work with such a path.
+const NAME_PREFIX: &str = "t ";
 
 /// A temporary folder for one test. The folder is deleted when this value is dropped.
 #[derive(Debug)]
-pub struct Folder(TempDir);
+pub struct Folder {
+    temp: TempDir,
+    /// Number of commands that have been given a seed.
+    commands: AtomicU64,
+}
 
 impl Default for Folder {
     fn default() -> Self {
-        Self(tempfile::tempdir().expect("a folder"))
+        Self::create(&mut Builder::new(), &std::env::temp_dir())
     }
 }
 
@@ -22,15 +33,34 @@ impl Folder {
     /// Creates a temporary folder in `parent` that other users can read, such as the users that
     /// sandboxed runs switch to.
     pub fn open_in(parent: &Path) -> Self {
-        let permissions = Permissions::from_mode(0o755);
-        Self(
-            tempfile::Builder::new().permissions(permissions).tempdir_in(parent).expect("a folder"),
-        )
+        Self::create(Builder::new().permissions(Permissions::from_mode(0o755)), parent)
+    }
+
+    fn create(builder: &mut Builder<'_, '_>, parent: &Path) -> Self {
+        let temp = builder.prefix(NAME_PREFIX).tempdir_in(parent).expect("a folder");
+        Self { temp, commands: AtomicU64::new(0) }
+    }
+
+    /// Replaces the environment of `command`, so that the settings of a developer or a CI service
+    /// cannot affect the test. Temporary files and the history of `grader` stay in this folder.
+    ///
+    /// Each command gets a different seed in place of a random seed. The sequence of these seeds is
+    /// the same whenever the test runs.
+    pub fn isolate<'a>(&self, command: &'a mut Command) -> &'a mut Command {
+        // The odd factor spreads consecutive numbers over all 64 bits.
+        let number = campaign::seed().wrapping_add(self.commands.fetch_add(1, Relaxed));
+        let seed = number.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        command
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap_or_default())
+            .env("TMPDIR", self.root())
+            .env("GRADER_HISTORY", self.path("history"))
+            .env(campaign::SEED_VAR, seed.to_string())
     }
 
     /// Returns the path of the temporary folder.
     pub fn root(&self) -> &Path {
-        self.0.path()
+        self.temp.path()
     }
 
     /// Returns the path of `file` inside the temporary folder.

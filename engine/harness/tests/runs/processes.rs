@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use protocol::{Cause, Clock, Failure, Request};
 use runner::{Allowance, CancelToken, Program, RunResult};
+use testkit::Folder;
 
 use crate::AS_HARNESS;
 
@@ -35,9 +36,10 @@ pub(crate) fn failure_despite_load(result: &RunResult) -> Option<&Failure> {
 }
 
 /// Runs this binary as the harness with the given arguments and environment variables, and returns
-/// its output.
+/// its output. The caller's settings, such as `LAB_COUNT`, are not passed on.
 pub(crate) fn run_harness(args: &[&str], env: &[(&str, &str)]) -> Output {
-    Command::new(std::env::current_exe().unwrap())
+    Folder::default()
+        .isolate(&mut Command::new(std::env::current_exe().unwrap()))
         .args(args)
         .env(AS_HARNESS, "1")
         .envs(env.iter().copied())

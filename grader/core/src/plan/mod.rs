@@ -495,8 +495,8 @@ impl TestPlan {
 pub fn base_seed(specified: Option<Seed>) -> Result<u64> {
     match specified {
         Some(Seed(seed)) => Ok(seed),
-        None => runner::secret::seed()
-            .map(|seed| seed >> 32)
+        None => runner::secret::default_seed()
+            .map(|seed| seed & u64::from(u32::MAX))
             .map_err(|error| Stop::new(SETUP, format!("cannot generate a random seed: {error}"))),
     }
 }
