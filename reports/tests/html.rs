@@ -206,7 +206,7 @@ fn review_question_links_only_to_existing_files_that_are_safe_to_open() {
     let page = render_class_page(&work.join("grades"), &class);
     assert_eq!(
         attribute_values(&page, ".files a", "href")[0],
-        format!("file://{}/a.PY", work.display())
+        format!("file://{}/a.PY", work.display()).replace(' ', "%20")
     );
     assert!(
         attribute_values(&page, ".choice a", "href")[1].starts_with("./submissions/it%27s%20%231")

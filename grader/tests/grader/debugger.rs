@@ -60,8 +60,8 @@ impl Terminal {
     /// Starts `grader ARGS` in a pseudo-terminal. When `grader` exits, the shell prints the exit
     /// code and the terminal modes.
     fn start(dir: &TestDir, args: &str) -> Self {
-        let line =
-            format!("trap : INT; {} {args}; echo code $?.; stty -a", grader_path().display());
+        let grader = crate::shell_word(grader_path());
+        let line = format!("trap : INT; {grader} {args}; echo code $?.; stty -a");
         let mut script = with_real_toolkit(dir, Path::new("timeout"));
         // With the timeout, a test that waits for missing output fails and shows the terminal's
         // output, instead of hanging.

@@ -81,8 +81,8 @@ fn explore_reports_when_a_violation_cannot_be_reproduced() {
         &format!(
             "#!/bin/sh\n[ \"$1\" = list ] || {{ [ -e {0} ] || export FAKE_EXPLORE=safety; : > {0}; \
          }}\nexec {1} \"$@\"\n",
-            dir.path("ran").display(),
-            dir.path("fake-harness").display()
+            crate::shell_word(&dir.path("ran")),
+            crate::shell_word(&dir.path("fake-harness"))
         ),
     );
     let explore = "explore --runs 9 --seed 7 --jobs 1 --json found.json";

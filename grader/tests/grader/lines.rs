@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use crate::toolkit::{dir_with_toolkit, grader, lib_source, toolkit_env, write_submission};
-use crate::{TestDir, grader_path, read_json};
+use crate::{TestDir, grader_path, read_json, shell_word};
 
 /// Runs the command `line` with bash in `folder`, as if a user pasted it. `GRADER_TOOLKIT` is not
 /// set, so the command must specify the toolkit.
@@ -17,8 +17,8 @@ fn run_in_shell(dir: &TestDir, folder: &Path, line: &str) -> Output {
     let path = format!("{grader_folder}:{}", std::env::var("PATH").expect("a path"));
     let env_vars = toolkit_env(dir).into_iter().filter(|(name, _)| name != "GRADER_TOOLKIT");
     let mut shell = Command::new("bash");
-    shell.current_dir(folder).env_clear().envs(env_vars).env("PATH", path);
-    shell.env("TMPDIR", dir.path("")).env("CARGO_TARGET_DIR", dir.path("target"));
+    dir.isolate(&mut shell).current_dir(folder).envs(env_vars).env("PATH", path);
+    shell.env("CARGO_TARGET_DIR", dir.path("target"));
     shell.args(["-c", line]).output().expect("a shell")
 }
 
@@ -56,7 +56,7 @@ fn replay_commands_in_class_reports_reproduce_the_failures() {
     let text = |file: &str| {
         fs::read_to_string(dir.path("class-grades/reports/ann lee").join(file)).expect("a report")
     };
-    let ours = grader_path().display().to_string();
+    let ours = shell_word(grader_path());
     let shown = replay_commands(&ours, &text("report.txt"));
     assert_eq!(shown.len(), 2, "{shown:?}");
     for file in ["report.html", "report.json"] {
@@ -74,7 +74,7 @@ fn replay_commands_in_class_reports_reproduce_the_failures() {
     assert_eq!(student_commands.len(), 2, "{student_commands:?}");
     assert_eq!(replay_commands("grader", &text("student.html")), student_commands);
     for line in student_commands {
-        let line = format!("{line} --toolkit {}", dir.path("toolkit").display());
+        let line = format!("{line} --toolkit {}", shell_word(&dir.path("toolkit")));
         assert_exceeds_rpc_limit(&dir, &dir.path("class/ann lee"), &line);
     }
 }
@@ -105,7 +105,7 @@ fn printed_replay_command_keeps_the_build_settings() {
     dir.write("grader.toml", "[build]\nallow-unsafe = true\n[limits]\nrpc-limit = 3\n");
     let _ = grader(&dir, "run -S mine --suite s --seed 1 --json report.json").assert().code(100);
     let text = fs::read_to_string(dir.path("report.json")).expect("a report");
-    for line in replay_commands(&grader_path().display().to_string(), &text) {
+    for line in replay_commands(&shell_word(grader_path()), &text) {
         assert_exceeds_rpc_limit(&dir, Path::new("/"), &line);
     }
     // Without `--config`, a replay in the submission's folder finds the settings file in the parent

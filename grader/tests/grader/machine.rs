@@ -18,14 +18,9 @@ fn run_for_stderr(command: Command, code: i32) -> String {
 
 /// Returns a shell command that first runs `setup`, and then `grader ARGS` with the fake harness.
 fn grader_after_setup(dir: &TestDir, setup: &str, args: &str) -> Command {
-    let line = format!("{setup} && exec {} {args}", grader_path().display());
-    Command::new("sh")
-        .args(["-c", &line])
-        .current_dir(dir.path(""))
-        .env("TMPDIR", dir.path(""))
-        .env("GRADER_HISTORY", dir.path("history"))
-        .env("GRADER_HARNESS", dir.path("fake-harness"))
-        .env("GRADER_SANDBOX", "off")
+    Command::from_std(dir.process_with_harness(Path::new("sh")))
+        .args(["-c", &format!("{setup} && exec \"$0\" {args}")])
+        .arg(grader_path())
 }
 
 #[test]
@@ -263,7 +258,7 @@ fn grader_checks_the_toolchain_before_giving_0_points_for_a_build_error() {
     let dir = dir_with_submissions("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
     let (calls, broken) = (dir.path("calls"), dir.path("broken"));
-    let (calls_text, broken_text) = (calls.display(), broken.display());
+    let (calls_text, broken_text) = (crate::shell_word(&calls), crate::shell_word(&broken));
     let cc = format!(
         "echo >> {calls_text}; test ! -e {broken_text} || exit 1; {}",
         forwarding_script("cc")

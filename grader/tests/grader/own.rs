@@ -58,10 +58,10 @@ fn student_settings_apply_locally_but_not_in_grading_or_ci() {
     // In a graded run, the submission's settings file is ignored and the instructor's file in the
     // parent folder applies. In CI, a student may have pushed any file, so only a file passed with
     // `--config` applies.
-    let judge = dir.write("grader.toml", "count = 2\n");
-    let named = format!("--config {}", judge.display());
+    dir.write("grader.toml", "count = 2\n");
+    let named = "--config ../grader.toml";
     for (words, ci, planned_runs) in
-        [("--gradescope results.json", "", 2), ("", "true", 1), (&named, "true", 2)]
+        [("--gradescope results.json", "", 2), ("", "true", 1), (named, "true", 2)]
     {
         let words = format!("run --json ../judged.json {words}");
         let stderr = run_for_stderr(mine(&words).env("CI", ci), 0);

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{TestDir, grader_path};
+use crate::{TestDir, grader_path, shell_word};
 
 /// Spawns a session whose runs hang. Returns the `grader` process and a reader for its standard
 /// error.
@@ -86,7 +86,7 @@ fn spawn_in_terminal(dir: &TestDir) -> Child {
     // signal first.
     let line = format!(
         "trap : INT; {} run --suite stuck --count 9 --seed 7 --jobs 1; stty -a",
-        grader_path().display()
+        shell_word(grader_path())
     );
     dir.process_with_harness(Path::new("script"))
         .args(["-qec", &line, "/dev/null"])

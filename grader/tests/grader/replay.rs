@@ -50,7 +50,8 @@ error: there is nothing to replay, because the report (report.json) contains no 
     // Simulate a report from another machine, on which the submission had a different path.
     let text = read(&dir.path("report.json"));
     let harness = dir.path("fake-harness");
-    let elsewhere = text.replace(&format!("--harness {}", harness.display()), "-S /nowhere/ann");
+    let elsewhere =
+        text.replace(&format!("--harness {}", crate::shell_word(&harness)), "-S /nowhere/ann");
     dir.write("elsewhere.json", &elsewhere);
     dir.plain_grader("replay elsewhere.json").assert().code(2).stderr_eq(str![[r#"
 warning: the report (elsewhere.json) is for the submission `/nowhere/ann`, which does not exist on this machine. Using the package in the current folder instead

@@ -39,7 +39,7 @@ fn sharded_kubernetes_job_gives_the_same_report_as_one_machine() {
 
     let settings = read(&dir.path("pods/settings.sh"));
     let local_settings =
-        settings.replace("/toolkit/target/release/grader", grader_path().to_str().unwrap());
+        settings.replace("/toolkit/target/release/grader", &crate::shell_word(grader_path()));
     assert_ne!(local_settings, settings);
     dir.write("pods/settings.sh", &local_settings);
     dir.write_program("bin/kubectl", FAKE_KUBECTL);

@@ -61,13 +61,13 @@ impl<'a> SlurmCluster<'a> {
             "ClusterName=test\n\
              SlurmctldHost=localhost(127.0.0.1)\n\
              SlurmUser=root\n\
-             AuthInfo=socket={folder}munge\n\
-             StateSaveLocation={folder}state\n\
-             SlurmdSpoolDir={folder}node\n\
-             SlurmctldPidFile={folder}slurmctld.pid\n\
-             SlurmdPidFile={folder}slurmd.pid\n\
-             SlurmctldLogFile={folder}slurmctld.log\n\
-             SlurmdLogFile={folder}slurmd.log\n\
+             AuthInfo=\"socket={folder}munge\"\n\
+             StateSaveLocation=\"{folder}state\"\n\
+             SlurmdSpoolDir=\"{folder}node\"\n\
+             SlurmctldPidFile=\"{folder}slurmctld.pid\"\n\
+             SlurmdPidFile=\"{folder}slurmd.pid\"\n\
+             SlurmctldLogFile=\"{folder}slurmctld.log\"\n\
+             SlurmdLogFile=\"{folder}slurmd.log\"\n\
              SlurmctldPort={control}\n\
              SlurmdPort={node}\n\
              ProctrackType=proctrack/linuxproc\n\
@@ -170,7 +170,8 @@ fn slurm_job_loses_no_test_runs_when_tasks_are_preempted_or_killed() {
 
     // Each run of the fake harness blocks until the file `gate` is deleted.
     let gate = dir.write("gate", "");
-    let wait = format!("while [ $1 != list ] && [ -e {} ]; do sleep 0.05; done\n", gate.display());
+    let gate_word = crate::shell_word(&gate);
+    let wait = format!("while [ $1 != list ] && [ -e {gate_word} ]; do sleep 0.05; done\n");
     dir.write("fake-harness.env", &wait);
     dir.grader("cluster slurm --shards 3 run steady broken --count 7 --seed 5").assert().success();
     let submitted = cluster.command("slurm/submit.sh").output().expect("a script");

@@ -52,9 +52,8 @@ fn grader_uses_the_last_on_time_commit_unless_a_late_commit_scores_higher() {
     add_commits(&dir, "raft-cy", &[("02T09:00", "half"), ("01T09:00", "half")]);
     // Each of these git settings makes some git command run a program. `grader` must never run that
     // program.
-    let program =
-        dir.write_program("trap", &format!("#!/bin/sh\ntouch {}\n", dir.path("ran").display()));
-    let program = program.display();
+    let script = format!("#!/bin/sh\ntouch {}\n", crate::shell_word(&dir.path("ran")));
+    let program = crate::shell_word(&dir.write_program("trap", &script));
     let settings = format!(
         "[core]\nfsmonitor = {program}\npager = {program}\n[filter \"x\"]\nsmudge = {program}\n\
          [tar \"tar\"]\ncommand = {program}\n"
