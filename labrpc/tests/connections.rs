@@ -4,6 +4,7 @@
 use crate::common::{DOUBLE_METHOD, Doubler, connect_end, new_network, on_both_runtimes};
 use labrpc::{Network, RpcError};
 use labrt::thread;
+use labrt::time::Duration;
 
 #[test]
 fn call_fails_unless_the_client_is_enabled_and_connected_to_a_server() {
@@ -72,7 +73,12 @@ fn calls_do_not_hang_while_the_server_is_repeatedly_deleted_and_added() {
         for caller in callers {
             caller.join().unwrap();
         }
-        assert_eq!(network.rpc_count("doubler"), doubler.received_numbers().len() as u64);
+        // An aborted call returns without waiting for its handler, which may not have run yet.
+        let handled_calls = || doubler.received_numbers().len() as u64;
+        while handled_calls() < network.rpc_count("doubler") {
+            thread::sleep(Duration::from_millis(1));
+        }
+        assert_eq!(network.rpc_count("doubler"), handled_calls());
     });
 }
 
