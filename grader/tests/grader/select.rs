@@ -138,7 +138,8 @@ fn watch_reruns_tests_when_the_settings_file_changes() {
         || stderr_lines.find(|line| line.as_ref().expect("text").starts_with("waiting for"));
     assert!(wait().is_some());
     assert_eq!(files(&dir.path("pids")).len(), 2);
-    dir.write("grader.toml", "count = 3\n");
+    // Replace the file atomically, so that `grader watch` cannot see it while it is empty.
+    fs::rename(dir.write("new.toml", "count = 3\n"), dir.path("grader.toml")).expect("replaced");
     assert!(wait().is_some());
     assert_eq!(files(&dir.path("pids")).len(), 2 + 6, "with the new settings");
     kill_process(Pid::from_child(&watch), Signal::INT).expect("sent");
