@@ -2,6 +2,7 @@
 //! of unpacked uploads, and regrading with `--take-over`.
 
 use std::fs;
+use std::time::Duration;
 
 use snapbox::{assert_data_eq, str};
 
@@ -181,6 +182,19 @@ fn grader_saves_edits_that_staff_made_to_unpacked_uploads() {
     assert!(summary_rows(&dir).starts_with("1|Ann|4.0|"));
 }
 
+/// Waits until a file that is written gets a later timestamp than all existing files. The file
+/// system's clock advances in ticks of several milliseconds.
+fn wait_for_next_file_timestamp(dir: &TestDir) {
+    let now = || {
+        let metadata = dir.write("clock", "tick").metadata();
+        metadata.and_then(|metadata| metadata.modified()).expect("a time")
+    };
+    let start = now();
+    while now() <= start {
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
 #[test]
 fn grader_detects_edits_to_unpacked_uploads_from_file_timestamps() {
     let dir = dir_with_toolkit();
@@ -191,6 +205,7 @@ fn grader_detects_edits_to_unpacked_uploads_from_file_timestamps() {
     // With `--no-run`, `grader` records no inventory of the unpacked files. Earlier versions never
     // recorded an inventory.
     run_for_output(&dir, "class class.zip --starter starter --no-run", 0);
+    wait_for_next_file_timestamp(&dir);
     overwrite_lib(&dir, "submissions/501/lab.zip/lab", "good");
     write_files(&dir, &[file("class-grades/submissions/502/files/lib.rs", lib_source("good"))]);
     let taking = "class class.zip --out later --take-over class-grades";
