@@ -129,13 +129,26 @@ fn gradescope_results_include_the_compile_error() {
     assert!(!output.contains('\u{1b}') && !output.contains("\\u{1b}"), "{output}");
 }
 
+/// Unpacks the zip file `archive` into `autograder/source`.
+///
+/// A subprocess writes the final files. Otherwise a process that another test spawns could inherit
+/// an open script, and Linux refuses to execute a file that is open for writing.
+pub(crate) fn unpack_autograder(dir: &TestDir, archive: &str) {
+    let zip = fs::File::open(dir.path(archive)).expect("a file");
+    let mut zip = zip::ZipArchive::new(zip).expect("a zip");
+    zip.extract(dir.path("unpacked/source")).expect("extracted");
+    fs::create_dir_all(dir.path("autograder")).expect("made");
+    let mut copy = Command::new("cp");
+    copy.args(["-a", "unpacked/source", "autograder"]).current_dir(dir.root());
+    assert!(copy.status().expect("cp").success());
+    fs::remove_dir_all(dir.path("unpacked")).expect("removed");
+}
+
 /// Sets up the folder layout of a Gradescope container, with the autograder unpacked and the
 /// program `grader` installed.
 fn install_autograder(dir: &TestDir, grader: &Path) {
     dir.plain_grader("new raft scaffold --ci gradescope").assert().success();
-    let zip = fs::File::open(dir.path("scaffold/autograder.zip")).expect("a file");
-    let mut zip = zip::ZipArchive::new(zip).expect("a zip");
-    zip.extract(dir.path("autograder/source")).expect("extracted");
+    unpack_autograder(dir, "scaffold/autograder.zip");
     let release = dir.path("autograder/toolkit/target/release");
     fs::create_dir_all(&release).expect("made");
     symlink(grader, release.join("grader")).expect("linked");

@@ -10,6 +10,7 @@ use snapbox::cmd::Command;
 
 use super::class::dir_with_empty_class;
 use super::{copy_folder, dir_with_go_course, fixture_path, grader, target_dir};
+use crate::gradescope::unpack_autograder;
 use crate::{TestDir, grader_path, read, read_json};
 
 /// Runs `grader go gradescope` with `args`, and unpacks the archive as Gradescope does. The
@@ -21,9 +22,7 @@ fn install_autograder(dir: &TestDir, args: &str) {
 /// Runs `command`, which must create `autograder.zip`, and unpacks that archive as Gradescope does.
 pub(super) fn install_autograder_from(dir: &TestDir, command: Command) {
     command.assert().success();
-    let zip = fs::File::open(dir.path("autograder.zip")).expect("a file");
-    let mut zip = zip::ZipArchive::new(zip).expect("a zip");
-    zip.extract(dir.path("autograder/source")).expect("extracted");
+    unpack_autograder(dir, "autograder.zip");
     let release = dir.path("autograder/toolkit/target/release");
     fs::create_dir_all(&release).expect("made");
     symlink(grader_path(), release.join("grader")).expect("linked");
