@@ -1,11 +1,11 @@
 //! Tests of how `grader` handles Ctrl-C, `SIGTERM` and closed pipes. It must exit cleanly, write
 //! its reports, and leave no process running.
 
+use std::fs;
 use std::io::{BufRead, BufReader, Read};
-use std::path::Path;
 use std::process::{Child, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{TestDir, files, grader_path, read, read_json};
 
@@ -32,11 +32,22 @@ fn wait_for_finished_runs(dir: &TestDir) {
     dir.wait_for_runs(4);
 }
 
-fn assert_no_process_left(pids: &Path) {
-    for pid in files(pids) {
-        let pid = Pid::from_raw(pid.parse().expect("a process id")).expect("not 0");
-        assert!(test_kill_process(pid).is_err(), "{pid:?} still runs");
-    }
+/// Returns the IDs of the runs' processes that are still alive. Checks the command line of each
+/// process, because an unrelated process may have reused the ID of a finished run.
+fn live_runs(dir: &TestDir) -> Vec<Pid> {
+    let harness = dir.path("fake-harness").canonicalize().expect("a file");
+    let is_harness = |word: &str| fs::canonicalize(word).is_ok_and(|file| file == harness);
+    let is_run = |pid: &String| {
+        let command_line = fs::read_to_string(format!("/proc/{pid}/cmdline"));
+        command_line.is_ok_and(|line| line.split('\0').any(is_harness))
+    };
+    let pids = files(&dir.path("pids")).into_iter().filter(is_run);
+    pids.map(|pid| Pid::from_raw(pid.parse().expect("a process id")).expect("not 0")).collect()
+}
+
+fn assert_no_process_left(dir: &TestDir) {
+    let pids = live_runs(dir);
+    assert!(pids.is_empty(), "{pids:?} still run");
 }
 
 /// Sends `signal` to a running session, and asserts that it exits cleanly with `code`. The callback
@@ -51,13 +62,13 @@ fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&Test
     grader.stdout.take().expect("piped").read_to_string(&mut text).expect("text");
     assert_eq!(grader.wait().expect("ended").code(), Some(code));
     assert!(text.starts_with("fake: 3 tests, 1 000 000 000 runs each"), "{text}");
-    assert_no_process_left(&dir.path("pids"));
+    assert_no_process_left(&dir);
 
     let report = read_json(&dir.path("report.json"));
     assert_eq!(report["interrupted"], true);
     assert_eq!(report["totals"]["failed_runs"], 0, "a run that was stopped did not fail");
     assert!(report["totals"]["runs"].as_u64() > Some(0));
-    let page = std::fs::read_to_string(dir.path("report.html")).expect("a page");
+    let page = fs::read_to_string(dir.path("report.html")).expect("a page");
     assert!(page.contains("Stopped early: some planned runs were not completed."));
     assert!(dir.path("junit.xml").exists());
 }
@@ -93,7 +104,7 @@ fn explore_exits_cleanly_on_ctrl_c() {
     grader.stdout.take().expect("piped").read_to_string(&mut text).expect("text");
     assert_eq!(grader.wait().expect("ended").code(), Some(130));
     assert!(text.ends_with("; 1 property was not observed (interrupted), seed 7\n"), "{text}");
-    assert_no_process_left(&dir.path("pids"));
+    assert_no_process_left(&dir);
 
     let found = read_json(&dir.path("report.json"));
     assert_eq!((&found["interrupted"], &found["outcome"]), (&true.into(), &"undetermined".into()));
@@ -108,9 +119,8 @@ fn run_exits_cleanly_on_sigterm() {
 #[test]
 fn sigterm_to_all_processes_is_not_reported_as_a_test_failure() {
     assert_clean_exit(Signal::TERM, 143, |dir| {
-        for pid in files(&dir.path("pids")) {
-            let pid = Pid::from_raw(pid.parse().expect("a process id")).expect("not 0");
-            // Ignore errors, because most of these processes have already exited.
+        for pid in live_runs(dir) {
+            // Ignore errors, because the run may just have finished.
             let _ = kill_process(pid, Signal::TERM);
         }
     });
@@ -142,7 +152,7 @@ fn list_command_exits_cleanly_on_a_broken_pipe() {
 /// Reads the current `results.json` and `report.json`, or returns `None` if one of them is missing.
 /// Both files must be valid JSON whenever they exist.
 fn read_current_reports(dir: &TestDir) -> Option<(serde_json::Value, serde_json::Value)> {
-    let read = |file: &str| std::fs::read(dir.path(file)).ok();
+    let read = |file: &str| fs::read(dir.path(file)).ok();
     let (results, report) = (read("results.json")?, read("report.json")?);
     let json = |bytes: &[u8]| serde_json::from_slice(bytes).expect("whole at any time");
     Some((json(&results), json(&report)))
@@ -160,7 +170,7 @@ fn reports_after_sigkill(dir: &TestDir, count: &str) -> (serde_json::Value, serd
     }
     kill_process(Pid::from_child(&grader), Signal::KILL).expect("sent");
     grader.wait().expect("ended");
-    for pid in process_groups(dir) {
+    for pid in live_runs(dir) {
         let _ = rustix::process::kill_process_group(pid, Signal::KILL);
     }
     read_current_reports(dir).expect("results")
@@ -190,13 +200,7 @@ fn partial_reports_survive_sigkill() {
         output.contains("1 pass, 1 not run") && output.contains("stopped from outside"),
         "{output}"
     );
-    let xml = std::fs::read_to_string(dir.path("junit.xml")).expect("a file");
+    let xml = fs::read_to_string(dir.path("junit.xml")).expect("a file");
     assert!(xml.contains("tests=\"2\"") && xml.ends_with("</testsuites>\n"), "{xml}");
-    assert!(std::fs::read_to_string(dir.path("page.html")).expect("a page").contains("not run"));
-}
-
-/// Returns the process group IDs of all runs that were started.
-fn process_groups(dir: &TestDir) -> Vec<Pid> {
-    let pids = files(&dir.path("pids"));
-    pids.iter().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)).collect()
+    assert!(fs::read_to_string(dir.path("page.html")).expect("a page").contains("not run"));
 }
