@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 
 use crate::{TestDir, files, grader_path, read, read_json};
 
@@ -50,14 +50,13 @@ fn assert_no_process_left(dir: &TestDir) {
     assert!(pids.is_empty(), "{pids:?} still run");
 }
 
-/// Sends `signal` to a running session, and asserts that it exits cleanly with `code`. The callback
-/// `before_signal` runs first, and may signal other processes.
-fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&TestDir)) {
+/// Calls `send_signals` with the process ID of a running session, and asserts that the session
+/// exits cleanly with `code`.
+fn assert_clean_exit(code: i32, send_signals: impl FnOnce(&TestDir, Pid)) {
     let dir = TestDir::new();
     let mut grader = spawn_endless_session(&dir);
     wait_for_finished_runs(&dir);
-    before_signal(&dir);
-    kill_process(Pid::from_child(&grader), signal).expect("sent");
+    send_signals(&dir, Pid::from_child(&grader));
     let mut text = String::new();
     grader.stdout.take().expect("piped").read_to_string(&mut text).expect("text");
     assert_eq!(grader.wait().expect("ended").code(), Some(code));
@@ -75,7 +74,7 @@ fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&Test
 
 #[test]
 fn run_exits_cleanly_on_ctrl_c() {
-    assert_clean_exit(Signal::INT, 130, |_| ());
+    assert_clean_exit(130, |_, grader| kill_process(grader, Signal::INT).expect("sent"));
 }
 
 #[test]
@@ -113,16 +112,22 @@ fn explore_exits_cleanly_on_ctrl_c() {
 
 #[test]
 fn run_exits_cleanly_on_sigterm() {
-    assert_clean_exit(Signal::TERM, 143, |_| ());
+    assert_clean_exit(143, |_, grader| kill_process(grader, Signal::TERM).expect("sent"));
 }
 
 #[test]
 fn sigterm_to_all_processes_is_not_reported_as_a_test_failure() {
-    assert_clean_exit(Signal::TERM, 143, |dir| {
+    assert_clean_exit(143, |dir, grader| {
+        // Suspend `grader` until all signals are sent. After a signal has killed a run, `grader`
+        // waits only briefly for its own signal.
+        kill_process(grader, Signal::STOP).expect("sent");
+        waitpid(Some(grader), WaitOptions::UNTRACED).expect("suspended");
         for pid in live_runs(dir) {
             // Ignore errors, because the run may just have finished.
             let _ = kill_process(pid, Signal::TERM);
         }
+        kill_process(grader, Signal::TERM).expect("sent");
+        kill_process(grader, Signal::CONT).expect("sent");
     });
 }
 
