@@ -326,12 +326,19 @@ fn class_command_rejects_a_folder_that_lacks_most_listed_submissions() {
     assert_eq!(read().matches(",no submission,0,4,").count(), 3, "{}", read());
 }
 
-/// Spawns `grader` with `args`, and waits until it has graded the first submission.
-fn start_grading(dir: &TestDir, args: &str) -> Child {
+/// The arguments that grade `SLOW_SUBMISSIONS`. The sandbox is off, so that the last submission can
+/// see the file `keep-waiting`.
+const SLOW_CLASS_ARGS: &str = "class class --count 2 --sandbox off";
+
+/// Starts grading `SLOW_SUBMISSIONS`, and waits until the first submission is graded. The runs of
+/// the last submission do not finish before `resume_grading` is called.
+fn start_grading(dir: &TestDir) -> Child {
+    dir.write("keep-waiting", "");
     let mut child = dir
         .process(crate::grader_path())
         .envs(toolkit_env(dir))
-        .args(args.split_whitespace())
+        .args(SLOW_CLASS_ARGS.split_whitespace())
+        .args(["--seed", "1"])
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
@@ -341,8 +348,14 @@ fn start_grading(dir: &TestDir, args: &str) -> Child {
     child
 }
 
+/// Lets the last submission finish, and grades the submissions that have no grade yet.
+fn resume_grading(dir: &TestDir) {
+    fs::remove_file(dir.path("keep-waiting")).expect("removed");
+    grader(dir, SLOW_CLASS_ARGS).assert().success();
+}
+
 const SLOW_SUBMISSIONS: &[(&str, &str)] =
-    &[("a", "slow"), ("b", "slow"), ("c", "slow"), ("d", "slow"), ("e", "slow"), ("f", "slow")];
+    &[("a", "slow"), ("b", "slow"), ("c", "slow"), ("d", "slow"), ("e", "slow"), ("f", "waits")];
 
 fn sorted_ids(rows: &[serde_json::Value]) -> Vec<String> {
     let id = |row: &serde_json::Value| row["row"]["id"].as_str().expect("an id").to_owned();
@@ -355,12 +368,12 @@ fn sorted_ids(rows: &[serde_json::Value]) -> Vec<String> {
 #[ignore = "slow"]
 fn class_grading_resumes_after_sigkill() {
     let dir = dir_with_class(SLOW_SUBMISSIONS);
-    let mut child = start_grading(&dir, "class class --count 2 --seed 1");
+    let mut child = start_grading(&dir);
     child.kill().expect("killed");
     child.wait().expect("ended");
     let before = read_journal(&dir);
     assert!(!before.is_empty() && before.len() < SLOW_SUBMISSIONS.len(), "{}", before.len());
-    grader(&dir, "class class --count 2").assert().success();
+    resume_grading(&dir);
     let after = read_journal(&dir);
     assert_eq!(&after[..before.len()], &before[..]);
     assert_eq!(sorted_ids(&after), ["a", "b", "c", "d", "e", "f"]);
@@ -370,7 +383,7 @@ fn class_grading_resumes_after_sigkill() {
 #[ignore = "slow"]
 fn class_grading_resumes_after_ctrl_c() {
     let dir = dir_with_class(SLOW_SUBMISSIONS);
-    let mut child = start_grading(&dir, "class class --count 2 --seed 1");
+    let mut child = start_grading(&dir);
     let pid = rustix::process::Pid::from_child(&child);
     rustix::process::kill_process(pid, rustix::process::Signal::INT).expect("signalled");
     assert_eq!(child.wait().expect("ended").code(), Some(130));
@@ -381,7 +394,7 @@ fn class_grading_resumes_after_ctrl_c() {
         summary.contains(&format!("\"waiting\": {}", SLOW_SUBMISSIONS.len() - done)),
         "{summary}"
     );
-    grader(&dir, "class class --count 2").assert().success();
+    resume_grading(&dir);
     assert_eq!(sorted_ids(&read_journal(&dir)), ["a", "b", "c", "d", "e", "f"]);
 }
 

@@ -73,6 +73,13 @@ fn run(name: &str) -> ExitCode {
     let failure = match name {
         "exits" => std::process::exit(0),
         "slow" => { std::thread::sleep(std::time::Duration::from_millis(300)); None }
+        "waits" => {
+            let program = std::env::current_exe().unwrap();
+            while program.ancestors().any(|folder| folder.join("keep-waiting").exists()) {
+                std::thread::sleep(std::time::Duration::from_millis(10));
+            }
+            None
+        }
         "hangs" => loop { std::thread::park() },
         "bad" => Some("check"),
         "half" if one => Some("check"),
