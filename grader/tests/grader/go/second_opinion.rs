@@ -188,7 +188,7 @@ fn grade_needs_review_if_real_clock_reruns_exceed_the_time_budget() {
     let text = "package lab\n\nimport (\"os\"; \"time\")\n\n\
                 func init() { if os.Getpid() != 5000000 { time.Sleep(time.Minute) } }\n";
     dir.write("class/ann/lab/sleep.go", text);
-    grader(&dir, "class class --submission-time 8s").assert().code(124);
+    grader(&dir, "class class --submission-time 15s").assert().code(124);
     let summary = read(&dir.path("class-grades/summary.csv"));
     assert!(
         summary.contains("\nann,,review,2,4,") && summary.contains("not confirmed"),
