@@ -2,7 +2,7 @@
 //! machine, and stops the cluster at the end.
 
 use std::fs::{self, Permissions};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -15,9 +15,29 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::shards::without_times;
 use crate::{TestDir, grader_path, read_json};
 
+/// A port on which a daemon can listen, but which the kernel does not hand out as a free port.
+struct ReservedPort {
+    number: u16,
+    /// An open connection keeps the port in use. A daemon can still listen on the port, because
+    /// both the daemon and `TcpListener` set `SO_REUSEADDR`.
+    _connection: [TcpStream; 2],
+}
+
+impl ReservedPort {
+    fn new() -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+        let address = listener.local_addr().expect("its address");
+        let client = TcpStream::connect(address).expect("connected");
+        let (server, _) = listener.accept().expect("accepted");
+        Self { number: address.port(), _connection: [client, server] }
+    }
+}
+
 /// A Slurm cluster with a single node on this machine.
 struct SlurmCluster<'a> {
     dir: &'a TestDir,
+    /// The ports of `slurmctld` and `slurmd`.
+    ports: [ReservedPort; 2],
     /// The daemon processes of the cluster, in start order.
     daemons: Vec<Child>,
 }
@@ -25,7 +45,8 @@ struct SlurmCluster<'a> {
 impl<'a> SlurmCluster<'a> {
     /// Starts a Slurm cluster that stores its files in the subfolder `cluster` of `dir`.
     fn start(dir: &'a TestDir) -> Self {
-        let mut cluster = Self { dir, daemons: Vec::new() };
+        let ports = [ReservedPort::new(), ReservedPort::new()];
+        let mut cluster = Self { dir, ports, daemons: Vec::new() };
         fs::create_dir(cluster.file_path("")).expect("a new folder");
         let key = dir.write("cluster/key", &"not a secret ".repeat(10));
         fs::set_permissions(key, Permissions::from_mode(0o400)).expect("its owner");
@@ -55,8 +76,7 @@ impl<'a> SlurmCluster<'a> {
     fn slurm_conf(&self) -> String {
         let folder = self.file_path("");
         let folder = folder.display();
-        let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").expect("a free port"));
-        let [control, node] = ports.map(|port| port.local_addr().expect("its address").port());
+        let [control, node] = self.ports.each_ref().map(|port| port.number);
         format!(
             "ClusterName=test\n\
              SlurmctldHost=localhost(127.0.0.1)\n\
