@@ -154,6 +154,8 @@ fn a_flaky_report(tools: &BrowserTools) {
     let failure = format!("{test} [data-failure='1']");
     assert!(page.text(&failure).contains("check failed in 2 of 50 runs"));
     assert!(page.text(&failure).contains("Details of the failure"));
+    // The controls for single runs appear only after the page has decompressed its data.
+    page.until("a run can be selected", |page| page.count(&format!("{test} .next-failed")) == 1);
     page.allow_clipboard();
     // The button shows its new label for only three seconds, so a script records the label when it
     // changes.
