@@ -402,8 +402,10 @@ fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
         let page = open_html(tools, &html, appearance);
         let choose = |option: u32, pictures: usize, title: &str| {
             page.click(&format!(".timeline [data-compare] option[value='{option}']"));
+            // Check the title first. Until it appears, the page may remove a picture while the
+            // pictures are being counted.
             page.until("the pictures are there", |page| {
-                page.count(".tl-picture") == pictures && page.text(".timeline").contains(title)
+                page.text(".timeline").contains(title) && page.count(".tl-picture") == pictures
             });
             page.wait_for_timeline(".timeline");
         };
