@@ -118,13 +118,19 @@ impl Page {
     }
 
     /// Sets the window size and the colour scheme.
+    ///
+    /// Also asks the page for reduced motion. A smooth scroll still moves the page for a frame
+    /// after it is cancelled, so a click could miss its element.
     pub fn dress(&self, appearance: Appearance) {
         let Appearance { width, height, dark } = appearance;
         let metrics =
             json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
         self.send_devtools_command("Emulation.setDeviceMetricsOverride", metrics);
         let scheme = if dark { "dark" } else { "light" };
-        let media = json!({"features": [{"name": "prefers-color-scheme", "value": scheme}]});
+        let media = json!({"features": [
+            {"name": "prefers-color-scheme", "value": scheme},
+            {"name": "prefers-reduced-motion", "value": "reduce"},
+        ]});
         self.send_devtools_command("Emulation.setEmulatedMedia", media);
     }
 
