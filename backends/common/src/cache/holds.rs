@@ -53,6 +53,11 @@ impl Drop for Hold {
         if is_missing && self.lock.as_ref().is_some_and(|lock| lock.try_lock().is_ok()) {
             remove_if_current(self.lock.as_ref(), &lock_path(&self.entry));
         }
+        // Closing the file is not enough. A process that another thread is spawning has a copy of
+        // the file until it calls `exec`, and would keep the lock.
+        if let Some(lock) = &self.lock {
+            let _ = lock.unlock();
+        }
     }
 }
 
