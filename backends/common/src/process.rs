@@ -201,7 +201,9 @@ mod tests {
 
     #[test]
     fn subprocess_timeout_excludes_the_time_spent_suspended() {
-        let end = run_shell("(sleep 3; kill -CONT $$) & kill -STOP $$", 2500);
+        let wait_for_stop = "until grep -q '^State:.T' /proc/$$/status; do sleep 0.1; done";
+        let script = format!("({wait_for_stop}; sleep 3; kill -CONT $$) & kill -STOP $$");
+        let end = run_shell(&script, 2500);
         assert!(matches!(end, Ok(End::Exited(status)) if status.success()));
     }
 
