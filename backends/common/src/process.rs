@@ -215,7 +215,8 @@ mod tests {
 
     #[test]
     fn sleeping_subprocess_times_out_even_with_closed_output_pipes() {
-        assert!(matches!(run_shell("exec sleep 600 >&- 2>&-", 700), Ok(End::TimedOut)));
+        // The shell counts as starved if its start is delayed by four times this limit.
+        assert!(matches!(run_shell("exec sleep 600 >&- 2>&-", 4000), Ok(End::TimedOut)));
     }
 
     #[test]
