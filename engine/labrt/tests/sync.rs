@@ -245,10 +245,13 @@ in_both_worlds! {
     }
 
     fn static_mutex_can_be_reused_across_runs() {
-        static COUNTER: Mutex<u64> = Mutex::new(0);
-        let before = *COUNTER.lock();
-        run_in_threads(3, |_| *COUNTER.lock() += 1);
-        assert!(*COUNTER.lock() >= before + 3);
+        // Use one mutex for each clock, because both variants of this test run in parallel. A
+        // simulation reports a deadlock if an OS thread holds its mutex for too long.
+        static COUNTERS: [Mutex<u64>; 2] = [Mutex::new(0), Mutex::new(0)];
+        let counter = &COUNTERS[usize::from(labrt::world::clock() == labrt::Clock::Sim)];
+        let before = *counter.lock();
+        run_in_threads(3, move |_| *counter.lock() += 1);
+        assert_eq!(*counter.lock(), before + 3);
     }
 
     fn hundreds_of_competing_threads_all_acquire_a_mutex() {
