@@ -155,6 +155,13 @@ fn simulation_waits_for_a_std_mutex_held_by_an_os_thread() {
     });
     held.recv().unwrap();
     let outcome = world::run(Config::sim(1), move || {
+        // Keep a timer pending. Without a timer, the simulation reports a deadlock if the OS thread
+        // is delayed by a tenth of a second.
+        thread::spawn(|| {
+            loop {
+                thread::sleep(Duration::from_millis(1));
+            }
+        });
         wanted.send(()).unwrap();
         *lock.lock().unwrap()
     });

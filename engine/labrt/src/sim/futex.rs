@@ -40,13 +40,18 @@ impl Futexes {
     /// have released the lock of stdout. If `should_retry` is true, this function polls for a short
     /// wall-clock time, so that such a thread can release its lock.
     pub(super) fn take_changed(&mut self, should_retry: bool) -> Vec<Waiter> {
+        self.poll_changed(should_retry, || std::thread::sleep(Duration::from_millis(2)))
+    }
+
+    /// Like [`take_changed`](Self::take_changed), but calls `pause` between two attempts.
+    fn poll_changed(&mut self, should_retry: bool, pause: impl Fn()) -> Vec<Waiter> {
         const MAX_ATTEMPTS: u32 = 50;
         if self.waits.is_empty() {
             return Vec::new();
         }
         for attempt in 0..MAX_ATTEMPTS {
             if attempt > 0 {
-                std::thread::sleep(Duration::from_millis(2));
+                pause();
             }
             let has_changed = |wait: &mut FutexWait| os::read_futex(wait.address) != wait.value;
             let waiters: Vec<Waiter> =
@@ -93,5 +98,24 @@ impl Sim {
             woken_count += usize::from(self.wake(waiter, 0));
         }
         woken_count
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use super::*;
+
+    #[test]
+    fn polling_finds_a_futex_that_changes_between_two_attempts() {
+        let word = AtomicU32::new(2);
+        let address = word.as_ptr().expose_provenance();
+        let waiter = Waiter { slot: 0, wait_id: 0 };
+        let wait = FutexWait { address, value: 2, waiter, frames: Frames::capture() };
+        let mut futexes = Futexes { waits: vec![wait] };
+        let release = || word.store(0, Ordering::SeqCst);
+        assert!(futexes.poll_changed(false, release).is_empty());
+        assert_eq!(futexes.poll_changed(true, release), [waiter]);
     }
 }
