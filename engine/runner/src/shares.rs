@@ -398,7 +398,10 @@ mod tests {
         let held = first.take(1);
         thread::scope(|scope| {
             let waiter = scope.spawn(|| drop(second.take(1)));
-            thread::sleep(tick);
+            // One sleep may not be enough, because a stall of this process is not counted.
+            while first.used() < tick {
+                thread::sleep(tick);
+            }
             assert_eq!(second.used(), Duration::ZERO);
             drop(held);
             assert!(waiter.join().is_ok());
