@@ -119,8 +119,12 @@ fn expect_verdict(
 ) -> RunResult {
     let result = run(script, allowance);
     let failure = result.failure().expect("no shell passes");
-    assert_eq!(failure.kind, kind, "{result:?}");
-    assert!(failure.message.contains(message), "{failure}");
+    // If this process stalls during the run, the runner reports an internal error that quotes the
+    // message of the original failure.
+    let quote = failure.details.iter().find(|line| line.starts_with("the suspended run failed"));
+    let expected_kind = if quote.is_some() { FailureKind::Internal } else { kind };
+    assert_eq!(failure.kind, expected_kind, "{result:?}");
+    assert!(quote.unwrap_or(&failure.message).contains(message), "{failure}");
     result
 }
 
@@ -186,11 +190,10 @@ fn run_fails_if_one_file_exceeds_the_disk_limit() {
     let script = r#"x=0123456789abcdef
         for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
         exec > "$TMPDIR/long"; while :; do echo "$x"; done"#;
-    let result = run(script, &Allowance { disk_bytes: Some(4 << 20), ..allowance(false) });
-    let failure = result.failure().expect("no shell passes");
+    let small_disk = Allowance { disk_bytes: Some(4 << 20), ..allowance(false) };
     // The failure kind is the same whether the kernel's file size limit or the runner's check of
     // the folder triggers first.
-    assert_eq!(failure.kind, FailureKind::Disk, "{result:?}");
+    expect_verdict(script, &small_disk, FailureKind::Disk, " 4 MiB");
 }
 
 fn unreadable_folder_fails_the_disk_usage_check() {
