@@ -26,11 +26,19 @@ pub(crate) fn run(request: &Request) -> RunResult {
     run_within(request, Duration::from_mins(1))
 }
 
-/// Returns the run's failure. If the machine's load has made the run undetermined, returns the
-/// failure that the judge reported.
+/// Returns whether the runner has replaced the run's failure with an internal error, because this
+/// process stalled during a run on the real clock.
+pub(crate) fn was_suspended(result: &RunResult) -> bool {
+    result.failure().is_some_and(|failure| failure.message.starts_with("the run was suspended"))
+}
+
+/// Returns the run's failure. If the runner has replaced the failure because of the machine's load,
+/// returns the failure that the judge reported.
 pub(crate) fn failure_despite_load(result: &RunResult) -> Option<&Failure> {
     match &result.record {
-        Some(record) if result.cause == Some(Cause::Machine) => record.failure.as_ref(),
+        Some(record) if result.cause == Some(Cause::Machine) || was_suspended(result) => {
+            record.failure.as_ref()
+        }
         _ => result.failure(),
     }
 }

@@ -8,7 +8,7 @@ use protocol::{Clock, FailureKind, Limits, Request};
 
 use crate::check;
 use crate::fixtures::{EXPECTED_VERDICTS, ExpectedVerdict};
-use crate::processes::{failure_despite_load, request, run, run_within};
+use crate::processes::{failure_despite_load, request, run, run_within, was_suspended};
 
 pub(crate) fn trials() -> Vec<Trial> {
     let fixtures = EXPECTED_VERDICTS.iter().map(|&(test, clock, expected)| {
@@ -50,6 +50,11 @@ pub(crate) fn trials() -> Vec<Trial> {
 
 fn assert_verdict(test: &str, clock: Clock, expected: ExpectedVerdict) {
     let result = run(&Request { clock, ..request(test) });
+    if was_suspended(&result) && result.record.is_none() {
+        // The kind of the original failure is unknown without a record.
+        assert_ne!(expected, ExpectedVerdict::Pass, "{result:?}");
+        return;
+    }
     let actual = match failure_despite_load(&result) {
         Some(failure) => ExpectedVerdict::Fail(failure.kind),
         None if result.passed() => ExpectedVerdict::Pass,
@@ -124,7 +129,7 @@ fn endless_loop_is_killed_at_the_timeout() {
     let spinning = Request { clock: Clock::Real, ..request("tiny/spins-outside") };
     let result = run_within(&spinning, Duration::from_millis(200));
     // The run is undetermined if it got less than a fifth of a CPU.
-    let is_starved = result.cause == Some(protocol::Cause::Machine);
+    let is_starved = result.cause == Some(protocol::Cause::Machine) || was_suspended(&result);
     assert!(is_starved || result.failure().unwrap().kind == FailureKind::Killed, "{result:?}");
 }
 
