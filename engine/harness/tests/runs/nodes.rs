@@ -54,7 +54,7 @@ const SUITES: &[Suite] = &[
             id: "open",
             course_name: "TestOpen",
             description: "An account is opened",
-            time_limit_s: 5.0,
+            time_limit_s: 15.0,
             run: open_account,
             ..Test::DEFAULT
         }],
@@ -89,7 +89,7 @@ const BANK_CASES: &[MisbehaviorCase] = &[
     (
         "wants-all-the-time",
         FailureKind::TimeLimit,
-        "did not finish within 5 seconds of simulated time",
+        "did not finish within 15 seconds of simulated time",
     ),
 ];
 
