@@ -8,7 +8,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
 use confine::place::open_folder;
@@ -261,7 +261,11 @@ fn programs_of_one_run_share_a_private_tmp_folder() {
     let outer = open_folder("starts-", "/tmp".as_ref()).expect("a folder");
     let programs = open_folder("programs-", outer.path()).expect("a folder");
     let tool = programs.path().join("tool");
-    fs::copy("/bin/cat", &tool).expect("copied");
+    // Copy in a subprocess. A process that another test spawns could inherit the open file, and a
+    // file that is open for writing cannot be executed.
+    let mut install = Command::new("install");
+    install.args(["-m", "755", "/bin/cat"]).arg(&tool);
+    assert!(children::spawn(&mut install).expect("started").wait().expect("ended").success());
     fs::write(outer.path().join("other"), "").expect("written");
     let (starts, outer, tool) =
         (vec![programs.path().into()], outer.path().display(), tool.display());
