@@ -6,7 +6,7 @@
 
 use std::fs::{self, Metadata, Permissions};
 use std::io;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use crate::walk;
@@ -57,11 +57,26 @@ impl Placed {
         if !has_mode_bits(&program.metadata()?, OTHERS_READ_EXECUTE)
             || fs::hard_link(program, &path).is_err()
         {
-            fs::copy(program, &path)?;
+            copy_program(program, &path)?;
             fs::set_permissions(&path, Permissions::from_mode(0o755))?;
         }
         Ok(Self { path, _folder: Some(folder), _lock: None })
     }
+}
+
+/// Copies `program` to the new private file `path`, and waits until the copy can be executed.
+///
+/// A process that another thread is spawning inherits the open file until it calls `exec`, and a
+/// file that is open for writing cannot be executed. That process also shares the file's lock, so
+/// the lock becomes free when the last writer has closed the file.
+fn copy_program(program: &Path, path: &Path) -> io::Result<()> {
+    let mut copy = fs::File::options().write(true).create_new(true).mode(0o700).open(path)?;
+    io::copy(&mut fs::File::open(program)?, &mut copy)?;
+    // Ignore lock errors, because some file systems have no locks.
+    let _ = copy.lock();
+    drop(copy);
+    let _ = fs::File::open(path)?.lock_shared();
+    Ok(())
 }
 
 /// Creates a temporary folder in `temp` that every user can read, regardless of the umask.
