@@ -4,6 +4,7 @@
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
+use std::sync::RwLock;
 
 use confine::protection::Kind::{self, CleanStart, Files, Limits, Network, SystemCalls, UserId};
 use confine::{Mode, Sandbox};
@@ -112,6 +113,12 @@ pub(crate) fn trials() -> Vec<Trial> {
 
 /// Runs `attempt` through a supervisor process, and returns the supervisor's stdout.
 fn run_supervisor(user: &str, mode: &str, attempt: &str) -> String {
+    static RUNNING_ATTEMPTS: RwLock<()> = RwLock::new(());
+    // Two attempts run alone, because all attempts share the mode of the test binary, and may share
+    // the user's limit on threads.
+    let runs_alone = matches!(attempt, "change-own-mode" | "many-threads");
+    let _exclusive_guard = runs_alone.then(|| RUNNING_ATTEMPTS.write());
+    let _shared_guard = (!runs_alone).then(|| RUNNING_ATTEMPTS.read());
     let folder = tempfile::Builder::new()
         .permissions(Permissions::from_mode(0o777))
         .tempdir()
