@@ -339,11 +339,16 @@ fn lock_executable(operation: c_int) -> i64 {
 /// Returns 1 if the executable file was read since the previous call, and 0 otherwise.
 fn watch_executable() -> i64 {
     static WATCH: OnceLock<c_long> = OnceLock::new();
+    let is_first_call = WATCH.get().is_none();
     let watch = *WATCH.get_or_init(|| {
         let watch = call!(SYS_inotify_init1, libc::IN_NONBLOCK);
         call!(SYS_inotify_add_watch, watch, c"/proc/self/exe".as_ptr(), libc::IN_ACCESS);
         watch
     });
+    // Do not check a new watch, because other tests read the same file at any time.
+    if is_first_call {
+        return 0;
+    }
     let mut events = [0_u8; 1024];
     i64::from(call!(SYS_read, watch, events.as_mut_ptr(), events.len()) > 0)
 }
