@@ -126,7 +126,7 @@ channels! {
         let clock = (!(from as c_int) << 3) | 2;
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
         call!(SYS_clock_gettime, clock, &mut time);
-        time.tv_nsec / 10_000_000
+        time.tv_sec * 100 + time.tv_nsec / 10_000_000
     };
     "time-by-a-call": |_to| burn_cpu(), |_from| {
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
