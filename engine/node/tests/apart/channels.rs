@@ -144,10 +144,10 @@ channels! {
     "time-by-a-thread-that-counts": |_to| burn_cpu(), |_from| {
         static COUNTED: AtomicI64 = AtomicI64::new(0);
         let count = || loop { COUNTED.fetch_add(1, Ordering::Relaxed); };
-        if COUNTED.load(Ordering::Relaxed) == 0
-            && std::thread::Builder::new().spawn(count).is_ok()
-        {
-            while COUNTED.load(Ordering::Relaxed) == 0 {}
+        let seen = COUNTED.load(Ordering::Relaxed);
+        if seen != 0 || std::thread::Builder::new().spawn(count).is_ok() {
+            // Wait for the thread to count, because it may have had no CPU since the last call.
+            while COUNTED.load(Ordering::Relaxed) == seen {}
         }
         COUNTED.load(Ordering::Relaxed)
     };
