@@ -4,7 +4,7 @@ use std::fs;
 
 use rustix::process::{Signal, kill_process};
 
-use crate::processes::{Process, attempt_folders, is_alive, suspend_when, wait_for};
+use crate::processes::{Process, attempt_folders, is_alive, job_folders, suspend_when, wait_for};
 use crate::{TestDir, program_path};
 
 /// Size in bytes of a book that is large enough to keep a map task busy for a while.
@@ -29,7 +29,8 @@ fn write_endless_input(dir: &TestDir) -> String {
 
 fn start_coordinator(dir: &TestDir, args: &str) -> Process {
     let coordinator = Process::start(dir, &format!("coordinator --output out {args}"));
-    wait_for("a coordinator", || dir.path("out/mr.sock").exists().then_some(()));
+    // The job folder appears after the coordinator has started to listen and has locked `out`.
+    wait_for("a coordinator", || job_folders(&dir.path("out")).pop());
     coordinator
 }
 

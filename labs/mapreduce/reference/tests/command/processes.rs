@@ -135,8 +135,12 @@ fn process_state(pid: Pid) -> Option<char> {
 /// Returns the working folders of the task attempts that are in progress in the output folder
 /// `out`.
 pub(crate) fn attempt_folders(out: &Path) -> Vec<PathBuf> {
-    let jobs = entries_with_prefix(out, "mr-job-");
-    jobs.iter().flat_map(|job| entries_with_prefix(job, "attempt-")).collect()
+    job_folders(out).iter().flat_map(|job| entries_with_prefix(job, "attempt-")).collect()
+}
+
+/// Returns the temporary folders of the jobs in the output folder `out`.
+pub(crate) fn job_folders(out: &Path) -> Vec<PathBuf> {
+    entries_with_prefix(out, "mr-job-")
 }
 
 /// Returns the paths in `folder` whose names start with `prefix`. The list is empty if the folder
