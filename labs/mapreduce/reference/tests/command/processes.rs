@@ -65,7 +65,7 @@ impl Process {
         let children = fs::read_to_string(format!("/proc/{pid}/task/{pid}/children"));
         let children = children.unwrap_or_default();
         let pids = children.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?));
-        pids.filter(|pid| is_alive(*pid)).collect()
+        pids.filter(|pid| is_worker(*pid)).collect()
     }
 
     pub(crate) fn has_exited(&mut self) -> bool {
@@ -112,6 +112,13 @@ pub(crate) fn suspend_when(
         }
         still_holds.then_some(stopped)
     })
+}
+
+/// Returns whether the process `pid` is running `mapreduce worker`. This is false until a new child
+/// has called `exec`. Suspending the child before that call would also block its parent.
+fn is_worker(pid: Pid) -> bool {
+    let command_line = fs::read_to_string(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
+    command_line.is_ok_and(|line| line.split('\0').nth(1) == Some("worker"))
 }
 
 /// Returns whether the process `pid` is suspended or has exited.
