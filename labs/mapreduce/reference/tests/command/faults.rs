@@ -1,6 +1,7 @@
 //! Tests jobs in which processes crash, are suspended, finish too late or do not belong to the job.
 
 use std::fs;
+use std::path::Path;
 
 use rustix::process::{Signal, kill_process};
 
@@ -38,20 +39,32 @@ fn start_worker(dir: &TestDir) -> Process {
     Process::start(dir, "worker --app wc --output out")
 }
 
-/// Starts a worker for a running coordinator, and suspends the worker in the middle of a task.
+fn create_named_pipe(path: &Path) {
+    snapbox::cmd::Command::new("mkfifo").arg(path).assert().success();
+}
+
+/// Calls `stop_worker`, which must suspend a worker, while the first book is replaced by a named
+/// pipe without a writer.
 ///
-/// Until the worker is suspended, the first book is replaced by a named pipe without a writer.
 /// Opening the pipe blocks, so the worker cannot finish the job early. When the worker resumes, it
 /// opens the restored book instead.
-fn start_stopped_worker(dir: &TestDir) -> Process {
+fn with_blocked_book<T>(dir: &TestDir, stop_worker: impl FnOnce() -> T) -> T {
     let book = dir.path("book-0.txt");
     let moved_book = dir.path("book-0.moved");
     fs::rename(&book, &moved_book).expect("the book is moved away");
-    snapbox::cmd::Command::new("mkfifo").arg(&book).assert().success();
-    let worker = start_worker(dir);
-    worker.stop_in_a_task(dir);
+    create_named_pipe(&book);
+    let result = stop_worker();
     fs::rename(&moved_book, &book).expect("the book is restored");
-    worker
+    result
+}
+
+/// Starts a worker for a running coordinator, and suspends the worker in the middle of a task.
+fn start_stopped_worker(dir: &TestDir) -> Process {
+    with_blocked_book(dir, || {
+        let worker = start_worker(dir);
+        worker.stop_in_a_task(dir);
+        worker
+    })
 }
 
 const CLEAN_EXIT: (Option<i32>, String) = (Some(0), String::new());
@@ -209,8 +222,17 @@ fn run_command_replaces_a_killed_worker() {
     let books = dir.write_books(2, LONG_BOOK_BYTES);
     let expected = sequential_output(&dir, &books);
     let words = format!("run --app wc --workers 1 --reissue-after 200ms --output out {books}");
+    // The book must be blocked after the coordinator has checked it, but before the worker starts.
+    // Between these steps, the coordinator creates its socket and opens the lock file. Opening a
+    // named pipe pauses the coordinator there, until this test opens the other end.
+    let lock_file = dir.path("out/mr-job.lock");
+    create_named_pipe(&lock_file);
     let run = Process::start(&dir, &words);
-    let workers = run.stop_workers_in_a_task(1, &dir);
+    wait_for("a socket", || dir.path("out/mr.sock").exists().then_some(()));
+    let workers = with_blocked_book(&dir, || {
+        fs::File::open(&lock_file).expect("the coordinator opens the lock file");
+        run.stop_workers_in_a_task(1, &dir)
+    });
     kill_process(workers[0], Signal::KILL).expect("it runs");
     assert_eq!(run.wait_for_exit(), CLEAN_EXIT);
     assert_eq!(dir.output_lines(), expected);
