@@ -45,7 +45,7 @@ fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed sched
    Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:
      0.500 s  submit
 
-   replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..]
+   replay  [..]grader[..] replay --harness '[..]/fake-harness' --scenario 'servers 3; until 0s' --seed [..]
            (--was identifies this failure; the other options select the run)
 
    To save this scenario as a test, add these lines to the `grader.toml` of your package or course:
@@ -164,7 +164,7 @@ explore/any-scenario: fail
   │ 2 leads
   │ Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:
   │ 0.500 s  submit
-  replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
+  replay  [..]grader[..] replay --harness '[..]/fake-harness' --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
           (--was identifies this failure; the other options select the run)
   log     run the replay command with --log
   picture run the replay command with --html run.html

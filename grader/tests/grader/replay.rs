@@ -92,7 +92,7 @@ fn replay_refuses_to_start_an_executable_named_only_in_the_report() {
     let started = || crate::files(&dir.path("pids")).len();
     let before = started();
     dir.plain_grader("replay report.json --sandbox off").assert().code(2).stderr_eq(str![[r#"
-error: the report (report.json) was created with the executable `[..]/fake-harness`. For security, `grader` does not start a program just because a report refers to it. If you trust the executable, add `--harness [..]/fake-harness`
+error: the report (report.json) was created with the executable `[..]/fake-harness`. For security, `grader` does not start a program just because a report refers to it. If you trust the executable, add `--harness '[..]/fake-harness'`
 
 "#]]);
     assert_eq!(started(), before);
@@ -146,7 +146,7 @@ trace hash 0000000000000007
 the failure was not reproduced, because the run passes now. The report (report.json) contains this failure: check failed: two leaders in term 3
 This replay has the same trace hash as the original failed run, and now passes. To be more certain, try more seeds with
 this command:
-  [..]grader run --harness [..]fake-harness --test steady/first --count 20 --sandbox off
+  [..]grader[..] run --harness '[..]/fake-harness' --test steady/first --count 20 --sandbox off
 
 "#]]);
     dir.write("report.json", &text.replace("0000000000000007", "0000000000000008"));
@@ -179,7 +179,7 @@ scheduler steps
 trace hash 0000000000000007
 The test passed with this seed, but may still fail with other seeds. To be more certain, try more seeds with this
 command:
-  [..]grader run --harness [..]fake-harness --test steady/first --count 200 --sandbox off
+  [..]grader[..] run --harness '[..]/fake-harness' --test steady/first --count 200 --sandbox off
 
 "#]]);
     dir.grader("replay --test TestFails --seed 1 --clock real").assert().code(100);
@@ -219,7 +219,7 @@ fn pasted_replay_command_reports_whether_the_original_failure_recurs() {
         ends("steady/first", &format!("0008{way}:1/37"), 0),
         "This replay passed, but differs from the original failed run, because [..] The original \
          failure occurred in 1 of 37 runs. To be more certain, try more seeds with this command: \
-         [..]grader run [..] --test steady/first --count 200 --sandbox off"
+         [..]grader[..] run [..] --test steady/first --count 200 --sandbox off"
     );
     let always = ends("steady/first", &format!("0008{way}:50/50"), 0);
     assert_eq!(
@@ -263,7 +263,7 @@ error: the report `newer.json` has the schema `lab-report/99`, but this grader c
         .assert()
         .code(96)
         .stderr_eq(str![[r#"
-error: the report (tampered.json) contains an invalid replay command: [..]grader frobnicate --harness [..]fake-harness --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
+error: the report (tampered.json) contains an invalid replay command: [..]grader[..] frobnicate --harness '[..]/fake-harness' --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
 
 "#]]);
 }

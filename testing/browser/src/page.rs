@@ -74,12 +74,15 @@ impl Page {
         let (browser, browser_pool) = (tools.browser_pool.take(), tools.browser_pool.clone());
         let is_reused = browser.is_some();
         let browser = Some(browser.unwrap_or_else(|| Chromium::start(tools)));
-        let page = Self { browser, browser_pool, axe_script, file_url };
+        let mut page = Self { browser, browser_pool, axe_script, file_url };
         if is_reused {
             page.reset_browser();
         }
         page.dress(appearance);
         page.post("/url", json!({"url": page.file_url}));
+        // The browser escapes some characters of the path, such as spaces.
+        let url = json_string(&page.unwrap_response(page.session().get("/url")));
+        strip_fragment(&url).clone_into(&mut page.file_url);
         page
     }
 

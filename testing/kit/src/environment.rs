@@ -6,6 +6,7 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use protocol::{ROLE_MARKER, RUN_MARKER};
 use rustix::fs::{Access, StatVfsMountFlags, access, statvfs};
 
 use crate::campaign;
@@ -14,9 +15,10 @@ use crate::campaign;
 /// which tests can execute programs.
 #[ctor::ctor(unsafe)]
 fn prepare_environment() {
-    // Some tests start their own program again with a new environment, for example as a run of the
-    // harness. That environment lacks Cargo's variables, and must stay as it is.
-    if env::var_os("CARGO_MANIFEST_DIR").is_none() {
+    // Some tests start their own program again, either as a run of the harness, or with a new
+    // environment that lacks Cargo's variables. The environment of that process must stay as it is.
+    let is_set = |name| env::var_os(name).is_some();
+    if is_set(RUN_MARKER) || is_set(ROLE_MARKER) || !is_set("CARGO_MANIFEST_DIR") {
         return;
     }
     let names = env::vars_os().map(|(name, _)| name);

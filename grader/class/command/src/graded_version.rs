@@ -106,8 +106,7 @@ mod tests {
         fs::write(course.join("list.csv"), list).expect("written");
         fs::write(course.join("grader.toml"), settings).expect("written");
         let args = "@/class s --count 1 --seed 1 --html --list @/list.csv --out @/grades";
-        let args = args.replace('@', &course.to_string_lossy());
-        let plan = parse_plan(&args, &course.join("grader.toml")).expect("a plan");
+        let plan = parse_plan(args, course, &course.join("grader.toml")).expect("a plan");
         run_plan(plan, &FakeExaminer).expect("graded");
     }
 

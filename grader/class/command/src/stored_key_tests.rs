@@ -89,8 +89,7 @@ impl Course {
                 args = format!("{args} {flag} @/{file}");
             }
         }
-        let args = args.replace('@', &self.0.path().to_string_lossy());
-        parse_plan(&args, &self.path("grader.toml")).expect("a plan")
+        parse_plan(&args, self.0.path(), &self.path("grader.toml")).expect("a plan")
     }
 
     /// Computes the grades without running tests.

@@ -44,12 +44,24 @@ static INTERRUPT: LazyLock<Interrupt> = LazyLock::new(|| Interrupt::listen().exp
 /// Runs `grader class` with the arguments in `command_line` and the settings in the current
 /// directory. Returns the exit code.
 pub(crate) fn run_class(command_line: &str) -> Result<u8> {
-    run_plan(parse_plan(command_line, "grader.toml".as_ref())?, &FakeExaminer)
+    let words = command_line.split_whitespace().map(String::from);
+    run_plan(plan_from_words(words, "grader.toml".as_ref())?, &FakeExaminer)
 }
 
-/// Combines the arguments in `command_line` with the settings in `settings_file`.
-pub(crate) fn parse_plan(command_line: &str, settings_file: &Path) -> Result<ClassPlan> {
-    let argv = ["grader", "class"].into_iter().chain(command_line.split_whitespace());
+/// Combines the arguments in `command_line` with the settings in `settings_file`. In the arguments,
+/// `@` stands for `folder`.
+pub(crate) fn parse_plan(
+    command_line: &str,
+    folder: &Path,
+    settings_file: &Path,
+) -> Result<ClassPlan> {
+    let folder = folder.to_string_lossy();
+    let words = command_line.split_whitespace().map(|word| word.replace('@', &folder));
+    plan_from_words(words, settings_file)
+}
+
+fn plan_from_words(words: impl Iterator<Item = String>, settings_file: &Path) -> Result<ClassPlan> {
+    let argv = ["grader", "class"].map(String::from).into_iter().chain(words);
     let Command::Class(args) = cli::parse(argv).expect("valid words").command else {
         unreachable!("the command is `class`")
     };

@@ -73,8 +73,7 @@ impl Course {
                 args = format!("{args} {flag} @/{lab}/{file}");
             }
         }
-        let args = args.replace('@', &self.0.path().to_string_lossy());
-        parse_plan(&args, &self.path(&format!("{lab}/grader.toml")))
+        parse_plan(&args, self.0.path(), &self.path(&format!("{lab}/grader.toml")))
     }
 
     /// Grades `lab`, and describes the row of `ann` or the error.

@@ -43,11 +43,10 @@ impl Course {
         }
     }
 
+    /// Grades the class with `args`, in which `@` stands for the course's folder.
     fn grade(&self, args: &str) -> Result<u8> {
-        let args = args.replace("COURSE", &self.0.path().to_string_lossy());
-        let [class, out] = ["class", "grades"].map(|name| self.path(name).display().to_string());
-        let line = format!("{class} s --count 1 --seed 1 --out {out} {args}");
-        run_plan(parse_plan(&line, &self.path("grader.toml"))?, &FakeExaminer)
+        let line = format!("@/class s --count 1 --seed 1 --out @/grades {args}");
+        run_plan(parse_plan(&line, self.0.path(), &self.path("grader.toml"))?, &FakeExaminer)
     }
 
     fn rows(&self) -> Vec<Row> {
@@ -131,7 +130,7 @@ fn upload_chosen_by_the_instructor_is_graded_until_the_choice_is_withdrawn() {
     assert!(report.contains("the instructor chose the submission that is graded"), "{report}");
 
     fs::rename(course.path("grades"), course.path("earlier")).expect("moved");
-    assert_eq!(course.points("--take-over COURSE/earlier"), [2.0, 1.0]);
+    assert_eq!(course.points("--take-over @/earlier"), [2.0, 1.0]);
     assert_eq!(course.points(&course.offered(0, "--withdraw")), [0.0, 1.0]);
     assert_eq!(course.points(&course.offered(1, "--ignore")), [2.0, 1.0]);
     assert!(course.rows()[0].reason.as_ref().is_some_and(|reason| reason.contains("excluded 1")));
@@ -190,8 +189,8 @@ fn teammate_keeps_the_grade_when_the_uploader_leaves_the_course() {
     let others = "502,Bob Ohm,Pair 2\n503,Cyd Wulf,Pair 1\n504,Dee Fox,Pair 3\n";
     course.write("list.csv", &format!("id,name,group\n501,Ann Lee,Pair 1\n{others}"));
     course.download(RIGHT);
-    assert_eq!(course.points("--list COURSE/list.csv"), [2.0, 1.0, 2.0, 0.0]);
+    assert_eq!(course.points("--list @/list.csv"), [2.0, 1.0, 2.0, 0.0]);
     course.write("list.csv", &format!("id,name,group\n{others}"));
-    assert_eq!(course.points("--list COURSE/list.csv"), [1.0, 2.0, 0.0]);
-    assert_eq!(course.points("--list COURSE/list.csv"), [1.0, 2.0, 0.0], "the second time");
+    assert_eq!(course.points("--list @/list.csv"), [1.0, 2.0, 0.0]);
+    assert_eq!(course.points("--list @/list.csv"), [1.0, 2.0, 0.0], "the second time");
 }

@@ -75,8 +75,7 @@ impl TestClass {
     /// Parses `args`, in which `@` stands for the temporary folder.
     pub(crate) fn plan(&self, args: &str) -> ClassPlan {
         let args = format!("@/class --count 1 --seed 1 {args}");
-        let args = args.replace('@', &self.folder.path().to_string_lossy());
-        parse_plan(&args, &self.path("grader.toml")).expect("a plan")
+        parse_plan(&args, self.folder.path(), &self.path("grader.toml")).expect("a plan")
     }
 
     /// Grades the class. Returns the exit code and the submissions that were tested.

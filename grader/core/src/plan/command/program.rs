@@ -302,7 +302,7 @@ mod tests {
         fs::create_dir_all(path_to("src")).expect("made");
         for name in ["bin/x", "bin/sh", "bin/python3"] {
             fs::write(path_to(name), "").expect("written");
-            let text = path_to(name).display().to_string();
+            let text = format!("'{}'", path_to(name).display());
             let reads = |is_from_submission| {
                 resolve(&text, Path::new("/mine"), is_from_submission).readable_paths
             };
