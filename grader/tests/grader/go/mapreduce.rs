@@ -149,10 +149,12 @@ fn builtin_shell_interpreter_gives_the_same_verdicts_as_bash() {
         assert_eq!(failure_summary(&report, "verdicts/early"), early);
     }
     // Repeat without namespaces, where `grader` cannot mount a private `/var/tmp` for the run.
+    // The script then sees paths in `TMPDIR`, which must not contain a space.
     refuse_namespaces();
     for clock in ["sim", "real"] {
-        let report =
-            run_and_read_report(&dir, &format!("-S other/main --suite shell --clock {clock}"), 0);
+        let args = format!("run --json report.json -S other/main --suite shell --clock {clock}");
+        grader(&dir, &args).env("TMPDIR", "/tmp").assert().success();
+        let report = crate::read_json(&dir.path("report.json"));
         assert_eq!(find_test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
     }
 }
