@@ -18,7 +18,7 @@
 //! their name, and folders with `test` in their name (except the tested package). Each hook is
 //! inserted on the line of the function's opening brace, so line numbers do not change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
 
@@ -40,6 +40,8 @@ pub(super) struct Hooks<'a> {
     /// The class (client, server or Raft) of each recognized type. The key is the folder of the
     /// type's package and the type's name.
     classes: BTreeMap<(&'a Path, String), Class>,
+    /// The folders of the packages that contain a Raft.
+    raft_folders: BTreeSet<&'a Path>,
     /// The types that have a method like `Get(key string) string`. Each element is the folder of
     /// the type's package and the type's name.
     key_value_types: Vec<(&'a Path, String)>,
@@ -69,6 +71,7 @@ impl<'a> Hooks<'a> {
             rpc_functions,
             tested_folder,
             classes: BTreeMap::new(),
+            raft_folders: BTreeSet::new(),
             key_value_types: Vec::new(),
         };
         for (file, text) in files {
@@ -91,6 +94,7 @@ impl<'a> Hooks<'a> {
                         .entry((parent_folder(file), type_name.to_owned()))
                         .or_insert(class);
                     *stored_class = class.max(*stored_class);
+                    hooks.raft_folders.extend((class == Class::Raft).then(|| parent_folder(file)));
                 }
             }
         }
@@ -99,7 +103,7 @@ impl<'a> Hooks<'a> {
 
     /// Returns whether any type in the lab has the RPC handlers of a Raft.
     pub(super) fn has_raft(&self) -> bool {
-        self.classes.values().any(|class| *class == Class::Raft)
+        !self.raft_folders.is_empty()
     }
 
     /// Returns whether the lab has a client of a key/value store.
@@ -139,14 +143,16 @@ impl<'a> Hooks<'a> {
     pub(super) fn insert_hooks(&self, file: &Path, text: &str) -> String {
         let tokens = tokenize(text);
         let file_functions = parse_functions(&tokens);
+        let rpc_call = file_functions.iter().find(|function| is_rpc_call(function));
+        let endpoint = rpc_call.and_then(|function| function.receiver.as_ref());
+        let storage_types = storage_types(&file_functions);
         let mut edits = Vec::new();
         for function in &file_functions {
             let hook_call = (self.rpc_hook(file, function))
                 .or_else(|| {
-                    network_hook(function, &file_functions)
-                        .filter(|_| !self.is_in_tester_package(file))
+                    network_hook(function, endpoint?).filter(|_| !self.is_in_tester_package(file))
                 })
-                .or_else(|| storage_hook(function, &file_functions))
+                .or_else(|| storage_hook(function, &storage_types))
                 .or_else(|| {
                     self.object_hook(file, function).filter(|_| !self.is_tester_file(file))
                 });
@@ -191,18 +197,12 @@ impl<'a> Hooks<'a> {
     /// Returns the hook for `function` if it is a constructor or a recorded method of a server or a
     /// client.
     fn object_hook(&self, file: &Path, function: &Function<'_>) -> Option<HookCall> {
-        let in_package = |((type_folder, _), _): &(&(&Path, String), &Class)| {
-            *type_folder == parent_folder(file)
+        let class_of = |type_name: &str| {
+            self.classes.get(&(parent_folder(file), type_name.to_owned())).copied()
         };
-        let mut classes = self
-            .classes
-            .iter()
-            .filter(in_package)
-            .map(|((_, type_name), class)| (type_name, *class));
         let parameters = &function.signature.parameters;
         if function.receiver.is_some() {
-            let (_, class) =
-                classes.find(|(type_name, _)| Some(&***type_name) == function.receiver_type())?;
+            let class = class_of(function.receiver_type()?)?;
             if is_handler(function) {
                 let (entry_values, exit_values) = (
                     vec![address_expression(&parameters[0])],
@@ -226,12 +226,10 @@ impl<'a> Hooks<'a> {
         };
         let has_raft_parameters =
             has_parameter("[]*") && has_parameter("int") && has_parameter("chan");
-        let is_constructed = |(type_name, class): &(&String, Class)| {
-            function.body_contains(&[type_name, "{"])
-                || function.body_contains(&["new", "(", type_name, ")"])
-                || *class == Class::Raft && has_raft_parameters
-        };
-        let class = classes.filter(is_constructed).map(|(_, class)| class).max()?;
+        let constructs_raft =
+            has_raft_parameters && self.raft_folders.contains(parent_folder(file));
+        let classes = constructed_types(function).filter_map(class_of);
+        let class = classes.chain(constructs_raft.then_some(Class::Raft)).max()?;
         let package = parent_folder(file).file_name().unwrap_or_default().to_string_lossy();
         let names = parameters.iter().map(|parameter| parameter.name.unwrap_or("_"));
         let name = names.fold(package.replace(' ', "_"), |joined, name| joined + " " + name);
@@ -256,6 +254,18 @@ impl HookCall {
             exit_values: Vec::new(),
         }
     }
+}
+
+/// Returns each name `T` that appears as `T{` or as `new(T)` in the body of `function`.
+fn constructed_types<'a>(function: &Function<'a>) -> impl Iterator<Item = &'a str> {
+    let body = function.body;
+    (0..body.len()).filter_map(|index| match &body[index..] {
+        [name, brace, ..] if brace.is("{") => Some(name.text),
+        [new, open, name, close, ..] if new.is("new") && open.is("(") && close.is(")") => {
+            Some(name.text)
+        }
+        _ => None,
+    })
 }
 
 fn parent_folder(file: &Path) -> &Path {
@@ -303,11 +313,8 @@ fn is_handler(function: &Function<'_>) -> bool {
 }
 
 /// Returns the hook for `function` if it creates, connects, enables or disables a network endpoint,
-/// or if it sets a network mode. The endpoint type is the receiver of the `Call` method in
-/// `file_functions`.
-fn network_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Option<HookCall> {
-    let endpoint =
-        file_functions.iter().find(|candidate| is_rpc_call(candidate))?.receiver.as_ref()?;
+/// or if it sets a network mode. `endpoint` is the receiver of the network's `Call` method.
+fn network_hook(function: &Function<'_>, endpoint: &Parameter<'_>) -> Option<HookCall> {
     let Signature { parameters, results, .. } = &function.signature;
     let manages_endpoints = match (&**parameters, &**results) {
         ([_], [result]) => result.type_name == endpoint.type_name,
@@ -328,24 +335,29 @@ pub(super) fn is_storage_write(function: &Function<'_>) -> bool {
         && results.is_empty()
 }
 
-/// Returns whether `function` copies a stable storage object, such as a `Persister`. The receiver
-/// type must also have a write method in `file_functions`.
-pub(super) fn is_storage_copy(function: &Function<'_>, file_functions: &[Function<'_>]) -> bool {
+/// Returns the names of the types for which `functions` contains a method that writes to stable
+/// storage.
+pub(super) fn storage_types<'a>(functions: &'a [Function<'_>]) -> BTreeSet<&'a str> {
+    let writes = functions.iter().filter(|function| is_storage_write(function));
+    writes.filter_map(Function::receiver_type).collect()
+}
+
+/// Returns whether `function` copies an object of one of the `storage_types`, such as a
+/// `Persister`.
+pub(super) fn is_storage_copy(function: &Function<'_>, storage_types: &BTreeSet<&str>) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
     parameters.is_empty()
         && matches!(&**results, [copy]
             if copy.type_name.strip_prefix('*') == function.receiver_type())
-        && file_functions.iter().any(|other| {
-            other.receiver_type() == function.receiver_type() && is_storage_write(other)
-        })
+        && function.receiver_type().is_some_and(|name| storage_types.contains(name))
 }
 
 /// Returns the hook for `function` if it writes to or copies stable storage.
-fn storage_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Option<HookCall> {
+fn storage_hook(function: &Function<'_>, storage_types: &BTreeSet<&str>) -> Option<HookCall> {
     if is_storage_write(function) {
         return Some(HookCall::for_function(Hook::Save, function));
     }
-    is_storage_copy(function, file_functions).then(|| HookCall::for_function(Hook::Copy, function))
+    is_storage_copy(function, storage_types).then(|| HookCall::for_function(Hook::Copy, function))
 }
 
 /// Returns the code to insert for the hook of `function`, as pairs of byte offset and text.

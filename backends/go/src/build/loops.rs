@@ -4,10 +4,12 @@
 //! the opening brace, so line numbers do not change. A loop stays unchanged if its body cannot be
 //! identified with certainty.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::Path;
 
 use super::spins::IdleAnalysis;
-use crate::plan::syntax::{Token, TokenKind, tokenize};
+use crate::plan::syntax::{Token, TokenKind, tokenize, top_level_indices};
 
 const RUNTIME_IMPORT: &str = "; import graderRuntime \"runtime\"";
 const COUNT_CALL: &str = " graderRuntime.GraderLoop();";
@@ -30,6 +32,7 @@ const TESTER_SUFFIX: &str = "test.go";
 pub(super) fn instrument(file: &Path, text: &str, spins: &IdleAnalysis<'_>) -> String {
     let tokens = tokenize(text);
     let is_tester = file.to_string_lossy().ends_with(TESTER_SUFFIX);
+    let channels = if is_tester { channel_names(&tokens) } else { BTreeSet::new() };
     // Also instrument each `goto`, because it can form a loop.
     let jumps = tokens.iter().filter(|token| token.is("goto"));
     let mut edits: Vec<_> = jumps.map(|keyword| (keyword.start, COUNT_CALL.to_owned())).collect();
@@ -39,7 +42,7 @@ pub(super) fn instrument(file: &Path, text: &str, spins: &IdleAnalysis<'_>) -> S
         let header_has = |text| header.iter().any(|token| token.is(text));
         let is_bounded = header_has("<") || header_has(">");
         let is_paced = !header_has("range") && (!is_bounded || header_has("time"));
-        if is_tester && !is_paced && !ranges_over_channel(&header, &tokens) {
+        if is_tester && !is_paced && !ranges_over_channel(&header, &channels) {
             edits.extend(fixed_work_calls(file, &tokens[..=index], brace));
         }
         let change_offsets = spins.loop_changes(file, &tokens[index + 1..]);
@@ -97,29 +100,36 @@ fn fixed_work_calls(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(us
     ]
 }
 
-/// Returns whether the loop `header` ranges over a variable that `tokens` declare as a channel.
-/// Such a loop is unbounded.
-fn ranges_over_channel(header: &[Token<'_>], tokens: &[Token<'_>]) -> bool {
-    let Some(name) = header.last().filter(|last| last.kind == TokenKind::Word) else {
-        return false;
-    };
-    let declares_channel = |statement: &[Token<'_>]| {
-        let mut rest = statement.iter().skip_while(|token| !token.is(name.text));
-        rest.any(|token| token.is("chan"))
-    };
+/// Returns the names that `tokens` may declare as a channel. These are the words that precede the
+/// keyword `chan` in a statement.
+fn channel_names<'a>(tokens: &[Token<'a>]) -> BTreeSet<&'a str> {
+    let statements = tokens.split(|token| token.kind == TokenKind::StatementEnd || token.is("{"));
+    let candidates = statements
+        .flat_map(|statement| statement.iter().rev().skip_while(|token| !token.is("chan")));
+    candidates.filter(|token| token.kind == TokenKind::Word).map(|token| token.text).collect()
+}
+
+/// Returns whether the loop `header` ranges over one of the variables `channels`. Such a loop is
+/// unbounded.
+fn ranges_over_channel(header: &[Token<'_>], channels: &BTreeSet<&str>) -> bool {
     header.iter().any(|token| token.is("range"))
-        && tokens
-            .split(|token| token.kind == TokenKind::StatementEnd || token.is("{"))
-            .any(declares_channel)
+        && header.last().is_some_and(|name| channels.contains(name.text))
 }
 
 /// Returns `text` with `edits` inserted. Each edit is a byte offset and the string to insert there.
-pub(super) fn apply_insertions(text: &str, mut edits: Vec<(usize, String)>) -> String {
-    edits.sort_by_key(|(offset, _)| *offset);
+pub(super) fn apply_insertions(text: &str, edits: Vec<(usize, String)>) -> String {
+    let edits = edits.into_iter().map(|(offset, insertion)| (offset..offset, insertion));
+    apply_replacements(text, edits.collect())
+}
+
+/// Returns `text` with `edits` applied. Each edit is a byte range and the string that replaces the
+/// range. The ranges must not overlap.
+pub(super) fn apply_replacements(text: &str, mut edits: Vec<(Range<usize>, String)>) -> String {
+    edits.sort_by_key(|(range, _)| (range.start, range.end));
     let (mut output, mut copied_until) = (String::new(), 0);
-    for (offset, insertion) in edits {
-        output.extend([&text[copied_until..offset], &insertion]);
-        copied_until = offset;
+    for (range, replacement) in edits {
+        output.extend([&text[copied_until..range.start], &replacement]);
+        copied_until = range.end;
     }
     output + &text[copied_until..]
 }
@@ -133,18 +143,21 @@ const MAX_HEADER_TOKENS: usize = 2000;
 /// A brace inside a header belongs to a type or a literal. Go allows such a brace only after
 /// `struct`, `interface`, `func` or `[…]`, and not after a plain type name.
 pub(super) fn parse_header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
-    let (mut header, mut depth) = (Vec::<Token<'a>>::new(), 0_usize);
+    let rest = &rest[..rest.len().min(MAX_HEADER_TOKENS)];
+    let mut header = Vec::<Token<'a>>::new();
     // `in_type` is true from the start of a type or a function literal up to the next `{` that
     // opens the literal's value or body. That brace does not open the loop body.
     let mut in_type = false;
-    for &token in rest.iter().take(MAX_HEADER_TOKENS) {
-        let last = header.last();
-        if depth == 0 && token.is("{") {
+    for index in top_level_indices(rest) {
+        let (token, last) = (rest[index], header.last());
+        if ["for", ")", "]", "}"].iter().any(|text| token.is(text)) {
+            return None;
+        } else if token.is("{") {
             let is_type_body = last.is_some_and(|last| last.is("struct") || last.is("interface"));
             if !is_type_body && !std::mem::take(&mut in_type) {
                 return Some((header, token));
             }
-        } else if depth == 0 {
+        } else {
             let is_index = last.is_some_and(Token::can_end_statement);
             let starts_type = token.is("func") || token.is("map") || token.is("struct");
             if starts_type || (token.is("[") && !is_index) {
@@ -157,11 +170,11 @@ pub(super) fn parse_header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, To
                 return None;
             }
         }
-        let opens = ["(", "[", "{"].iter().any(|bracket| token.is(bracket));
-        let closes = [")", "]", "}"].iter().any(|bracket| token.is(bracket));
-        depth = if closes { depth.checked_sub(1)? } else { depth };
-        header.extend((depth == 0).then_some(token));
-        depth += usize::from(opens);
+        header.push(token);
+        let closing_index = index + token.distance_to_sibling() - 1;
+        if closing_index > index {
+            header.push(*rest.get(closing_index)?);
+        }
     }
     None
 }
@@ -183,7 +196,8 @@ fn declare_state_var(
     let (names, values) =
         header[..end].split_at(header[..end].iter().position(|token| token.is(":"))?);
     let commas = |tokens: &[Token<'_>]| tokens.iter().filter(|token| token.is(",")).count();
-    let value = (values[0].start + ":=".len(), format!(" {INITIAL_STATE},"));
+    let equals_sign = values.get(1).filter(|token| token.is("="))?;
+    let value = (equals_sign.start + 1, format!(" {INITIAL_STATE},"));
     (commas(names) == commas(values)).then(|| vec![(start, format!(" {STATE_VAR},")), value])
 }
 
@@ -264,5 +278,15 @@ mod tests {
         let expected =
             format!("package a{RUNTIME_IMPORT}\nfunc f() {{ for range 2 {{{COUNT_CALL}}} }}");
         assert_eq!(instrumented("package a\nfunc f() { for range 2 {} }"), expected);
+    }
+
+    #[test]
+    fn loop_whose_init_statement_has_a_lone_colon_gets_no_state_variable() {
+        assert_eq!(abbreviated_output("a.go", "for :é; {"), "for :é; {#");
+    }
+
+    #[test]
+    fn loop_header_that_contains_another_for_keyword_is_not_instrumented() {
+        assert_eq!(abbreviated_output("a.go", "for for range n {"), "for for range n {#");
     }
 }

@@ -1,8 +1,9 @@
 //! Recognizes the interface of a course's Raft by the signatures of its functions.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::hooks::{is_rpc_call, is_storage_copy};
+use super::hooks::{is_rpc_call, is_storage_copy, storage_types};
 use super::lab::{Lab, base_name};
 use super::shapes::{Function, Parameter, parse_functions};
 use crate::plan::constraints::is_built;
@@ -72,8 +73,10 @@ impl RaftInterface {
         let package_functions = functions_in(&files, |path| is_in_package(path) && !is_test(path));
         let tester_functions =
             functions_in(&files, |path| is_in_package(path) && is_tester(lab, path));
-        let is_used =
-            |name: &str| tester_functions.iter().any(|tester| tester.body_contains(&[name, "("]));
+        let tester_pairs = tester_functions.iter().flat_map(|tester| tester.body.windows(2));
+        let called_names: BTreeSet<&str> =
+            tester_pairs.filter(|pair| pair[1].is("(")).map(|pair| pair[0].text).collect();
+        let is_used = |name: &str| called_names.contains(name);
 
         let constructors = package_functions.iter().filter(|function| is_constructor(function));
         let constructor = constructors
@@ -88,10 +91,11 @@ impl RaftInterface {
                 "a network package inside the lab with the method `Call(method, args, reply) bool`",
             );
         }
+        let storage_types = storage_types(&all_functions);
         let copy_method = all_functions.iter().find(|method| {
             method.receiver_type() == Some(storage_type)
                 && method.is_exported()
-                && is_storage_copy(method, &all_functions)
+                && is_storage_copy(method, &storage_types)
         });
         let copy_method =
             copy_method.ok_or("a persister type with methods like `Save` and `Copy`")?;
@@ -101,14 +105,11 @@ impl RaftInterface {
         let start_methods = package_functions
             .iter()
             .filter(|method| signature_string(method) == "Start(any)int,int,bool");
-        let has_vote_method = |start: &&Function<'_>| {
-            package_functions.iter().any(|other| {
-                other.receiver_type() == start.receiver_type()
-                    && other.name.to_lowercase().contains("vote")
-            })
-        };
+        let vote_methods =
+            package_functions.iter().filter(|method| method.name.to_lowercase().contains("vote"));
+        let voting_types: BTreeSet<_> = vote_methods.map(Function::receiver_type).collect();
         let raft_type = start_methods
-            .max_by_key(has_vote_method)
+            .max_by_key(|start| voting_types.contains(&start.receiver_type()))
             .ok_or("the method `Start(command) (int, int, bool)`")?
             .receiver_type();
         let has_method = |wanted: &str| {

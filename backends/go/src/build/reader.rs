@@ -5,6 +5,7 @@ mod assembly;
 mod layout;
 mod programs;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -17,6 +18,7 @@ use super::base_folder::BaseFolder;
 use super::data::{self, DataFiles};
 use super::imports::{DEFAULT_MODULE_NAME, import_path, import_to_folder, resolve_relative};
 use super::lab::{self, Assembly, Executable, GeneratedPackage, Lab, SourceFile, base_name};
+use super::loops::apply_replacements;
 use super::module::{GO_MOD, GO_SUM, GoMod};
 use super::script;
 use crate::cache::short_name;
@@ -158,6 +160,9 @@ struct LabReader<'a> {
     tested_folder: PathBuf,
     /// The contents of the course's Go files, by their paths in the lab.
     course_sources: BTreeMap<PathBuf, String>,
+    /// The cached results of [`Self::has_sources`]. That function reads a whole folder, and many
+    /// imports can refer to the same folder.
+    has_sources_by_folder: RefCell<BTreeMap<PathBuf, bool>>,
     module_path: String,
     base_folder: BaseFolder,
     /// The module name in the submission's `go.mod`. It may differ from the course's module name.
@@ -188,6 +193,7 @@ impl<'a> LabReader<'a> {
             package,
             tested_folder,
             course_sources: course_sources.unwrap_or_default(),
+            has_sources_by_folder: RefCell::default(),
             module_path: String::new(),
             base_folder: BaseFolder::default(),
             submitted_module: None,
@@ -302,17 +308,17 @@ impl<'a> LabReader<'a> {
             }
             for (file, mut source) in files {
                 let imports = GoFile::read(&source.text).imports;
-                // Rewrite the imports from last to first, so that the byte offsets of the remaining
-                // imports stay valid.
+                let mut edits = Vec::new();
                 for import in imports.iter().rev() {
                     if let Some(target) = self.resolve_import(&folder, &import.text) {
                         let path = self.import_path_of(&target);
-                        source.text.replace_range(import.byte_range.clone(), &path);
+                        edits.push((import.byte_range.clone(), path.clone()));
                         pending.push((target, path, None));
                     } else if self.is_external_import(&import.text) {
                         self.external_imports.insert(import.text.clone());
                     }
                 }
+                source.text = apply_replacements(&source.text, edits);
                 self.source_bytes += source.text.len();
                 self.files.insert(Path::new(&path).join(file), source);
                 ensure!(
@@ -429,7 +435,9 @@ impl<'a> LabReader<'a> {
 
     /// Returns whether the course or the submission has Go files in this `folder` of the lab.
     fn has_sources(&self, folder: &Path) -> bool {
-        self.has_course_sources(folder) || !self.submitted_sources(folder).is_empty()
+        *self.has_sources_by_folder.borrow_mut().entry(folder.to_owned()).or_insert_with(|| {
+            self.has_course_sources(folder) || !self.submitted_sources(folder).is_empty()
+        })
     }
 
     /// Selects the files with which the package in `folder` is built.

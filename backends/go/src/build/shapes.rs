@@ -5,6 +5,10 @@ use std::ops::Range;
 
 use crate::plan::syntax::{Token, TokenKind};
 
+/// Maximum number of characters that are stored for a type. Many parameters can share one long
+/// type, as in `a, b, c T`, and each parameter stores a copy.
+const MAX_TYPE_CHARS: usize = 128;
+
 /// A parsed Go function or method that has a body.
 #[derive(Debug)]
 pub(super) struct Function<'a> {
@@ -30,7 +34,8 @@ pub(super) struct Signature<'a> {
 #[derive(Debug)]
 pub(super) struct Parameter<'a> {
     pub(super) name: Option<&'a str>,
-    /// The parameter's type without spaces, such as `[]*labrpc.ClientEnd`.
+    /// The parameter's type without spaces, such as `[]*labrpc.ClientEnd`. A long type is
+    /// truncated after [`MAX_TYPE_CHARS`].
     pub(super) type_name: String,
     /// Byte offset at which the parameter starts in the source file.
     pub(super) start: usize,
@@ -73,9 +78,9 @@ impl Function<'_> {
                 return true;
             }
             let inner = first.is("func").then(|| parse_signature(after)).flatten();
-            rest = inner
-                .and_then(|(_, body)| split_brackets(body, "{"))
-                .map_or(after, |(_, rest)| rest);
+            rest = inner.map_or(after, |(_, after_signature)| {
+                split_brackets(after_signature, "{").map_or(after_signature, |(_, rest)| rest)
+            });
         }
         false
     }
@@ -117,13 +122,15 @@ fn parse_signature<'a>(tokens: &'a [Token<'a>]) -> Option<(Signature<'a>, &'a [T
         return Some((Signature { parameters, results, bare_result: None }, rest));
     }
     let (mut depth, mut previous) = (0, "");
-    let (result, rest) = rest.split_at(rest.iter().position(|token| {
+    let result_end = rest.iter().position(|token| {
         let is_body = token.is("{") && !matches!(previous, "interface" | "struct");
-        let is_end = depth == 0
-            && (is_body || token.kind == TokenKind::StatementEnd || depth_change(token) < 0);
+        // A `return` can follow a function type, as in `case func(): return`.
+        let ends_statement = token.kind == TokenKind::StatementEnd || token.is("return");
+        let is_end = depth == 0 && (is_body || ends_statement || depth_change(token) < 0);
         (depth, previous) = (depth + depth_change(token), token.text);
         is_end
-    })?);
+    });
+    let (result, rest) = rest.split_at(result_end.unwrap_or(rest.len()));
     let first_and_last = result.first().zip(result.last());
     let bare_result = first_and_last.map(|(first, last)| first.start..last.start + last.text.len());
     let results =
@@ -155,7 +162,8 @@ fn parse_parameters<'a>(tokens: &[Token<'a>]) -> Vec<Parameter<'a>> {
 }
 
 fn unnamed_parameter<'a>(type_tokens: &[Token<'_>], start: usize) -> Parameter<'a> {
-    Parameter { name: None, type_name: type_tokens.iter().map(|token| token.text).collect(), start }
+    let letters = type_tokens.iter().flat_map(|token| token.text.chars());
+    Parameter { name: None, type_name: letters.take(MAX_TYPE_CHARS).collect(), start }
 }
 
 /// Returns whether an `item` of a parameter list consists of a name and a type, rather than only a
@@ -177,13 +185,9 @@ fn split_brackets<'a, 'b>(
     tokens: &'b [Token<'a>],
     open: &str,
 ) -> Option<(&'b [Token<'a>], &'b [Token<'a>])> {
-    tokens.first().filter(|first| first.is(open))?;
-    let mut depth = 0;
-    let end = tokens.iter().position(|token| {
-        depth += depth_change(token);
-        depth == 0
-    })?;
-    Some((&tokens[1..end], &tokens[end + 1..]))
+    let distance = tokens.first().filter(|first| first.is(open))?.distance_to_sibling();
+    let (group, rest) = tokens.split_at_checked(distance)?;
+    Some((&group[1..distance - 1], rest))
 }
 
 /// Returns 1 for an opening bracket, -1 for a closing bracket, and 0 for any other token.
@@ -249,5 +253,21 @@ mod tests {
             let text = format!("func A() int {{ {body} }}");
             assert_eq!(parse_functions(&tokenize(&text))[0].has_bare_return(), is_bare, "{body}");
         }
+    }
+
+    #[test]
+    fn long_type_that_parameters_share_is_truncated() {
+        let text = format!("func A(a, b {}) {{}}", "T".repeat(MAX_TYPE_CHARS + 1));
+        let stored_type = "T".repeat(MAX_TYPE_CHARS);
+        assert_eq!(
+            describe_functions(&text),
+            [format!("() A(a:{stored_type} b:{stored_type}) ()")]
+        );
+    }
+
+    #[test]
+    fn bare_return_after_a_function_type_is_found() {
+        let tokens = tokenize("func A() int { switch a.(type) { case func() func(): return } }");
+        assert!(parse_functions(&tokens)[0].has_bare_return());
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::loops::parse_header;
-use crate::plan::syntax::{Token, TokenKind, tokenize};
+use crate::plan::syntax::{Token, TokenKind, tokenize, top_level_indices};
 
 /// Standard library methods that do not count as a side effect in a busy loop, if they are called
 /// without arguments.
@@ -96,7 +96,9 @@ impl<'a> IdleAnalysis<'a> {
         for _ in 0..MAX_CALL_DEPTH {
             let count = analysis.idle_functions.len();
             for (file, name, body) in &bodies {
-                if analysis.block_changes(file, body).is_none_or(|changes| !changes.is_empty()) {
+                if analysis.idle_functions.contains(name)
+                    && analysis.block_changes(file, body).is_none_or(|changes| !changes.is_empty())
+                {
                     analysis.idle_functions.remove(name);
                 }
             }
@@ -274,17 +276,6 @@ fn function_bodies<'t, 'a>(
 
 fn is_token_at(code: &[Token<'_>], index: usize, text: &str) -> bool {
     code.get(index).is_some_and(|token| token.is(text))
-}
-
-/// Returns the indices of the tokens in `code` that are not inside brackets.
-fn top_level_indices(code: &[Token<'_>]) -> impl Iterator<Item = usize> {
-    let mut depth = 0_isize;
-    (0..code.len()).filter(move |&index| {
-        let is_outside = depth == 0;
-        depth += isize::from(["(", "[", "{"].iter().any(|bracket| code[index].is(bracket)));
-        depth -= isize::from([")", "]", "}"].iter().any(|bracket| code[index].is(bracket)));
-        is_outside
-    })
 }
 
 /// Splits `code` before the first token outside brackets for which `is_end` returns true. If there

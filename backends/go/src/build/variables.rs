@@ -33,12 +33,24 @@ fn getenv_arguments<'a>(tokens: &[Token<'a>]) -> Vec<&'a str> {
     let is_getenv_call = |call: &&[Token<'_>]| {
         (call[0].is("Getenv") || call[0].is("LookupEnv")) && call[1].is("(") && call[3].is(")")
     };
-    let values = |argument: Token<'a>| {
-        let is_assignment =
-            move |window: &&[Token<'_>]| window[0].is(argument.text) && window[1].is("=");
-        tokens.windows(3).filter(is_assignment).map(|window| window[2]).chain([argument])
-    };
-    let arguments = tokens.windows(4).filter(is_getenv_call).flat_map(|call| values(call[2]));
-    let strings = arguments.filter(|token| token.kind == TokenKind::StringLiteral);
+    let arguments = || tokens.windows(4).filter(is_getenv_call).map(|call| call[2]);
+    let identifiers = arguments().filter(|argument| argument.kind == TokenKind::Word);
+    let identifiers: BTreeSet<&str> = identifiers.map(|identifier| identifier.text).collect();
+    let assignments = tokens
+        .windows(3)
+        .filter(|window| window[1].is("=") && identifiers.contains(window[0].text));
+    let values = assignments.map(|window| window[2]).chain(arguments());
+    let strings = values.filter(|token| token.kind == TokenKind::StringLiteral);
     strings.map(|token| token.text.trim_matches(['"', '`'])).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn getenv_arguments_lists_an_assigned_name_once_for_repeated_calls() {
+        let tokens = tokenize(r#"a = "A"; b = "B"; Getenv(a); Getenv(a); LookupEnv("C")"#);
+        assert_eq!(getenv_arguments(&tokens), ["A", "C"]);
+    }
 }

@@ -38,6 +38,7 @@ pub(super) fn incomplete_packages(files: &BTreeMap<PathBuf, String>) -> BTreeSet
     let mut incomplete = BTreeSet::new();
     for ((folder, file), text) in parsed_files.iter().zip(files.values()) {
         let tokens = tokenize(text);
+        let mut names_by_qualifier = qualified_names(&tokens);
         let mut has_dot_import = false;
         for import in &file.imports {
             let import_index =
@@ -56,10 +57,9 @@ pub(super) fn incomplete_packages(files: &BTreeMap<PathBuf, String>) -> BTreeSet
             };
             let alias = before.filter(|token| token.kind == TokenKind::Word);
             let qualifier = alias.map_or(package_names[imported], |token| token.text);
-            let is_lab_package = !is_std_package(&import.text);
-            if is_lab_package
-                && qualified_names(&tokens, qualifier)
-                    .any(|name| !declared[imported].contains(name))
+            if !is_std_package(&import.text)
+                && let Some(Some(names)) = names_by_qualifier.remove(qualifier)
+                && names.iter().any(|name| !declared[imported].contains(name))
             {
                 incomplete.insert(imported.to_path_buf());
             }
@@ -79,19 +79,25 @@ fn parent_folder(file: &Path) -> &Path {
     file.parent().unwrap_or(Path::new(""))
 }
 
-/// Returns the names that follow `package.` in `tokens`. Returns no names if the file may have a
-/// variable with the same name as the package.
-fn qualified_names<'a>(tokens: &[Token<'a>], package: &str) -> impl Iterator<Item = &'a str> {
-    let mut names = Vec::new();
-    for window in tokens.windows(4).filter(|window| window[1].is(package) && !window[0].is(".")) {
-        if window[2].is(".") {
-            names.extend((window[3].kind == TokenKind::Word).then_some(window[3].text));
-        } else if window[2].kind != TokenKind::StringLiteral && !window[0].is("package") {
-            names.clear();
-            break;
+/// Maps each word in `tokens` to the names that follow the word and a dot, as in `raft.Make`. The
+/// value is `None` if the word may also be the name of a variable.
+fn qualified_names<'a>(tokens: &[Token<'a>]) -> BTreeMap<&'a str, Option<Vec<&'a str>>> {
+    let mut names_by_qualifier = BTreeMap::new();
+    for window in tokens.windows(4) {
+        let [before, qualifier, after, name] = window else { continue };
+        if qualifier.kind != TokenKind::Word || before.is(".") {
+            continue;
+        }
+        let names = names_by_qualifier.entry(qualifier.text).or_insert(Some(Vec::new()));
+        if after.is(".") {
+            if let Some(names) = names {
+                names.extend((name.kind == TokenKind::Word).then_some(name.text));
+            }
+        } else if after.kind != TokenKind::StringLiteral && !before.is("package") {
+            *names = None;
         }
     }
-    names.into_iter()
+    names_by_qualifier
 }
 
 /// Returns the names that appear only in positions where Go does not allow a declaration. Such

@@ -92,12 +92,23 @@ pub(crate) struct Token<'a> {
     pub(crate) text: &'a str,
     line: usize,
     pub(crate) start: usize,
+    /// For an opening bracket, the number of tokens that follow it, up to and including the
+    /// closing bracket. If the bracket is never closed, this is `u32::MAX`. For other tokens, it is
+    /// 0.
+    enclosed_count: u32,
 }
 
 impl Token<'_> {
     /// Returns whether this token is the identifier, keyword or punctuation `text`.
     pub(crate) fn is(&self, text: &str) -> bool {
         matches!(self.kind, TokenKind::Word | TokenKind::Punctuation) && self.text == text
+    }
+
+    /// Returns the distance in tokens to the next token at the same nesting depth. For an opening
+    /// bracket, that is the token after the closing bracket. The distance may lead past the end of
+    /// the file.
+    pub(crate) fn distance_to_sibling(&self) -> usize {
+        self.enclosed_count as usize + 1
     }
 
     fn to_name(self) -> Name {
@@ -175,16 +186,45 @@ pub(crate) fn tokenize(text: &str) -> Vec<Token<'_>> {
         let newlines =
             if matches!(first, '\n' | '/' | '`') { piece.matches('\n').count() } else { 0 };
         match kind {
-            Some(kind) => tokens.push(Token { kind, text: piece, line, start }),
+            Some(kind) => tokens.push(Token { kind, text: piece, line, start, enclosed_count: 0 }),
             None if newlines > 0 && tokens.last().is_some_and(Token::can_end_statement) => {
-                tokens.push(Token { kind: TokenKind::StatementEnd, text: "\n", line, start });
+                let kind = TokenKind::StatementEnd;
+                tokens.push(Token { kind, text: "\n", line, start, enclosed_count: 0 });
             }
             None => {}
         }
         line += newlines;
         start += length;
     }
+    match_brackets(&mut tokens);
     tokens
+}
+
+/// Sets the `enclosed_count` of each opening bracket. Parsers can then skip nested code in one
+/// step, so that deep nesting does not take quadratic time.
+fn match_brackets(tokens: &mut [Token<'_>]) {
+    let mut open_indices = Vec::new();
+    for index in 0..tokens.len() {
+        match tokens[index].text.as_bytes() {
+            [b'(' | b'[' | b'{'] => {
+                tokens[index].enclosed_count = u32::MAX;
+                open_indices.push(index);
+            }
+            [b')' | b']' | b'}'] => {
+                if let Some(open) = open_indices.pop() {
+                    tokens[open].enclosed_count = (index - open) as u32;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Returns the indices of the tokens in `code` that are not inside brackets. An opening bracket is
+/// included, but its closing bracket is not.
+pub(crate) fn top_level_indices(code: &[Token<'_>]) -> impl Iterator<Item = usize> {
+    let next = |index: &usize| Some(index + code.get(*index)?.distance_to_sibling());
+    std::iter::successors(Some(0), next).take_while(|index| *index < code.len())
 }
 
 fn is_word_char(letter: char) -> bool {
@@ -273,16 +313,15 @@ impl<'a> DeclarationParser<'a> {
     /// Returns whether the last comment in the current function specifies an expected output, as in
     /// `// Output: 1`.
     fn expects_output(&self) -> bool {
-        let (mut depth, mut end, mut last) = (0, 0, "");
-        for token in self.rest.iter().filter(|token| token.kind != TokenKind::StatementEnd) {
-            if depth > 0 && self.text[end..token.start].contains('/') {
+        // The function's name and `()` precede the body.
+        let from_brace = &self.rest[3..];
+        let body = &from_brace[..from_brace[0].distance_to_sibling().min(from_brace.len())];
+        let (mut end, mut last) = (body[0].start, "");
+        for token in body.iter().filter(|token| token.kind != TokenKind::StatementEnd) {
+            if self.text[end..token.start].contains('/') {
                 last = &self.text[end..token.start];
             }
             end = token.start + token.text.len();
-            depth += i32::from(token.is("{")) - i32::from(token.is("}"));
-            if depth == 0 && token.is("}") {
-                break;
-            }
         }
         let comment = last_comment(last).to_lowercase();
         comment.strip_prefix("unordered ").unwrap_or(&comment).starts_with("output:")
@@ -308,7 +347,8 @@ impl<'a> DeclarationParser<'a> {
     fn parse_import(&mut self) {
         let path = self.rest.iter().take(2).find(|token| token.kind == TokenKind::StringLiteral);
         self.file.imports.extend(path.map(|path| {
-            let text = path.text.trim_matches(['"', '`']);
+            let (quote, text) = path.text.split_at(1);
+            let text = text.strip_suffix(quote).unwrap_or(text);
             let start = path.start + 1;
             Name { text: text.to_owned(), line: path.line, byte_range: start..start + text.len() }
         }));
@@ -444,5 +484,24 @@ func TestHelper(n int) {}
     fn word_search_ignores_strings_and_comments() {
         assert_eq!(find_word_line("a \"b\" // b\nc.b", "b"), Some(2));
         assert_eq!(find_word_line("a \"b\" // b\n", "b"), None);
+    }
+
+    #[test]
+    fn import_range_covers_a_path_that_starts_with_another_quotation_mark() {
+        let text = "import \"`é\"";
+        let import = &GoFile::read(text).imports[0];
+        assert_eq!(text.get(import.byte_range.clone()), Some(&*import.text));
+    }
+
+    #[test]
+    fn example_with_mismatched_brackets_ignores_the_comments_of_later_functions() {
+        let file = GoFile::read("func ExampleA() { )\nfunc ExampleB() {\n// Output: 1\n}");
+        assert_eq!(file.tests, ["ExampleB"]);
+    }
+
+    #[test]
+    fn top_level_indices_skip_closed_and_unclosed_brackets() {
+        let indices: Vec<_> = top_level_indices(&tokenize("a ( [ ] ) ) b { c")).collect();
+        assert_eq!(indices, [0, 1, 5, 6, 7]);
     }
 }
