@@ -3,6 +3,7 @@
 //! The generated file contains only the directives that determine which code is compiled. It never
 //! contains `toolchain` or `tool`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +21,10 @@ pub(super) const HARNESS_LINK: &str = "../harness";
 
 /// The `go.mod` directives that are copied to the generated `go.mod`.
 const COPIED_DIRECTIVES: [&str; 4] = ["exclude", "godebug", "replace", "require"];
+
+/// Maximum number of characters that are stored for the verb of a block. Each line of the block
+/// gets a copy of the verb. All valid verbs are shorter.
+const MAX_VERB_CHARS: usize = 20;
 
 /// A parsed `go.mod` file, together with its `go.sum`.
 #[derive(Clone, Debug, Default)]
@@ -45,7 +50,9 @@ impl GoMod {
             match (&split_words(line)[..], &block) {
                 ([], _) => {}
                 ([end], Some(_)) if end == ")" => block = None,
-                ([verb, start], None) if start == "(" => block = Some(verb.clone()),
+                ([verb, start], None) if start == "(" => {
+                    block = Some(verb.chars().take(MAX_VERB_CHARS).collect::<String>());
+                }
                 ([_, start, end], None) if start == "(" && end == ")" => {}
                 (words, _) => directives.push(block.iter().chain(words).cloned().collect()),
             }
@@ -105,9 +112,8 @@ impl GoMod {
                 self.inner_modules.push((module.clone(), folder_in_lab));
             }
         }
-        let is_written =
-            |path: &String| self.inner_modules.iter().any(|(module, _)| module == path);
-        self.directives.retain(|words| !words.get(1).is_some_and(is_written));
+        let written: BTreeSet<_> = self.inner_modules.iter().map(|(module, _)| module).collect();
+        self.directives.retain(|words| !words.get(1).is_some_and(|path| written.contains(path)));
     }
 
     /// Returns each of the [`local_folders`](Self::local_folders), with the path of the symlink
@@ -152,11 +158,14 @@ impl GoMod {
         let is_copied = |verb: &str| {
             COPIED_DIRECTIVES.contains(&verb) && (with_dependencies || verb == "godebug")
         };
+        let mut links = BTreeMap::new();
+        for (folder, link) in self.local_links() {
+            links.entry(folder).or_insert(link);
+        }
+        let rewrite_word = |word: &String| {
+            links.get(Path::new(word)).map_or_else(|| quote_if_needed(word), String::clone)
+        };
         for words in self.directives.iter().filter(|words| is_copied(&words[0])) {
-            let link =
-                |word: &String| self.local_links().find(|(folder, _)| *folder == Path::new(word));
-            let rewrite_word =
-                |word| link(word).map_or_else(|| quote_if_needed(word), |(_, link)| link);
             let words: Vec<_> = words.iter().map(rewrite_word).collect();
             let _ = writeln!(text, "{}", words.join(" "));
         }
@@ -180,10 +189,10 @@ fn split_words(line: &str) -> Vec<String> {
         let end = match first {
             '"' | '`' => rest[1..].find(first).map(|end| end + 2),
             '(' | ')' => Some(1),
-            _ => {
-                let end = rest.find(|letter: char| letter.is_whitespace() || "()".contains(letter));
-                end.into_iter().chain(rest.find("//")).min()
-            }
+            _ => rest.char_indices().find_map(|(offset, letter)| {
+                let is_separator = letter.is_whitespace() || "()".contains(letter);
+                (is_separator || rest[offset..].starts_with("//")).then_some(offset)
+            }),
         };
         let (word, after) = rest.split_at(end.unwrap_or(rest.len()));
         words.push(word.trim_matches(['"', '`']).to_owned());
@@ -226,5 +235,11 @@ mod tests {
     fn generated_go_mod_caps_the_go_version_at_the_toolchain_version() {
         assert_eq!(generated_directives("go 1.99.1"), "go 1.25.5\n");
         assert_eq!(generated_directives("go what"), "go 1.25.5\ngodebug default=go1.20\n");
+    }
+
+    #[test]
+    fn long_verb_of_a_block_is_not_copied_in_full_to_each_line() {
+        let module = GoMod::parse(&format!("{} (\na\n)", "v".repeat(1000)));
+        assert_eq!(module.directives, [["v".repeat(MAX_VERB_CHARS), "a".into()]]);
     }
 }
