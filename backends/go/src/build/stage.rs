@@ -164,3 +164,41 @@ fn entry_source(package: &str, run: &str) -> String {
          {TEST_MAIN}(m *testing.M) {{\n\t{HARNESS_PACKAGE}.Prepare(m)\n\t{run}\n}}\n"
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::sample::select;
+
+    use super::*;
+
+    /// Pieces of Go code, separated by `~`.
+    const GO_PIECES: &str = "for ~for a := 0; ;~ range ~if ~select ~case ~goto ~func ~return~chan ~\
+        struct~import ~var ~a~é~1~ ~\n~;~:~:=~,~.~<~(~)~[~]~{~{~}~}~\"~`~'~\\~//~/*~*/~\
+        \nimport \"log\"\n~log.Fatal()~\nfunc Example() {~\nfunc (r *R) Vote(a A, b *B) error {";
+
+    proptest! {
+        #[test]
+        fn instrumenting_arbitrary_go_tokens_keeps_line_numbers_and_name_ranges_valid(
+            pieces in vec(select(GO_PIECES.split('~').collect::<Vec<_>>()), 0..40),
+            file in select(vec!["raft/raft.go", "raft/raft_test.go"]),
+        ) {
+            let (file, text) = (Path::new(file), format!("package a\n{}", pieces.concat()));
+            let parsed = GoFile::read(&text);
+            for name in [parsed.imports, parsed.functions, parsed.other_declarations].concat() {
+                prop_assert_eq!(text.get(name.byte_range), Some(&*name.text));
+            }
+            let sources = || std::iter::once((file, &*text));
+            let output = loops::instrument(file, &text, &IdleAnalysis::from_sources(sources()));
+            let hooks = Hooks::from_sources(sources(), Path::new("raft"), &[]);
+            let output = hooks.insert_hooks(file, &output);
+            prop_assert_eq!(output.lines().count(), text.lines().count());
+            for (line, original) in output.lines().zip(text.lines()) {
+                let mut letters = line.chars();
+                prop_assert!(original.chars().all(|letter| letters.any(|next| next == letter)));
+            }
+            prop_assert!(redirect::redirect_calls(&output).starts_with("package a"));
+        }
+    }
+}
