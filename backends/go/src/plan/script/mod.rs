@@ -6,7 +6,9 @@
 //! | `syntax`, `words` | parse bash |
 //! | `survey` | finds the `go build` commands and the verdicts in a script |
 //! | `split` | creates a separate script for each test |
+//! | `budget` | limits the time and the memory that `survey` and `split` use |
 
+mod budget;
 mod split;
 mod survey;
 mod syntax;

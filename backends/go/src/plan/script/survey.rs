@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use super::budget::Budget;
 use super::syntax::{Node, NodeKind, ParseResult};
 
 /// Placeholder character in a word for a value that is known only when the script runs.
@@ -14,6 +15,8 @@ pub(super) const UNKNOWN_VALUE: char = '\0';
 
 /// Maximum number of syntax nodes to visit, so that no script can make the analysis run for long.
 const MAX_STEPS: usize = 100_000;
+/// Maximum total size of the text that the analysis expands or copies, in bytes.
+const MAX_EXPANDED_BYTES: usize = 16 << 20;
 /// Maximum length of a variable's value that the analysis tracks, in bytes.
 const MAX_VALUE_BYTES: usize = 4096;
 /// Maximum nesting depth of syntax nodes, including the bodies of called functions.
@@ -57,7 +60,6 @@ struct ShellState<'a> {
 }
 
 /// Walks the syntax tree of a script, and collects the effects of each top-level statement.
-#[derive(Default)]
 pub(super) struct ScriptAnalyzer<'a> {
     state: ShellState<'a>,
     effects: StatementEffects,
@@ -66,18 +68,30 @@ pub(super) struct ScriptAnalyzer<'a> {
     pub(super) marks: BTreeMap<usize, (&'static str, usize)>,
     steps: usize,
     depth: usize,
+    budget: Budget,
 }
 
 /// Commands that only configure the shell. They are repeated in the scripts of later tests.
 const SETUP_COMMANDS: [&str; 7] = ["export", "declare", "set", "shopt", "trap", "umask", ":"];
 
 impl<'a> ScriptAnalyzer<'a> {
+    pub(super) fn new() -> Self {
+        Self {
+            state: ShellState::default(),
+            effects: StatementEffects::default(),
+            marks: BTreeMap::new(),
+            steps: 0,
+            depth: 0,
+            budget: Budget(MAX_EXPANDED_BYTES),
+        }
+    }
+
     /// Analyses the next top-level statement of the script.
     pub(super) fn analyze_statement(
         &mut self,
         statement: &'a Node,
     ) -> ParseResult<StatementEffects> {
-        let folder = self.state.folder.clone();
+        let folder = self.copy_folder(statement.line)?;
         self.visit(statement)?;
         self.effects.changes_directory = folder != self.state.folder;
         Ok(std::mem::take(&mut self.effects))
@@ -93,6 +107,7 @@ impl<'a> ScriptAnalyzer<'a> {
                     .into(),
             ));
         }
+        self.budget.spend(node.text.len(), node.line)?;
         self.depth += 1;
         let (parts, verdict_count) = (&node.parts, self.effects.test_names.len());
         match node.kind {
@@ -113,7 +128,7 @@ impl<'a> ScriptAnalyzer<'a> {
             // branch is usually the one that runs.
             NodeKind::If if parts.len() > 2 => {
                 self.visit(&parts[0])?;
-                let state_before = self.state.clone();
+                let state_before = self.copy_state(node.line)?;
                 self.visit(&parts[1])?;
                 let state_after_then = std::mem::replace(&mut self.state, state_before);
                 self.visit(&parts[2])?;
@@ -121,7 +136,8 @@ impl<'a> ScriptAnalyzer<'a> {
             }
             NodeKind::For => {
                 parts[1..].iter().try_for_each(|part| self.visit(part))?;
-                for word in self.expand_words(&parts[1..]) {
+                for word in self.expand_words(&parts[1..])? {
+                    self.budget.spend(node.text.len(), node.line)?;
                     self.assign(&node.text, word);
                     self.visit(&parts[0])?;
                 }
@@ -129,13 +145,18 @@ impl<'a> ScriptAnalyzer<'a> {
             _ => parts.iter().try_for_each(|part| self.visit(part))?,
         }
         match node.kind {
-            NodeKind::Assignment => self.assign(&node.text, self.evaluate(node)),
+            NodeKind::Assignment => {
+                let value = self.evaluate(node)?;
+                self.assign(&node.text, value);
+            }
             NodeKind::Command => self.visit_command(parts)?,
             NodeKind::Redirection if node.text.ends_with('>') => {
-                self.effects.writes.insert(self.evaluate(node));
+                let file = self.evaluate(node)?;
+                self.effects.writes.insert(file);
             }
             NodeKind::Redirection | NodeKind::Condition => {
-                self.effects.reads.extend(self.expand_words(parts));
+                let words = self.expand_words(parts)?;
+                self.effects.reads.extend(words);
             }
             _ => {}
         }
@@ -145,10 +166,23 @@ impl<'a> ScriptAnalyzer<'a> {
 
     /// Visits `node` in a subshell, and restores the shell's state afterwards.
     fn visit_in_subshell(&mut self, node: &'a Node) -> ParseResult<()> {
-        let state = self.state.clone();
+        let state = self.copy_state(node.line)?;
         self.visit(node)?;
         self.state = state;
         Ok(())
+    }
+
+    fn copy_folder(&mut self, line: usize) -> ParseResult<PathBuf> {
+        self.budget.spend(self.state.folder.as_os_str().len(), line)?;
+        Ok(self.state.folder.clone())
+    }
+
+    fn copy_state(&mut self, line: usize) -> ParseResult<ShellState<'a>> {
+        let ShellState { folder, variables, functions } = &self.state;
+        let variable_bytes: usize =
+            variables.iter().map(|(name, value)| name.len() + value.len()).sum();
+        self.budget.spend(folder.as_os_str().len() + variable_bytes + functions.len(), line)?;
+        Ok(self.state.clone())
     }
 
     fn assign(&mut self, name: &str, value: String) {
@@ -157,8 +191,8 @@ impl<'a> ScriptAnalyzer<'a> {
         self.state.variables.insert(name.to_owned(), value);
     }
 
-    fn evaluate(&self, node: &Node) -> String {
-        match node.kind {
+    fn evaluate(&mut self, node: &Node) -> ParseResult<String> {
+        let value: String = match node.kind {
             NodeKind::Bare | NodeKind::Literal => node.text.clone(),
             NodeKind::Variable => {
                 self.state.variables.get(&node.text).cloned().unwrap_or_else(|| {
@@ -168,24 +202,25 @@ impl<'a> ScriptAnalyzer<'a> {
                 })
             }
             NodeKind::Output | NodeKind::Unknown => UNKNOWN_VALUE.into(),
-            _ => node.parts.iter().map(|part| self.evaluate(part)).collect(),
-        }
+            _ => return node.parts.iter().map(|part| self.evaluate(part)).collect(),
+        };
+        self.budget.spend(value.len(), node.line)?;
+        Ok(value)
     }
 
-    fn expand_words(&self, words: &[Node]) -> Vec<String> {
-        let fields = |word: &Node| {
-            let is_all_arguments = |part: &Node| part.parts.iter().any(|inner| inner.text == "@");
-            if word
-                .parts
-                .iter()
-                .any(|part| part.kind == NodeKind::Variable || is_all_arguments(part))
-            {
-                self.evaluate(word).split_whitespace().map(str::to_owned).collect()
+    fn expand_words(&mut self, words: &[Node]) -> ParseResult<Vec<String>> {
+        let is_all_arguments = |part: &Node| part.parts.iter().any(|inner| inner.text == "@");
+        let is_split = |part: &Node| part.kind == NodeKind::Variable || is_all_arguments(part);
+        let mut fields = Vec::new();
+        for word in words {
+            let value = self.evaluate(word)?;
+            if word.parts.iter().any(is_split) {
+                fields.extend(value.split_whitespace().map(str::to_owned));
             } else {
-                vec![self.evaluate(word)]
+                fields.push(value);
             }
-        };
-        words.iter().flat_map(fields).collect()
+        }
+        Ok(fields)
     }
 
     fn visit_command(&mut self, parts: &'a [Node]) -> ParseResult<()> {
@@ -193,7 +228,7 @@ impl<'a> ScriptAnalyzer<'a> {
             return Ok(());
         };
         let (parts, line) = (&parts[first..], parts[first].line);
-        let words = self.expand_words(parts);
+        let words = self.expand_words(parts)?;
         let Some((name, arguments)) = words.split_first() else { return Ok(()) };
         if let Some(&body) = self.state.functions.get(name.as_str()) {
             return self.call_function(body, arguments);
@@ -205,7 +240,7 @@ impl<'a> ScriptAnalyzer<'a> {
             // in `cd "$(dirname "$0")"`.
             ("cd", [folder]) if !folder.contains(UNKNOWN_VALUE) => self.state.folder.push(folder),
             ("go", [verb, arguments @ ..]) if verb == "build" => {
-                let (folder, arguments) = (self.state.folder.clone(), arguments.to_vec());
+                let (folder, arguments) = (self.copy_folder(line)?, arguments.to_vec());
                 self.effects.builds.push(BuildCommand { line, folder, arguments });
                 self.marks.insert(parts[0].byte_range.start, ("build", line));
             }

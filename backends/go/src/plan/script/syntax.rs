@@ -4,6 +4,7 @@
 //! Constructs that the interpreter does not support are parsed only far enough to find their end. A
 //! script with such constructs can then still be split into tests and run by bash.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::Serialize;
@@ -88,14 +89,33 @@ const MAX_DEPTH: usize = 40;
 /// Parses the script `text` into a list of statements.
 pub(super) fn parse(text: &str) -> ParseResult<Node> {
     let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
-    Parser { text, line_ends: &line_ends, offset: 0, depth: 0, pending_heredocs: Vec::new() }
+    let (line_ends, closing_offsets) = (&line_ends, &match_brackets(text));
+    Parser { text, line_ends, closing_offsets, offset: 0, depth: 0, pending_heredocs: Vec::new() }
         .parse_all()
 }
 
-#[derive(Clone)]
+/// Maps the offset of each opening bracket in `text` to the offset of its closing bracket. Quotes
+/// and other kinds of brackets are ignored.
+fn match_brackets(text: &str) -> BTreeMap<usize, usize> {
+    let mut closing_offsets = BTreeMap::new();
+    for (open, close) in [('(', ')'), ('[', ']'), ('{', '}')] {
+        let mut open_offsets = Vec::new();
+        for (offset, bracket) in text.match_indices([open, close]) {
+            if bracket.starts_with(open) {
+                open_offsets.push(offset);
+            } else if let Some(open_offset) = open_offsets.pop() {
+                closing_offsets.insert(open_offset, offset);
+            }
+        }
+    }
+    closing_offsets
+}
+
 pub(super) struct Parser<'a> {
     pub(super) text: &'a str,
     line_ends: &'a [usize],
+    /// The result of [`match_brackets`] for the whole script.
+    closing_offsets: &'a BTreeMap<usize, usize>,
     pub(super) offset: usize,
     depth: usize,
     /// The terminators of the here-documents that start after the next line break.
@@ -105,6 +125,12 @@ pub(super) struct Parser<'a> {
 impl<'a> Parser<'a> {
     pub(super) fn rest(&self) -> &'a str {
         &self.text[self.offset..]
+    }
+
+    /// Returns a parser for the nested commands in the byte `range` of the script.
+    pub(super) fn for_range(&self, range: Range<usize>) -> Self {
+        let (text, offset) = (&self.text[..range.end], range.start);
+        Self { text, offset, pending_heredocs: Vec::new(), ..*self }
     }
 
     pub(super) fn make_node(
@@ -324,22 +350,19 @@ impl<'a> Parser<'a> {
     /// `((a); b)` is two subshells and is not skipped.
     pub(super) fn skip_arithmetic(&mut self) -> bool {
         let start = self.offset;
-        let is_arithmetic = self.take("(") && self.skip_balanced('(', ')') && self.take(")");
+        let is_arithmetic = self.take("(") && self.skip_balanced('(') && self.take(")");
         self.offset = if is_arithmetic { self.offset } else { start };
         is_arithmetic
     }
 
-    /// Skips from the bracket `open` to the matching bracket `close`. Returns false and skips
+    /// Skips from the bracket `open` to the matching closing bracket. Returns false and skips
     /// nothing if either bracket is missing.
-    pub(super) fn skip_balanced(&mut self, open: char, close: char) -> bool {
-        let mut depth = 0;
-        let length = self.rest().starts_with(open).then(|| {
-            self.rest().find(|next| {
-                depth += i32::from(next == open) - i32::from(next == close);
-                depth == 0
-            })
-        });
-        length.flatten().inspect(|length| self.offset += length + 1).is_some()
+    pub(super) fn skip_balanced(&mut self, open: char) -> bool {
+        let closing_offset = self.closing_offsets.get(&self.offset).copied();
+        closing_offset
+            .filter(|offset| self.rest().starts_with(open) && *offset < self.text.len())
+            .inspect(|offset| self.offset = offset + 1)
+            .is_some()
     }
 
     fn parse_if_branches(&mut self) -> ParseResult<Vec<Node>> {
@@ -411,18 +434,20 @@ impl<'a> Parser<'a> {
     }
 
     fn parse_simple_command(&mut self, redirections: &mut Vec<Node>) -> ParseResult<Node> {
-        let (start, mut parts) = (self.offset, Vec::<Node>::new());
+        let (start, mut parts, mut name) = (self.offset, Vec::new(), None);
         loop {
             if let Some(redirection) = self.parse_redirection()? {
                 redirections.push(redirection);
             } else if !self.peek_word().is_empty() || self.is_at_process_substitution() {
                 // As in bash, also parse the arguments of `export`, `local` and `declare` as
                 // assignments.
-                let mut words = parts.iter().filter(|part| part.kind != NodeKind::Assignment);
-                let name = words.next().map(|word| &self.text[word.byte_range.clone()]);
                 let may_assign = matches!(name, None | Some("export" | "local" | "declare"));
                 let assignment = if may_assign { self.parse_assignment()? } else { None };
-                parts.push(assignment.map_or_else(|| self.parse_word(), Ok)?);
+                let part = assignment.map_or_else(|| self.parse_word(), Ok)?;
+                if part.kind != NodeKind::Assignment {
+                    name.get_or_insert(&self.text[part.byte_range.clone()]);
+                }
+                parts.push(part);
             } else if parts.is_empty() && redirections.is_empty() {
                 return self.expected("a command");
             } else {
@@ -440,7 +465,7 @@ impl<'a> Parser<'a> {
         }
         let mut parts = Vec::new();
         parts.extend(appends.then(|| self.make_node(NodeKind::Variable, start, name, Vec::new())));
-        if self.skip_balanced('(', ')') {
+        if self.skip_balanced('(') {
             parts.push(self.make_node(NodeKind::Unknown, start, "an array", Vec::new()));
         } else if self.rest().starts_with(|next| !DELIMITERS.contains(next)) {
             parts.push(self.parse_word()?);

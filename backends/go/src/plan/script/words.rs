@@ -91,24 +91,23 @@ impl<'a> Parser<'a> {
     }
 
     fn parse_backticks(&mut self) -> ParseResult<(NodeKind, &'a str, Vec<Node>)> {
-        let (mut inner, text) = (self.clone(), self.take_until_quote('`', true)?);
+        let (start, text) = (self.offset, self.take_until_quote('`', true)?);
         if ["\\\\", "\\$", "\\`", "\\\""].iter().any(|escape| text.contains(escape)) {
             return Ok((NodeKind::Unknown, "an escape in backticks", Vec::new()));
         }
-        inner.text = &self.text[..self.offset - 1];
-        Ok((NodeKind::Output, "", vec![inner.parse_all()?]))
+        Ok((NodeKind::Output, "", vec![self.for_range(start..self.offset - 1).parse_all()?]))
     }
 
     fn parse_dollar(&mut self, is_quoted: bool) -> ParseResult<(NodeKind, &'a str, Vec<Node>)> {
         let (start, rest) = (self.offset, self.rest());
-        let (kind, text) = if self.skip_arithmetic() || self.skip_balanced('[', ']') {
+        let (kind, text) = if self.skip_arithmetic() || self.skip_balanced('[') {
             (NodeKind::Unknown, "arithmetic")
         } else if self.take("(") {
             return Ok((NodeKind::Output, "", vec![self.parse_list_until(")")?]));
         } else if !is_quoted && self.take("'") {
             self.take_until_quote('\'', true)?;
             (NodeKind::Unknown, "`$'…'`")
-        } else if self.skip_balanced('{', '}') {
+        } else if self.skip_balanced('{') {
             // Treat everything between the braces as the variable name. The interpreter reports a
             // name such as `a:-b` as unsupported.
             (NodeKind::Variable, &self.text[start + 1..self.offset - 1])
