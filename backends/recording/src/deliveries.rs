@@ -12,6 +12,10 @@ use crate::event_log::{EventKind, EventLog, RpcCall};
 use crate::groups::Groups;
 use crate::lanes::Lanes;
 
+/// Maximum number of calls with identical requests that are candidates for a handler. Each handler
+/// searches all candidates, so an unlimited number would take quadratic time.
+const MAX_CANDIDATES: usize = 1000;
+
 /// The result of matching RPC calls to handler invocations. Calls are identified by their index in
 /// `EventLog::calls`.
 pub(crate) struct Deliveries {
@@ -52,7 +56,7 @@ impl Deliveries {
         for (event_index, event) in event_log.events.iter().enumerate() {
             match event.kind {
                 EventKind::RpcSent(call) => {
-                    waiting.entry(event_log.calls[call].hash).or_default().push(call);
+                    add_candidate(waiting.entry(event_log.calls[call].hash).or_default(), call);
                 }
                 EventKind::RpcReturned(call) => {
                     let RpcCall { hash, endpoint: end, ref returned, .. } = event_log.calls[call];
@@ -62,7 +66,7 @@ impl Deliveries {
                     if is_unhandled && matches!(returned, Some((_, None))) {
                         let same_hash = failed.entry(hash).or_default();
                         same_hash.retain(|other| event_log.calls[*other].endpoint != end);
-                        same_hash.push(call);
+                        add_candidate(same_hash, call);
                     }
                 }
                 EventKind::RequestArriving(call, delivery) => {
@@ -118,5 +122,25 @@ impl Deliveries {
             *receiver = receiver.or_else(|| lane_by_name.get(target(call)?).copied());
         }
         Self { receivers, call_by_handler, late_calls, redeliveries }
+    }
+}
+
+/// Appends `call` to `candidates`. If the list is full, removes the oldest candidate.
+fn add_candidate(candidates: &mut Vec<usize>, call: usize) {
+    if candidates.len() == MAX_CANDIDATES {
+        candidates.remove(0);
+    }
+    candidates.push(call);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn full_list_of_candidates_drops_its_oldest_call() {
+        let mut candidates = Vec::new();
+        (0..=MAX_CANDIDATES).for_each(|call| add_candidate(&mut candidates, call));
+        assert_eq!(candidates, (1..=MAX_CANDIDATES).collect::<Vec<_>>());
     }
 }

@@ -2,7 +2,7 @@
 //! participants and the outcome of each call are known.
 
 use std::collections::hash_map::Entry;
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
 use protocol::Failure;
@@ -156,7 +156,7 @@ pub(crate) struct EventLog {
     pending: HashMap<u64, PendingCall>,
     /// The start events of the handlers in progress, keyed by the handling object and the hash of
     /// the arguments.
-    running_handlers: HashMap<(ObjectId, u64), VecDeque<usize>>,
+    running_handlers: HashMap<(ObjectId, u64), BTreeSet<usize>>,
     /// Maps each storage object that was passed to a constructor to the node that the constructor
     /// created.
     node_by_storage: HashMap<ObjectId, NodeId>,
@@ -302,9 +302,9 @@ impl EventLog {
         let is_raft_handler = record.class == Class::Raft;
         let outer =
             self.running_handlers.get_mut(&(record.caller, args_hash)).filter(|_| is_raft_handler);
-        let outer = outer.and_then(VecDeque::pop_front);
+        let outer = outer.and_then(BTreeSet::pop_first);
         let start_event = outer.unwrap_or(self.events.len());
-        self.running_handlers.entry((record.object, args_hash)).or_default().push_back(start_event);
+        self.running_handlers.entry((record.object, args_hash)).or_default().insert(start_event);
         self.pending.insert(
             record.call_id,
             PendingCall::Handler { start_event, args_hash, is_inner: outer.is_some() },
@@ -389,7 +389,7 @@ impl EventLog {
                 if let Entry::Occupied(mut handlers) =
                     self.running_handlers.entry((record.object, args_hash))
                 {
-                    handlers.get_mut().retain(|other| *other != start_event);
+                    handlers.get_mut().remove(&start_event);
                     if handlers.get().is_empty() {
                         handlers.remove();
                     }

@@ -92,19 +92,27 @@ impl Lanes {
             is_active[*wrapper] = false;
         }
         let mut groups = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();
+        let (mut group_indices, mut server_indices) = (HashMap::new(), HashMap::new());
         for (id, node) in participants.nodes.iter().enumerate() {
             if !node.is_server || !is_active[id] || self.lane_by_node.contains_key(&Some(id)) {
                 continue;
             }
             let service = if node.service.is_empty() { "server" } else { &node.service };
             let name = node.group.iter().fold(service.to_owned(), |name, id| name + " " + id);
-            let group = get_or_insert(&mut groups, name);
+            let group_index = *group_indices.entry(name).or_insert_with_key(|name| {
+                groups.push((name.clone(), Vec::new()));
+                groups.len() - 1
+            });
+            let servers = &mut groups[group_index].1;
             // A server without a number gets its own lane, because it cannot be identified as a
             // restart of an earlier server.
-            match node.me.as_ref() {
-                None => group.push((None, vec![id])),
-                me => get_or_insert(group, me).push(id),
-            }
+            let identity = node.me.as_ref().ok_or(id);
+            let server_index =
+                *server_indices.entry((group_index, identity)).or_insert_with(|| {
+                    servers.push((node.me.as_ref(), Vec::new()));
+                    servers.len() - 1
+                });
+            servers[server_index].1.push(id);
         }
         for (number, (name, mut servers)) in groups.into_iter().enumerate() {
             servers.sort_by_key(|(me, _)| me.and_then(|me| me.parse::<u64>().ok()));
@@ -131,14 +139,4 @@ impl Lanes {
     pub(crate) fn raft_lane(&self, group: usize, server: usize) -> Option<usize> {
         Some(self.first_lane_by_group[group] + server).filter(|lane| *lane < self.server_count)
     }
-}
-
-/// Returns the list for `key` in `groups`, and appends an empty list if the key is new. The keys
-/// stay in insertion order.
-fn get_or_insert<K: PartialEq, V>(groups: &mut Vec<(K, Vec<V>)>, key: K) -> &mut Vec<V> {
-    let index = groups.iter().position(|(existing, _)| *existing == key).unwrap_or_else(|| {
-        groups.push((key, Vec::new()));
-        groups.len() - 1
-    });
-    &mut groups[index].1
 }

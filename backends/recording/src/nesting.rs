@@ -11,6 +11,10 @@ use serde_json::{Map, Value, json};
 
 use crate::values::{normalize_name, parse_json};
 
+/// Maximum number of characters in the prefix of a flattened field's name. Each field of a nested
+/// struct gets a copy of the prefix.
+const MAX_PREFIX_CHARS: usize = 200;
+
 /// Returns the message `json` with nested structs flattened. A struct is flattened if it is inside
 /// a log entry, or if `reading` has a path to one of its fields. Other structs are left alone,
 /// because they may indicate a different kind of message.
@@ -35,7 +39,7 @@ fn flatten_fields(
     merge_parallel_lists(&mut object);
     let mut flattened = Map::new();
     for (name, value) in object {
-        let path = format!("{prefix}{name}");
+        let path = format!("{prefix:.MAX_PREFIX_CHARS$}{name}");
         match value {
             Value::Object(inner) if should_flatten(&path) => {
                 flattened.extend(flatten_fields(inner, &(path + "."), should_flatten));
@@ -73,5 +77,18 @@ fn flatten_list_items(value: Value) -> Value {
         Value::Array(items) => items.into_iter().map(flatten_item).collect(),
         Value::Object(inner) => flatten_fields(inner, "", &|_| false).into(),
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_name_of_a_nested_struct_is_not_copied_in_full_to_each_field() {
+        let name = "n".repeat(10 * MAX_PREFIX_CHARS);
+        let message = json!({"Entries": [{name: {"A": 1, "B": 2}}]}).to_string();
+        let flattened = flatten_message(message.as_bytes(), &Reading::default());
+        assert!(flattened.len() < 3 * MAX_PREFIX_CHARS);
     }
 }

@@ -122,6 +122,9 @@ pub(crate) const HEADER_BYTES: usize = 48;
 /// Upper bound for the size of a record's fields, in bytes. A longer record would not fit into the
 /// Go runtime's record buffer.
 const MAX_RECORD_BYTES: usize = 4 << 20;
+/// Maximum time of a record, in nanoseconds. Go measures time with an `int64`. Later times are
+/// reduced to this value, so that adding a duration to a time cannot overflow.
+const MAX_NS: u64 = i64::MAX as u64;
 /// The bit that the Go runtime sets in an object's address to mark the object as a Raft.
 const RAFT_FLAG: u64 = 1 << 62;
 /// The `caller` address in a `Receive` record for a channel that was passed to several objects.
@@ -230,7 +233,7 @@ impl<'a> RecordReader<'a> {
         Some(Record {
             kind: RecordKind::from_letter(header[40])?,
             class: *[Class::Client, Class::Server, Class::Raft].get(usize::from(header[41]))?,
-            ns: word(1),
+            ns: word(1).min(MAX_NS),
             caller: ObjectId { process, address: word(2) & !RAFT_FLAG },
             object: ObjectId { process, address: word(3) & !RAFT_FLAG },
             call_id: word(4),

@@ -1,6 +1,8 @@
 //! Tests that build synthetic recordings, one record at a time.
 
+use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::sample::select;
 use serde_json::{Value, json};
 
 use crate::record::HEADER_BYTES;
@@ -222,13 +224,64 @@ fn term_that_underflows_below_zero_is_a_violation() {
     assert!(tape.violation_message().expect("no such term").contains("server 0 used term 1844"));
 }
 
+/// Words for the header of a record: the addresses of two Rafts and an endpoint, a call ID, and
+/// extreme numbers.
+const HEADER_WORDS: [u64; 7] = [0, 4, 100, 103, 110, 1 << 63, u64::MAX];
+
+/// Names and values for the fields of a record, separated by spaces.
+const FIELD_VALUES: &str = r#"Start GetState Snapshot Kill Enable HandleVote "Raft.AppendEntries"
+    step:a gap:a true null 0 1 -1 18446744073709551615 é " [[ {"at":100,"bytes":1}
+    {"Term":1,"IsGranted":true} {"Command":1,"CommandIndex":500000}
+    {"Term":1,"PrevLogIndex":0,"PrevLogTerm":0,"Entries":[{"Term":1,"Command":{"A":1}}]}"#;
+
+/// Generates the bytes of a correctly framed record with arbitrary contents.
+fn arbitrary_record() -> impl Strategy<Value = Vec<u8>> {
+    let kind = select(b"MmHhXxCcNnSDAPBKETV".as_slice());
+    let words = prop::array::uniform4(select(HEADER_WORDS.as_slice()));
+    let values: Vec<String> = FIELD_VALUES.split_whitespace().map(str::to_owned).collect();
+    (kind, words, vec(select(values), 0..4)).prop_map(|(kind, [ns, caller, object, id], fields)| {
+        let mut tape = RecordingBuilder::default();
+        tape.record(kind, (caller, object), id, &fields);
+        tape.bytes[8..16].copy_from_slice(&ns.to_le_bytes());
+        tape.bytes
+    })
+}
+
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(96))]
+
     #[test]
-    fn reading_a_corrupted_recording_does_not_panic(position: prop::sample::Index, byte: u8) {
+    fn corrupted_recording_gives_a_valid_trace_and_the_same_violation(
+        records in vec(arbitrary_record(), 0..20),
+        position: prop::sample::Index,
+        byte: Option<u8>,
+    ) {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
         tape.vote((100, 110), 0);
-        *position.get_mut(&mut tape.bytes) = byte;
-        prop_assert!(read(&mut &*tape.bytes, Some(&mut Vec::new())).is_ok());
+        tape.bytes.extend(records.concat());
+        if let Some(byte) = byte {
+            *position.get_mut(&mut tape.bytes) = byte;
+        }
+        let mut trace = Vec::new();
+        let traced = read(&mut &*tape.bytes, Some(&mut trace))?;
+        prop_assert_eq!(traced.violation, tape.findings().violation);
+        for line in str::from_utf8(&trace)?.lines() {
+            serde_json::from_str::<protocol::trace::Line<String>>(line)?;
+        }
     }
+}
+
+#[test]
+fn trace_is_written_for_records_with_the_maximum_time() {
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
+    for raft in [100, 110] {
+        let time_offset = tape.bytes.len() + 8;
+        tape.begin(b'X', (0, raft), "Kill", &[]);
+        tape.bytes[time_offset..][..8].fill(u8::MAX);
+    }
+    let mut trace = Vec::new();
+    read(&mut &*tape.bytes, Some(&mut trace)).expect("writing to a vector cannot fail");
+    assert!(String::from_utf8_lossy(&trace).contains(&i64::MAX.to_string()));
 }
