@@ -9,6 +9,7 @@
 //! whose timing makes those answers impossible.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use crate::history::{History, Operation};
@@ -68,8 +69,9 @@ pub(crate) fn explain<M: Model>(
     // that a call had no effect. They are tried last.
     candidates.sort_by_key(|number| (returned(*number) > end, Reverse(returned(*number))));
     let is_stuck = |outcome| matches!(outcome, Some(Outcome::Stuck(_)));
-    let mut mentioned =
-        minimal_subset(candidates.clone(), |retained| is_stuck(checks.run(retained, &[])));
+    let mut mentioned = minimal_subset(candidates.clone(), |retained| {
+        checks.has_steps().then(|| is_stuck(checks.run(retained, &[])))
+    });
     let is_write = |number: &usize| {
         let operation = &history.operations[*number];
         !M::is_read(&operation.call, operation.answer())
@@ -87,7 +89,8 @@ pub(crate) fn explain<M: Model>(
     }
 
     let recent = candidates.get(MAX_RECENT_OPERATIONS).and_then(|number| returned(*number));
-    candidates.sort_by_key(|number| !mentioned.contains(number));
+    let mentioned_set = BTreeSet::from_iter(&mentioned);
+    candidates.sort_by_key(|number| !mentioned_set.contains(number));
     let evidence = (checks.reduce_with_timing(&candidates, None))
         .or_else(|| checks.reduce_with_timing(&candidates, Some(recent?)))
         .unwrap_or_else(|| mentioned.clone());
@@ -127,6 +130,10 @@ struct RelaxedChecks<'a, M: Model> {
 }
 
 impl<M: Model> RelaxedChecks<'_, M> {
+    fn has_steps(&self) -> bool {
+        self.steps_left > 0
+    }
+
     /// Searches a copy of the history in which only `retained` and `self.last` have known outcomes.
     /// The operations in `repeated` may take effect several times. Returns `None` if the search
     /// reaches a limit.
@@ -152,7 +159,8 @@ impl<M: Model> RelaxedChecks<'_, M> {
         let max_steps = self.steps_left / 8;
         let end = self.history.operations[self.last].span().returned?;
         let search = Search::new(spans, self.history.initial.clone(), end, &mut self.steps_left);
-        search.ok()?.run(max_steps, &mut self.steps_left)
+        // If the steps do not suffice to prepare a search, further attempts would only waste time.
+        search.inspect_err(|_| self.steps_left = 0).ok()?.run(max_steps, &mut self.steps_left)
     }
 
     /// Returns the `candidates` that are needed to make the answer of `self.last` impossible. The
@@ -171,7 +179,7 @@ impl<M: Model> RelaxedChecks<'_, M> {
         let needed = minimal_subset(candidates.to_vec(), |retained| {
             let outcome = if gave_up { None } else { checks.run(retained, &[]) };
             gave_up = outcome.is_none();
-            outcome != Some(Outcome::Linearizable)
+            Some(outcome != Some(Outcome::Linearizable))
         });
         self.steps_left -= steps - checks.steps_left;
         (!gave_up).then_some(needed)
@@ -183,19 +191,21 @@ impl<M: Model> RelaxedChecks<'_, M> {
         let last = self.last;
         let others: Vec<usize> =
             self.earlier.iter().rev().copied().filter(|number| *number != last).collect();
-        let mut is_explained =
-            |repeated: &[usize]| self.run(retained, repeated) == Some(Outcome::Linearizable);
-        if is_explained(&others) { minimal_subset(others, is_explained).pop() } else { None }
+        let mut is_explained = |repeated: &[usize]| {
+            self.has_steps().then(|| self.run(retained, repeated) == Some(Outcome::Linearizable))
+        };
+        if is_explained(&others)? { minimal_subset(others, is_explained).pop() } else { None }
     }
 }
 
 /// Returns a minimal subset of `candidates` for which `is_sufficient` returns `true`.
 ///
 /// The full set must be sufficient. Candidates near the start are preferred, and are found with few
-/// calls of `is_sufficient`.
+/// calls of `is_sufficient`. If `is_sufficient` returns `None`, the reduction stops, and the
+/// smallest set that is known to be sufficient is returned.
 fn minimal_subset(
     mut candidates: Vec<usize>,
-    mut is_sufficient: impl FnMut(&[usize]) -> bool,
+    mut is_sufficient: impl FnMut(&[usize]) -> Option<bool>,
 ) -> Vec<usize> {
     let mut needed = Vec::new();
     loop {
@@ -203,10 +213,10 @@ fn minimal_subset(
         let (mut low, mut high) = (0, candidates.len());
         while low < high {
             let length = usize::midpoint(low, high).min(2 * low);
-            if is_sufficient(&[&needed, &candidates[..length]].concat()) {
-                high = length;
-            } else {
-                low = length + 1;
+            match is_sufficient(&[&needed, &candidates[..length]].concat()) {
+                Some(true) => high = length,
+                Some(false) => low = length + 1,
+                None => return [&candidates[..high], &needed].concat(),
             }
         }
         candidates.truncate(high);
@@ -267,4 +277,19 @@ fn format_line<M: Model>(history: &History<M>, number: usize) -> String {
     let (client, action) = (operation.client, history.describe_in_past_tense(number));
     let returned = if operation.returned.is_some() { &returned } else { "no answer" };
     format!("client {client} {action}: called {called}, returned {returned}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn minimal_subset_stops_and_keeps_all_candidates_if_the_steps_are_used_up() {
+        let mut check_count = 0;
+        let subset = minimal_subset(vec![3, 1, 2], |_| {
+            check_count += 1;
+            None
+        });
+        assert_eq!((subset, check_count), (vec![3, 1, 2], 1));
+    }
 }
