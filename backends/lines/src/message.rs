@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+/// Maximum nesting depth of the arrays and objects in an action. Actions are parsed recursively on
+/// the small stack of a lab thread, and the limit of `serde_json` is too high for that stack.
+const MAX_DEPTH: usize = 64;
+
 /// An event for a server, with the time at which it happens.
 #[derive(Debug, Serialize)]
 pub(super) struct Event {
@@ -97,6 +101,33 @@ impl Action {
         "reply", "send", "timer", "save", "emit", "apply", "restore", "log", "todo", "serve",
         "done",
     ];
+
+    /// Parses a `line` that a server has written.
+    pub(super) fn parse(line: &[u8]) -> serde_json::Result<Self> {
+        if is_nested_too_deeply(line) {
+            let message =
+                format!("arrays and objects are nested more than {MAX_DEPTH} levels deep");
+            return Err(serde::de::Error::custom(message));
+        }
+        serde_json::from_slice(line)
+    }
+}
+
+fn is_nested_too_deeply(json: &[u8]) -> bool {
+    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
+    for byte in json {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
+            b'"' => is_in_string = !is_in_string,
+            _ if is_in_string => {}
+            b'[' | b'{' if depth == MAX_DEPTH => return true,
+            b'[' | b'{' => depth += 1,
+            b']' | b'}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    false
 }
 
 /// The values that a server has persisted, by key.
@@ -140,5 +171,17 @@ mod tests {
         );
         assert!(parse(r#"{"type":"timer","name":"election","delay":150}"#).is_err());
         assert!(parse(r#"{"type":"finished"}"#).is_err());
+    }
+
+    #[test]
+    fn action_that_is_nested_too_deeply_is_rejected() {
+        let parse_with_depth = |depth: usize| {
+            let (open, close) = ("[".repeat(depth - 1), "]".repeat(depth - 1));
+            let line = format!(r#"{{"type":"emit","event":{open}"\"[\\"{close}}}"#);
+            Action::parse(line.as_bytes()).map(drop).map_err(|error| error.to_string())
+        };
+        assert_eq!(parse_with_depth(MAX_DEPTH), Ok(()));
+        let expected = "arrays and objects are nested more than 64 levels deep";
+        assert_eq!(parse_with_depth(MAX_DEPTH + 1), Err(expected.into()));
     }
 }

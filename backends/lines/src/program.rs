@@ -227,7 +227,7 @@ impl ServerProcess {
             if line == DONE_LINE {
                 return Ok(Action::Done);
             }
-            let error = match serde_json::from_slice(line) {
+            let error = match Action::parse(line) {
                 Ok(action) => return Ok(action),
                 Err(error) => error,
             };
@@ -239,7 +239,7 @@ impl ServerProcess {
             self.divert_to_output(start..start + text_len);
             if has_action {
                 let line = &self.response[start..];
-                return serde_json::from_slice(line)
+                return Action::parse(line)
                     .map_err(|error| ResponseError::Other(invalid_line_message(line, &error)));
             }
             *time_left = time_left.saturating_sub(started_at.elapsed().min(POLL_INTERVAL));
@@ -437,5 +437,55 @@ impl Drop for ServerProcess {
     fn drop(&mut self) {
         self.spawner.end(self.process);
         self.forward_stderr();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::array::uniform3;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::sample::select;
+    use raft_api::APPEND_ENTRIES;
+
+    use super::*;
+    use crate::figure2::{decode_body, encode_body};
+    use crate::message::Direction;
+
+    /// Pieces of a server's output, separated by `~`.
+    const OUTPUT_PIECES: &str = r#"{"type":~"done"~"log"~,"text":~,"id":~{~}~[~]~,~"~\~ ~é~null"#;
+    /// JSON values for the fields of an RPC, separated by spaces.
+    const FIELD_VALUES: &str = r#"0 1 1 1 -1 0.5 18446744073709551615 "é" true [] {} [[1]]
+        [{"term":1,"command":""}] [{"term":1,"command":[]}] [{"term":1,"command":2,"index":3}]"#;
+
+    proptest! {
+        #[test]
+        fn action_after_arbitrary_json_tokens_is_found_and_its_rpc_arrives_unchanged(
+            pieces in vec(select(OUTPUT_PIECES.split('~').collect::<Vec<_>>()), 0..12),
+            values in uniform3(select(FIELD_VALUES.split_whitespace().collect::<Vec<_>>())),
+        ) {
+            let [term, index, entries] = values;
+            let args = format!(
+                r#"{{"term":{term},"leader_id":0,"prev_log_index":{index},"prev_log_term":0,
+                "entries":{entries},"leader_commit":0}}"#
+            );
+            let printed = pieces.concat();
+            let line = format!(r#"{printed}{{"type":"send","to":0,"method":"A.B","args":{args}}}"#);
+            let offset = action_offset(line.as_bytes());
+            prop_assert!(offset <= printed.len());
+            match Action::parse(&line.as_bytes()[offset..]) {
+                Ok(Action::Send { args, .. }) => {
+                    let body = encode_body(APPEND_ENTRIES, Direction::Request, args.clone());
+                    let (delivered, _) = labrpc::describe::split(&body);
+                    let decoded = decode_body(APPEND_ENTRIES, Direction::Request, delivered);
+                    prop_assert_eq!(decoded, Some(args));
+                }
+                Ok(action) => prop_assert!(false, "unexpected action {action:?}"),
+                Err(error) => {
+                    prop_assert!(offset < printed.len());
+                    prop_assert!(!invalid_line_message(line.as_bytes(), &error).contains('\n'));
+                }
+            }
+        }
     }
 }

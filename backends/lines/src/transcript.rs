@@ -280,7 +280,7 @@ impl Incarnation {
 /// actions and invalid lines.
 fn parse_actions(response: &[u8]) -> Vec<(Action, &[u8])> {
     let lines = response.split_inclusive(|byte| *byte == b'\n');
-    let actions = lines.filter_map(|line| Some((serde_json::from_slice(line).ok()?, line)));
+    let actions = lines.filter_map(|line| Some((Action::parse(line).ok()?, line)));
     actions.filter(|(action, _)| !matches!(action, Action::Log { .. })).collect()
 }
 
