@@ -10,6 +10,10 @@ mod python;
 
 use crate::sources::Sources;
 
+/// Maximum number of lines of a stack trace in Go or Java that are parsed. Each frame needs a
+/// search through the submission's files.
+const MAX_TRACE_LINES: usize = 20_000;
+
 /// An exception, a panic or a fatal error.
 #[derive(Debug, Default)]
 pub(super) struct Exception {
@@ -69,6 +73,11 @@ enum ParsedFrame {
     Other,
 }
 
+/// Returns `lines` without the end of an overlong stack trace that begins at the index `start`.
+fn truncate_trace<'a, 'b>(lines: &'a [&'b str], start: usize) -> &'a [&'b str] {
+    &lines[..lines.len().min(start + MAX_TRACE_LINES)]
+}
+
 /// Returns the frames that are in the student's code, innermost first. Omits the call that starts
 /// the server library's event loop, because it is on every stack and is never the cause.
 fn student_frames(mut calls: Vec<ParsedFrame>) -> Vec<Frame> {
@@ -84,4 +93,19 @@ fn student_frames(mut calls: Vec<ParsedFrame>) -> Vec<Frame> {
     }
     let student = |call| if let ParsedFrame::Student(frame) = call { Some(frame) } else { None };
     calls.into_iter().filter_map(student).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn frames_after_the_line_limit_of_a_go_stack_trace_are_ignored() {
+        let mut lines = vec!["printed text", "panic: a", "", "goroutine 1 [running]:"];
+        lines.extend(["main.f()", "\ta.go:2"].repeat(MAX_TRACE_LINES));
+        let sources = Sources::read("/nonexistent".as_ref());
+        let traceback = Traceback::parse(&lines, &sources).expect("the lines contain a panic");
+        assert_eq!(traceback.start_line, 1);
+        assert_eq!(traceback.chain[0].frames.len(), (MAX_TRACE_LINES - 3) / 2);
+    }
 }

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use super::{Exception, Frame, ParsedFrame, Traceback, student_frames};
+use super::{Exception, Frame, ParsedFrame, Traceback, student_frames, truncate_trace};
 use crate::sources::{Language, Sources};
 
 /// Prefixes of the first line of a Go crash report, each with its replacement for the failure
@@ -14,6 +14,9 @@ const HEADINGS: [(&str, &str); 3] = [
     ("SIGQUIT: ", "was stopped: "),
 ];
 
+/// Maximum length of a module path, in bytes. The path is compared with each frame.
+const MAX_MODULE_BYTES: usize = 500;
+
 pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
     let (start, description) = lines.iter().enumerate().rev().find_map(|(index, line)| {
         let describe =
@@ -22,8 +25,9 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
     })?;
     let manifest = sources.read_text(Path::new("go.mod"));
     let module = manifest.lines().find_map(|line| line.strip_prefix("module "));
-    let module = module.and_then(|rest| rest.split_whitespace().next()).unwrap_or(".");
-    let goroutines = lines[start..].split(|line| line.is_empty());
+    let module = module.and_then(|rest| rest.split_whitespace().next());
+    let module = module.filter(|path| path.len() <= MAX_MODULE_BYTES).unwrap_or(".");
+    let goroutines = truncate_trace(lines, start)[start..].split(|line| line.is_empty());
     let stacks: Vec<(bool, Vec<ParsedFrame>)> = goroutines
         .filter_map(|lines| lines.split_first().filter(|(head, _)| head.starts_with("goroutine ")))
         .map(|(head, calls)| {

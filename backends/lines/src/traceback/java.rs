@@ -1,7 +1,7 @@
 //! Parses Java's stack traces. The output has the exception first, followed by its frames
 //! (innermost first) and then its causes.
 
-use super::{Exception, Frame, ParsedFrame, Traceback, student_frames};
+use super::{Exception, Frame, ParsedFrame, Traceback, student_frames, truncate_trace};
 use crate::sources::{Language, Sources};
 
 const EXCEPTION_HEADING: &str = "Exception in thread \"";
@@ -15,7 +15,7 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
     };
     let Some(start) = lines.iter().rposition(|line| line.contains(EXCEPTION_HEADING)) else {
         let start = lines.iter().rposition(|line| line.starts_with(THREAD_DUMP_HEADING))?;
-        let mut threads = lines[start..].split(|line| line.is_empty());
+        let mut threads = truncate_trace(lines, start)[start..].split(|line| line.is_empty());
         let main = threads
             .find(|thread| thread.first().is_some_and(|line| line.starts_with("\"main\"")))?;
         let exception =
@@ -23,6 +23,7 @@ pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Traceback> {
         // The thread dump starts one line before its heading, with the date.
         return Some(Traceback { start_line: start.saturating_sub(1), chain: vec![exception] });
     };
+    let lines = truncate_trace(lines, start);
     let (_, message) = lines[start].split_once(EXCEPTION_HEADING)?.1.split_once("\" ")?;
     let causes = (start..).zip(&lines[start..]);
     let causes =
