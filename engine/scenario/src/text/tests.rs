@@ -1,6 +1,6 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
-use proptest::sample::select;
+use proptest::sample::{Index, select};
 
 use super::*;
 use crate::{Action, Back, MAX_UNTIL, Trigger, Victim};
@@ -197,6 +197,29 @@ fn any_scenario() -> impl Strategy<Value = Scenario> {
     })
 }
 
+/// Valid settings and events, whose words `damaged_text` replaces.
+const VALID_PARTS: &str = "contract kv; loss 5%; snapshots 2; 1 submit all x3; 1 crash saver 2; \
+    2 read c1 x2; 2 partition leader 1 | c0; 3 cut 0 to 1 with replies; 4 clock 1 -10%; \
+    5 hold requests of A.B from 0 to c1 for 1s; 6 wait for voter; 7 resume 2; 8 release all";
+
+/// Words that are valid in only a few positions, or in none.
+const REPLACEMENT_WORDS: &str = "; | leader others clients saver primary x x0 x1001 c c2 0 +1 -1 9 \
+    0.0001 1. 4294967.296 18446744073709551615 c18446744073709551615 101% é xé";
+
+/// Generates scenario texts in which up to two words are replaced.
+fn damaged_text() -> impl Strategy<Value = String> {
+    let parts = vec(select(VALID_PARTS.split("; ").collect::<Vec<_>>()), 1..4);
+    let replacement = (any::<Index>(), select(REPLACEMENT_WORDS.split(' ').collect::<Vec<_>>()));
+    (parts, vec(replacement, 0..3)).prop_map(|(parts, replacements)| {
+        let text = parts.join(" ; ");
+        let mut words: Vec<_> = text.split(' ').collect();
+        for (position, word) in replacements {
+            *position.get_mut(&mut words) = word;
+        }
+        format!("servers 3; clients 2; until 8s; {}", words.join(" "))
+    })
+}
+
 proptest! {
     #[test]
     fn arbitrary_scenario_round_trips_through_text(scenario in any_scenario()) {
@@ -204,7 +227,13 @@ proptest! {
     }
 
     #[test]
-    fn parser_never_panics_on_arbitrary_text(text in "[a-z0-9.;| %]{0,60}") {
-        let _ = text.parse::<Scenario>();
+    fn parser_rejects_damaged_text_or_round_trips_the_scenario(text in damaged_text()) {
+        match text.parse::<Scenario>() {
+            Ok(scenario) => prop_assert_eq!(scenario.to_string().parse(), Ok(scenario)),
+            Err(ParseError::Word { word, part, .. }) => {
+                prop_assert!(text.contains(&part) && part.contains(&word));
+            }
+            Err(_) => {}
+        }
     }
 }
