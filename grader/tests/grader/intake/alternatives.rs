@@ -256,7 +256,7 @@ fn grader_accepts_answers_to_several_questions_in_one_command() {
     };
     let late =
         text.lines().skip_while(|line| !line.contains("count each upload as one day late")).nth(1);
-    let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
+    let answer = |line: &str| format!(" --answer {}", line.rsplit('\'').nth(1).expect("an answer"));
     let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
     assert_eq!(words.matches("--answer").count(), 5, "{text}");
     assert!(
@@ -381,7 +381,7 @@ fn separately_uploaded_source_file_can_replace_a_file_in_the_package() {
     assert!(text.contains("2 questions for you"), "{text}");
     let text = paste_answer(&dir, &text, "way.rs", 124);
     let id = text.lines().skip_while(|line| !line.contains("(4 of 4 points)")).nth(1).expect(&text);
-    let answer = id.split('\'').nth(1).expect("an answer");
+    let answer = id.rsplit('\'').nth(1).expect("an answer");
     run_for_output(&dir, &format!("class class --answer {answer}"), 0);
     assert_eq!(points_summary(&dir), "ann 4.0, bob 4.0");
 }

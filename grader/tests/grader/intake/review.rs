@@ -235,8 +235,7 @@ fn shallow_clone_or_better_unmerged_branch_needs_instructor_review() {
     add_commits(&dir, "ann", &[("01T11:00", "good")]);
     run_git(&dir, "ann", "checkout -q -", "01T11:00");
     add_commits(&dir, "bob", &[("01T10:00", "good"), ("09T10:00", "half")]);
-    let origin = dir.path("class/bob").display().to_string();
-    run_git(&dir, "bob", &format!("clone -q --depth 1 file://{origin} ../cy"), "09T10:00");
+    run_git(&dir, "bob", "clone -q --no-local --depth 1 . ../cy", "09T10:00");
     dir.write("grader.toml", LATE_SETTINGS);
     let text = run_for_output(&dir, "class class", 124);
     assert_data_eq!(
