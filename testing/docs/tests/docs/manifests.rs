@@ -1,6 +1,10 @@
 //! Tests that the manifest of each library correctly declares whether the library has unit tests
 //! and doctests. An empty test binary wastes build time, and a test without a test binary would
 //! never run.
+//!
+//! The default members are an exception. Their doctests run only with `cargo test --doc`, because
+//! rustdoc executes doctests from `TMPDIR`, and a plain `cargo test` must also pass if that folder
+//! is mounted `noexec`.
 
 use std::fs;
 use std::path::Path;
@@ -41,6 +45,7 @@ fn has_doctest(source: &str) -> bool {
 #[test]
 fn manifests_enable_test_targets_only_for_libraries_with_tests() {
     let workspace = read_manifest(repository_root());
+    let default_members = workspace["workspace"]["default-members"].as_array().expect("members");
     let mut wrong = Vec::new();
     for member in workspace["workspace"]["members"].as_array().expect("members") {
         let folder = repository_root().join(member.as_str().expect("a path"));
@@ -52,9 +57,10 @@ fn manifests_enable_test_targets_only_for_libraries_with_tests() {
         for (key, is_in) in [("test", has_unit_test as fn(&str) -> bool), ("doctest", has_doctest)]
         {
             let set = manifest.get("lib").and_then(|lib| lib.get(key)).and_then(Value::as_bool);
-            let has_any = sources.iter().any(|source| is_in(source));
-            if set.unwrap_or(true) != has_any {
-                wrong.push(format!("{member}: set `{key} = {has_any}` in [lib]"));
+            let is_exception = key == "doctest" && default_members.contains(member);
+            let wanted = !is_exception && sources.iter().any(|source| is_in(source));
+            if set.unwrap_or(true) != wanted {
+                wrong.push(format!("{member}: set `{key} = {wanted}` in [lib]"));
             }
         }
     }
