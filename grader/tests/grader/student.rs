@@ -42,8 +42,8 @@ impl StudentLab {
     /// error and standard output as one line with single spaces.
     #[track_caller]
     fn run(&self, program: &Path, folder: &str, args: &str, code: i32) -> String {
-        let command =
-            Command::from_std(with_real_toolkit(&self.dir, program)).args(args.split(' '));
+        let args = shlex::split(args).expect("balanced quotes");
+        let command = Command::from_std(with_real_toolkit(&self.dir, program)).args(args);
         let result = command.current_dir(self.dir.path(folder)).assert().code(code);
         let bytes = [&result.get_output().stderr[..], &result.get_output().stdout].concat();
         String::from_utf8_lossy(&bytes).split_whitespace().collect::<Vec<_>>().join(" ")
@@ -196,10 +196,10 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
     let output = lab.grader("run mine --seed 1", TESTS_FAILED);
     assert_contains_all(&output, &["mine/restart: fail in all 2 runs"]);
 
-    let line = text_between(&output, "/grader ", " (--was identifies");
+    let line = format!("replay -S {}", text_between(&output, " replay -S ", " (--was identifies"));
     let same = "This replay is identical to the original failed run";
-    assert_contains_all(&lab.run(grader_path(), ".", line, TESTS_FAILED), &[same]);
-    let from_ci = line.replace("-S /", "--config /runner/grader.toml -S /runner/");
+    assert_contains_all(&lab.run(grader_path(), ".", &line, TESTS_FAILED), &[same]);
+    let from_ci = line.replace("-S '/", "--config /runner/grader.toml -S '/runner/");
     assert_contains_all(
         &lab.grader(&from_ci, TESTS_FAILED),
         &[same, "Using the code in the current folder instead"],
@@ -213,7 +213,7 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
     );
 
     let built = lab.grader("test-program .", PASSED);
-    let tests = Path::new(built.rsplit(' ').next().expect("a path"));
+    let tests = Path::new(&built[built.rfind(" /").map_or(0, |space| space + 1)..]);
     let output = lab.run(tests, "lab", "mine", 101);
     assert_contains_all(
         &lab.grader(text_between(&output, "log: grader ", " To search for"), TESTS_FAILED),
