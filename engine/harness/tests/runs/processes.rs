@@ -48,6 +48,8 @@ pub(crate) fn failure_despite_load(result: &RunResult) -> Option<&Failure> {
 pub(crate) fn run_harness(args: &[&str], env: &[(&str, &str)]) -> Output {
     Folder::default()
         .isolate(&mut Command::new(std::env::current_exe().unwrap()))
+        // The library path moves the memory mappings, on whose addresses some hash maps depend.
+        .envs(std::env::var_os("LD_LIBRARY_PATH").map(|path| ("LD_LIBRARY_PATH", path)))
         .args(args)
         .env(AS_HARNESS, "1")
         .envs(env.iter().copied())
