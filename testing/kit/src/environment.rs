@@ -27,7 +27,9 @@ fn prepare_environment() {
     let (seed, temp) = (campaign::seed().to_string(), executable_temp_folder());
     // SAFETY: no other thread exists before `main`.
     unsafe {
-        settings.iter().for_each(|name| env::remove_var(name));
+        for name in settings {
+            env::remove_var(name);
+        }
         env::set_var(campaign::SEED_VAR, seed);
         env::set_var("TMPDIR", temp);
     }
