@@ -36,7 +36,7 @@ pub(crate) fn run_case(case_name: &str) -> ExitCode {
     match case_name {
         "cleanup_kills_orphaned_daemons" => cleanup_kills_orphaned_daemons(),
         "cleanup_skips_process_groups_of_running_children" => {
-            cleanup_skips_process_groups_of_running_children()
+            cleanup_skips_process_groups_of_running_children();
         }
         "waits" => return wait_for_a_confined_child(),
         other => panic!("no scene is called {other}"),
