@@ -149,7 +149,8 @@ pub(super) fn parse_header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, To
     // opens the literal's value or body. That brace does not open the loop body.
     let mut in_type = false;
     for index in top_level_indices(rest) {
-        let (token, last) = (rest[index], header.last());
+        let token = rest[index];
+        let last = header.last();
         if ["for", ")", "]", "}"].iter().any(|text| token.is(text)) {
             return None;
         } else if token.is("{") {

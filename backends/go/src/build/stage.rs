@@ -184,7 +184,8 @@ mod tests {
             pieces in vec(select(GO_PIECES.split('~').collect::<Vec<_>>()), 0..40),
             file in select(vec!["raft/raft.go", "raft/raft_test.go"]),
         ) {
-            let (file, text) = (Path::new(file), format!("package a\n{}", pieces.concat()));
+            let file = Path::new(file);
+            let text = format!("package a\n{}", pieces.concat());
             let parsed = GoFile::read(&text);
             for name in [parsed.imports, parsed.functions, parsed.other_declarations].concat() {
                 prop_assert_eq!(text.get(name.byte_range), Some(&*name.text));

@@ -240,7 +240,8 @@ impl<'a> ScriptAnalyzer<'a> {
             // in `cd "$(dirname "$0")"`.
             ("cd", [folder]) if !folder.contains(UNKNOWN_VALUE) => self.state.folder.push(folder),
             ("go", [verb, arguments @ ..]) if verb == "build" => {
-                let (folder, arguments) = (self.copy_folder(line)?, arguments.to_vec());
+                let folder = self.copy_folder(line)?;
+                let arguments = arguments.to_vec();
                 self.effects.builds.push(BuildCommand { line, folder, arguments });
                 self.marks.insert(parts[0].byte_range.start, ("build", line));
             }

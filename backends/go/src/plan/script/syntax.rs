@@ -88,8 +88,8 @@ const MAX_DEPTH: usize = 40;
 
 /// Parses the script `text` into a list of statements.
 pub(super) fn parse(text: &str) -> ParseResult<Node> {
-    let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
-    let (line_ends, closing_offsets) = (&line_ends, &match_brackets(text));
+    let line_ends = &text.match_indices('\n').map(|(offset, _)| offset).collect::<Vec<_>>();
+    let closing_offsets = &match_brackets(text);
     Parser { text, line_ends, closing_offsets, offset: 0, depth: 0, pending_heredocs: Vec::new() }
         .parse_all()
 }
@@ -129,8 +129,8 @@ impl<'a> Parser<'a> {
 
     /// Returns a parser for the nested commands in the byte `range` of the script.
     pub(super) fn for_range(&self, range: Range<usize>) -> Self {
-        let (text, offset) = (&self.text[..range.end], range.start);
-        Self { text, offset, pending_heredocs: Vec::new(), ..*self }
+        let text = &self.text[..range.end];
+        Self { text, offset: range.start, pending_heredocs: Vec::new(), ..*self }
     }
 
     pub(super) fn make_node(
@@ -434,18 +434,21 @@ impl<'a> Parser<'a> {
     }
 
     fn parse_simple_command(&mut self, redirections: &mut Vec<Node>) -> ParseResult<Node> {
-        let (start, mut parts, mut name) = (self.offset, Vec::new(), None);
+        let start = self.offset;
+        let mut parts = Vec::new();
+        let mut command_name = None;
         loop {
             if let Some(redirection) = self.parse_redirection()? {
                 redirections.push(redirection);
             } else if !self.peek_word().is_empty() || self.is_at_process_substitution() {
                 // As in bash, also parse the arguments of `export`, `local` and `declare` as
                 // assignments.
-                let may_assign = matches!(name, None | Some("export" | "local" | "declare"));
+                let may_assign =
+                    matches!(command_name, None | Some("export" | "local" | "declare"));
                 let assignment = if may_assign { self.parse_assignment()? } else { None };
                 let part = assignment.map_or_else(|| self.parse_word(), Ok)?;
                 if part.kind != NodeKind::Assignment {
-                    name.get_or_insert(&self.text[part.byte_range.clone()]);
+                    command_name.get_or_insert(&self.text[part.byte_range.clone()]);
                 }
                 parts.push(part);
             } else if parts.is_empty() && redirections.is_empty() {

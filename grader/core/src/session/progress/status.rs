@@ -40,8 +40,10 @@ pub(super) fn print_status() {
     // Hold the lock while printing, so that the session's progress bars are not cleared meanwhile.
     match &*lock_shown_session() {
         Some(session) => {
-            let (summary, age, seed) = (session.summary(), age(session.started), session.seed);
-            session.progress.line(&format!("{summary}, after {age}, seed {seed}{lines}"));
+            let summary = session.summary();
+            let heading =
+                format!("{summary}, after {}, seed {}", age(session.started), session.seed);
+            session.progress.line(&(heading + &lines));
         }
         None => terminal::tell(&format!("{}{lines}\n", plural(runs.len() as u64, "active run"))),
     }
