@@ -24,7 +24,8 @@ fn prepare_environment() {
     let names = env::vars_os().map(|(name, _)| name);
     let settings: Vec<_> =
         names.filter(|name| name.as_encoded_bytes().starts_with(b"GRADER_")).collect();
-    let (seed, temp) = (campaign::seed().to_string(), executable_temp_folder());
+    let seed = campaign::seed().to_string();
+    let temp = executable_temp_folder();
     // SAFETY: no other thread exists before `main`.
     unsafe {
         for name in settings {

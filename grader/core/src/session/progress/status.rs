@@ -88,7 +88,8 @@ impl SessionStatus {
 
     /// Returns a summary such as "3 of 20 runs, 1 failed".
     pub(super) fn summary(&self) -> String {
-        let (finished, failed) = (self.finished_runs.load(Relaxed), self.failed_runs.load(Relaxed));
+        let finished = self.finished_runs.load(Relaxed);
+        let failed = self.failed_runs.load(Relaxed);
         format!("{finished} of {}, {failed} failed", plural(self.planned_runs, "run"))
     }
 }
