@@ -221,7 +221,8 @@ fn gradescope_result_is_written_even_if_another_output_fails() {
     full_score();
     let mut full = dir.process_with_harness(grader_path());
     full.args(words.split(' ')).stdout(fs::File::create("/dev/full").expect("a device"));
-    assert_eq!(full.status().expect("started").code(), Some(110));
+    let run = full.output().expect("started");
+    assert_eq!(run.status.code(), Some(110), "{run:?}");
     full_score();
     let github = dir.grader(&format!("{words} --github")).env("GITHUB_STEP_SUMMARY", "/no/file");
     github.assert().success();
@@ -237,7 +238,8 @@ fn report_written_to_dev_stdout_appends_to_the_redirected_file() {
     let all = fs::File::options().append(true).open(dir.path("all.csv")).expect("opened");
     let mut run = dir.process_with_harness(grader_path());
     run.args(["run", "steady", "--seed", "1", "--csv", "/dev/stdout"]).stdout(all);
-    assert!(run.status().expect("started").success());
+    let output = run.output().expect("started");
+    assert!(output.status.success(), "{output:?}");
     let text = fs::read_to_string(dir.path("all.csv")).expect("text");
     assert!(text.starts_with("before\n") && text.lines().count() > 2, "{text}");
     assert!(!text.contains("seed 1\n"), "only the report: {text}");
