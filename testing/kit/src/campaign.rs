@@ -5,8 +5,14 @@
 pub const SEED_VAR: &str = "LAB_TEST_SEED";
 
 /// Returns the seed of this test program. The seed is 1, unless [`SEED_VAR`] specifies another.
+///
+/// An invalid seed ends the program. The first call comes before `main`, where a panic would abort.
 pub fn seed() -> u64 {
-    std::env::var(SEED_VAR).map_or(1, |text| text.parse().expect("`LAB_TEST_SEED` is a number"))
+    let Ok(text) = std::env::var(SEED_VAR) else { return 1 };
+    text.parse().unwrap_or_else(|_| {
+        eprintln!("error: `{SEED_VAR}` is {text:?}. Set it to a number such as 7, or unset it");
+        std::process::exit(2)
+    })
 }
 
 /// Returns whether `LAB_FULL=1` is set, which requests the full set of test cases. The release
