@@ -88,12 +88,14 @@ fn write_programs(dir: &TestDir, programs: &[(&str, &str)]) -> PathBuf {
 }
 
 /// Returns a shell script that executes the real program `name` with the script's arguments.
+///
+/// The program's own folder stays in `PATH`. Without rustup, `cargo` finds `rustc` there.
 fn forwarding_script(name: &str) -> String {
-    let real_path = std::env::split_paths(&std::env::var_os("PATH").expect("a path"))
-        .map(|folder| folder.join(name))
-        .find(|file| file.is_file())
+    let folder = std::env::split_paths(&std::env::var_os("PATH").expect("a path"))
+        .find(|folder| folder.join(name).is_file())
         .unwrap_or_else(|| panic!("no {name}"));
-    format!("PATH=/usr/bin:/bin exec '{}' \"$@\"", real_path.display())
+    let folder = folder.display();
+    format!("PATH='{folder}':/usr/bin:/bin exec '{folder}/{name}' \"$@\"")
 }
 
 /// Asserts that neither `grader run` nor `grader class` gives a grade when `PATH` is `path`. The
