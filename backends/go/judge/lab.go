@@ -26,6 +26,8 @@ type lab struct {
 	Seconds float64 `json:"seconds"`
 	// Seeded tells whether its runtime has a clock of its own, and a run follows from its seed.
 	Seeded bool `json:"seeded"`
+	// Paces tells whether busy clients may be paused.
+	Paces bool `json:"paces"`
 	// Start is when a simulated clock begins, in seconds since 1970.
 	Start int64 `json:"start"`
 	// StartsPrograms tells whether its tests may start other processes.

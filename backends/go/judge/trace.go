@@ -103,7 +103,7 @@ func (o order) prepare(command *exec.Cmd, at site, maxCPU time.Duration) *os.Fil
 	if o.core != nil {
 		told.Core = *o.core
 	}
-	if !o.unpaced {
+	if tested.Paces && !o.unpaced {
 		told.Paces = 1
 	}
 	if tested.SparesCourse {

@@ -2,7 +2,8 @@
 
 // Pacing of busy clients. A tester's clients often make as many requests as the machine allows,
 // until the tester wakes up or a server's timer fires. Such a run would take as long as on the real
-// clock, so here they work in bursts and pause between. Servers keep their speed.
+// clock, so here they work in bursts and pause between. Servers keep their speed. Clients do not
+// pause while the test changes something (see drivers.go).
 
 package runtime
 
@@ -31,7 +32,8 @@ const (
 )
 
 var pace struct {
-	// rests are the times at which testers wake up, and lastRest the latest of them.
+	// rests are the times at which testers and drivers wake up. lastRest is the latest time of a
+	// tester.
 	rests    [16]int64
 	lastRest int64
 	// work is the run's when a client last began a round, and due the time that it has paid for.
@@ -98,19 +100,27 @@ func isClient(gp *g) bool {
 
 // noteSleep takes in that the code at pc sleeps for ns.
 func noteSleep(pc uintptr, ns int64) {
-	if ns < shortestRestNS || ns > longestRestNS {
-		return
-	}
-	if !isInTester(pc - 1) {
-		return
-	}
-	for i, end := range pace.rests {
-		if end <= faketime {
-			pace.rests[i] = faketime + ns
+	switch {
+	case ns < leadNS || ns > longestRestNS:
+	case ns >= shortestRestNS && isInTester(pc-1):
+		if addRest(faketime + ns) {
 			pace.lastRest = max(pace.lastRest, faketime+ns)
-			return
+		}
+	case isDriver(getg()) && hasFullSpeedBudget():
+		addRest(faketime + ns)
+	}
+}
+
+// addRest makes clients work at full speed shortly before end. It returns false if too many rests
+// are in progress.
+func addRest(end int64) bool {
+	for i, other := range pace.rests {
+		if other <= faketime {
+			pace.rests[i] = end
+			return true
 		}
 	}
+	return false
 }
 
 // nextRest returns when the next rest ends.
@@ -163,24 +173,38 @@ func holdBack() {
 	if sim.paces == 0 || faketime > (sim.start+sim.limit)/2 {
 		return
 	}
+	gp := getg()
+	noteClientRound(gp)
 	if faketime < pace.fixedUntil {
 		pace.work = sim.work
 		return
 	}
-	if faketime >= pace.until {
-		if faketime-pace.until > longestPauseNS {
-			pace.work = sim.work
-		}
-		pace.due = max(pace.due+(sim.work-pace.work)*slowdown+roundNS, faketime)
-		pace.work, pace.until = sim.work, faketime
-		rest := nextRest()
-		if pace.due-faketime < shortestPauseNS || rest-leadNS <= faketime {
-			return
-		}
-		pace.until = min(pace.due, faketime+longestPauseNS, rest-leadNS)
-		pace.due = pace.until
-		sim.paused += pace.until - faketime
-		sim.pausedUntil = pace.until
+	if faketime >= pace.until && !beginPauseIfDue() {
+		return
 	}
-	timeSleep(pace.until - faketime)
+	sleepUntilPauseEnds(gp)
+}
+
+// beginPauseIfDue accounts for the work since the last round of any client. It returns true if the
+// clients must pause now.
+func beginPauseIfDue() bool {
+	work := sim.work - pace.work
+	if faketime-pace.until > longestPauseNS {
+		work = 0
+	}
+	pace.work, pace.until = sim.work, faketime
+	rest := nextRest()
+	if payForFullSpeed(work, rest) {
+		return false
+	}
+	pace.due = max(pace.due+work*currentSlowdown()+roundNS, faketime)
+	end := min(pace.due, faketime+longestPauseNS, rest-leadNS-extraLead())
+	if pace.due-faketime < shortestPauseNS || end <= faketime {
+		return false
+	}
+	pace.until, pace.due = end, end
+	sim.paused += end - faketime
+	sim.pausedUntil = end
+	drivers.pausedCount = 0
+	return true
 }

@@ -53,6 +53,12 @@ type stretch struct {
 	isOfTest, isKnown bool
 	waits             uint32
 	waitedFor         waitReason
+	// clientUntilWait is the value of waits from which the goroutine is no longer a paced client.
+	clientUntilWait uint32
+	// roundStart is when the goroutine last began a round as a client.
+	roundStart int64
+	// isPaused tells whether the goroutine sleeps because clients are paced.
+	isPaused bool
 	// news is the process's count of news when the goroutine began to wait for more.
 	news uint32
 }

@@ -51,6 +51,9 @@ pub struct GoSettings {
     /// version and your machine support that clock.
     #[serde(deserialize_with = "word")]
     pub clock: Option<GoClock>,
+    /// Whether the `seeded` clock pauses a test's busy clients, which makes runs much faster. The
+    /// default is `true`. With `false`, clients always work at full speed.
+    pub pacing: Option<bool>,
     /// Whether to run the tests with Go's race detector. See `--race`.
     pub race: bool,
     /// Flags to pass to the tests, such as `["-debug"]`. The only allowed `-test.*` flags are

@@ -430,6 +430,7 @@ impl<'a> GoBuilder<'a> {
             ("go.flags", settings.flags.join(" ")),
             ("go.violations", (settings.violations == Violations::Fail).to_string()),
             ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
+            ("go.pacing", (settings.pacing != Some(false)).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),

@@ -35,10 +35,11 @@ const PATCHES_TOML: &str = go_source!("runtime/changes.toml");
 const CLOCK_FILE: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// The files that are added to Go's standard library, as pairs of path and contents.
-const ADDED_FILES: [(&str, &str); 18] = [
+const ADDED_FILES: [(&str, &str); 19] = [
     ("os/grader_machine.go", go_source!("runtime/os_machine.go")),
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_course.go", go_source!("runtime/course.go")),
+    ("runtime/grader_drivers.go", go_source!("runtime/drivers.go")),
     ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
     ("runtime/grader_locks.go", go_source!("runtime/locks.go")),

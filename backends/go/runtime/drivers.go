@@ -1,0 +1,138 @@
+//go:build faketime
+
+// Suspends the pacing of clients while the test changes something.
+//
+// Many bugs need a client's request in the middle of another operation, such as the move of a
+// shard. A paced client would nearly always miss that moment. A driver is a goroutine that performs
+// such an operation for the test. Clients work at full speed shortly before a driver's sleep ends,
+// and shortly after a driver has woken up for any reason.
+
+package runtime
+
+const (
+	// Clients work at full speed for this long, plus one of their rounds, after a driver wakes up.
+	fullSpeedNS = 500e3
+	// The work at full speed may take 1/fullSpeedShare of the test's time. Without this budget, a
+	// driver that polls would turn pacing off.
+	fullSpeedShare = 80
+	// The budget may be spent this far in advance, or up to the end of a tester's sleep.
+	advanceNS = 1e9
+	// A longer round of a client is a retry after a failure, and counts as this long.
+	longestRoundNS = 100e6
+	// A paced client that waits this many times outside a paced loop can become a driver.
+	clientWaits = 64
+)
+
+var drivers struct {
+	// wokeAt is when a driver last woke up.
+	wokeAt int64
+	// round estimates how long one round of a client takes.
+	round int64
+	// paidUntil is the time whose budget the work at full speed has used up.
+	paidUntil int64
+	// last is the driver of the test that woke up most recently, and lastID is its ID. The
+	// goroutines that it has started since then have IDs from firstHelperID on.
+	last                  guintptr
+	lastID, firstHelperID uint64
+	// paused are the clients of the current pause. Further clients sleep until its planned end.
+	paused      [64]guintptr
+	pausedCount int
+}
+
+// isDriver tells whether gp performs an operation for the test. A driver is a goroutine of the test
+// that is not a paced client, or a helper for which such a goroutine waits.
+func isDriver(gp *g) bool {
+	if isOfTest(gp) {
+		return gp.stretch.waits >= gp.stretch.clientUntilWait
+	}
+	return gp.parentGoid == drivers.lastID && gp.goid >= drivers.firstHelperID &&
+		drivers.last != 0 && drivers.last.ptr().stretch.waitedFor != waitReasonSleep
+}
+
+// noteWake lets the clients work at full speed if gp, which has just woken up, is a driver.
+func noteWake(gp *g) {
+	if pace.until == 0 || !isDriver(gp) {
+		return
+	}
+	mp := acquirem()
+	if isOfTest(gp) {
+		drivers.last.set(gp)
+		drivers.lastID, drivers.firstHelperID = gp.goid, mp.p.ptr().goidcache
+	}
+	drivers.wokeAt = faketime
+	if hasFullSpeedBudget() {
+		endPause()
+	}
+	releasem(mp)
+}
+
+// noteClientRound records that the client gp begins a round.
+func noteClientRound(gp *g) {
+	s := &gp.stretch
+	if s.roundStart != 0 {
+		drivers.round = max(min(faketime-s.roundStart, longestRoundNS), drivers.round/8*7)
+	}
+	s.roundStart, s.clientUntilWait = faketime, s.waits+clientWaits
+}
+
+func hasFullSpeedBudget() bool {
+	return drivers.paidUntil < max(faketime, pace.lastRest)+advanceNS
+}
+
+// payForFullSpeed charges work to the budget and returns true, if clients must not pause now. rest
+// is the next time at which a tester or a driver wakes up.
+func payForFullSpeed(work, rest int64) bool {
+	isNeeded := faketime < drivers.wokeAt+fullSpeedNS+drivers.round ||
+		faketime >= rest-leadNS-2*drivers.round
+	if !isNeeded || !hasFullSpeedBudget() {
+		return false
+	}
+	drivers.paidUntil = max(drivers.paidUntil, faketime) + work*fullSpeedShare + roundNS
+	return true
+}
+
+// extraLead returns a random time of one to two rounds, by which a pause must end earlier. A slow
+// client is then at a random point of its round when a driver wakes up.
+func extraLead() int64 {
+	if !hasFullSpeedBudget() {
+		return 0
+	}
+	return drivers.round + int64(seeded()%uint64(drivers.round+1))
+}
+
+// currentSlowdown returns the slowdown for the work between pauses. Clients do less of that work
+// while the budget for full speed is spent in advance.
+func currentSlowdown() int64 {
+	if drivers.paidUntil > faketime {
+		return 3 * slowdown
+	}
+	return slowdown
+}
+
+// sleepUntilPauseEnds makes the client gp sleep until pace.until, or until endPause is called.
+func sleepUntilPauseEnds(gp *g) {
+	if drivers.pausedCount < len(drivers.paused) {
+		drivers.paused[drivers.pausedCount].set(gp)
+		drivers.pausedCount++
+	}
+	gp.stretch.isPaused = true
+	timeSleep(pace.until - faketime)
+	gp.stretch.isPaused, gp.stretch.roundStart = false, faketime
+}
+
+// endPause wakes the paused clients, if a pause is in progress.
+func endPause() {
+	if faketime >= pace.until {
+		return
+	}
+	sim.paused -= pace.until - faketime
+	pace.until, sim.pausedUntil = faketime, faketime
+	for _, client := range drivers.paused[:drivers.pausedCount] {
+		// The timer of a goroutine that is not asleep must not fire.
+		if gp := client.ptr(); gp.stretch.isPaused && readgstatus(gp) == _Gwaiting &&
+			gp.waitreason == waitReasonSleep {
+			gp.timer.reset(faketime, 0)
+		}
+	}
+	drivers.pausedCount = 0
+}
