@@ -1,7 +1,10 @@
 //! Counts the calls and bytes on the whole network. The routing table counts the incoming calls of
 //! each server.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+
+use protocol::Limits;
 
 /// Total numbers of calls and bytes on a network. Any thread can read the counters at any time.
 #[derive(Debug, Default)]
@@ -10,6 +13,8 @@ pub(crate) struct Counters {
     bytes: AtomicU64,
     copies: AtomicU32,
     one_way: AtomicU64,
+    /// The limits of the run, and the calls and bytes that the run had used on other networks.
+    limits: OnceLock<(Limits, u64, u64)>,
 }
 
 impl Counters {
@@ -17,6 +22,23 @@ impl Counters {
     pub(crate) fn record_call(&self, bytes: usize) -> u32 {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
         self.calls.fetch_add(1, Ordering::Relaxed) as u32
+    }
+
+    /// Sets the limits for `end_run_if_over_limit`. Only the first call has an effect.
+    pub(crate) fn set_limits(&self, limits: Limits, earlier_calls: u64, earlier_bytes: u64) {
+        let _ = self.limits.set((limits, earlier_calls, earlier_bytes));
+    }
+
+    /// Ends the run with a failure if it has exceeded its limit on RPCs or bytes. The counts only
+    /// grow, so the run could not pass anymore.
+    pub(crate) fn end_run_if_over_limit(&self) {
+        let Some((limits, calls, bytes)) = self.limits.get() else { return };
+        if let Some(mut failure) = limits.exceeded(0.0, calls + self.calls(), bytes + self.bytes())
+        {
+            let note = "the run was stopped at the limit, so the rest of the test was not checked";
+            failure.details.insert(0, note.to_owned());
+            labrt::world::end(failure);
+        }
     }
 
     /// Returns a new call ID for a request that an interceptor has held back or duplicated.

@@ -13,6 +13,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use protocol::Limits;
 use protocol::trace::TraceEvent;
 use rand::{RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
@@ -362,6 +363,13 @@ impl Network {
     /// ```
     pub fn total_bytes(&self) -> u64 {
         self.0.counters.bytes()
+    }
+
+    /// Makes the first call beyond the RPC limit or the byte limit in `limits` end the run. The
+    /// other arguments are the traffic of the same run on other networks.
+    #[doc(hidden)]
+    pub fn enforce_limits(&self, limits: Limits, earlier_calls: u64, earlier_bytes: u64) {
+        self.0.counters.set_limits(limits, earlier_calls, earlier_bytes);
     }
 }
 

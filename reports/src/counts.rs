@@ -28,6 +28,9 @@ pub struct TestCounts {
     pub verdict: TestVerdict,
     /// Number of runs that were planned.
     pub planned: u64,
+    /// See [`TestReport::excused_runs`].
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub excused: u64,
     /// Number of runs that passed or failed.
     pub runs: u64,
     /// Number of runs that failed.
@@ -92,6 +95,7 @@ impl From<&TestReport> for TestCounts {
             weight: test.points,
             verdict: test.verdict,
             planned: test.planned,
+            excused: test.excused_runs,
             runs: test.runs,
             failed: test.failed,
             errors: test.errors,

@@ -23,8 +23,8 @@ pub fn undetermined(failure: &Failure) -> Failure {
 
 impl Report {
     /// Removes the undetermined runs, which neither passed nor failed, from each test for which
-    /// `should_discard` returns `true`. Such a test is then judged on its other runs, or counts as
-    /// not run if it has no other runs.
+    /// `should_discard` returns `true`. The removed runs are excused. A test without other runs
+    /// counts as not run.
     #[doc(hidden)]
     pub fn discard_undetermined_runs(&mut self, should_discard: impl Fn(&TestReport) -> bool) {
         self.amend_tests(|test| {
@@ -33,7 +33,7 @@ impl Report {
             }
             let discarded = std::mem::take(&mut test.errors);
             if test.runs > 0 {
-                test.planned = test.planned.saturating_sub(discarded);
+                test.excuse_runs(discarded);
                 test.verdict = verdict_from_counts(test.runs, test.failed, 0);
             }
             if test.verdict == TestVerdict::Pass {

@@ -90,7 +90,7 @@ impl Report {
         let isolation_note = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
         let notes = self.predicted_deductions().into_iter().chain(self.notes.iter().cloned());
         let notes = notes.chain(self.disputes());
-        let notes = notes.chain(self.disturbed());
+        let notes = notes.chain(self.disturbed()).chain(self.paced());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(isolation_note)
     }
 
@@ -143,6 +143,18 @@ impl Report {
     /// sentence reports how many iterations took too long.
     pub fn overruns(&self) -> Vec<String> {
         plain_text::describe_overruns(self).into_iter().map(|(_, message)| message).collect()
+    }
+
+    /// Returns a remark that lists the tests whose busy clients were paced. Returns `None` if no
+    /// client was paced.
+    pub(crate) fn paced(&self) -> Option<String> {
+        let paced = self.tests().filter(|test| test.paced_runs > 0);
+        let names = listed(&paced.map(|test| test.id.as_str()).collect::<Vec<_>>())?;
+        Some(format!(
+            "busy clients were paced (paused to save time) in {names}. They sent fewer requests \
+             than under `go test`, so a run may miss a bug. To turn pacing off, set \
+             `pacing = false` under `[go]` in grader.toml"
+        ))
     }
 
     /// Returns a remark that lists the tests that were abandoned because runs hung. Returns `None`

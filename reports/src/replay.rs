@@ -35,8 +35,16 @@ const OPTIONS_NOTE: &str = "(--was identifies this failure; the other options se
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
 
 /// The command-line options whose values are machine-specific paths.
-const PATH_OPTIONS: &[&str] =
-    &["-S", "--submission", "--tests", "--harness", "--toolkit", "--config", "--history"];
+const PATH_OPTIONS: &[&str] = &[
+    "-S",
+    "--submission",
+    "--tests",
+    "--starter",
+    "--harness",
+    "--toolkit",
+    "--config",
+    "--history",
+];
 
 /// Quotes and joins `words` into a command line that can be pasted into a shell. A word with
 /// invalid UTF-8 or invisible characters is written as `$'…'`, which `bash`, `zsh` and `ksh`

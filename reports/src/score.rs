@@ -243,19 +243,31 @@ impl Scheme {
 impl Flaky {
     /// Returns the fraction of its points that `test` earns, from 0 to 1.
     ///
-    /// Planned runs that were not executed count as failed. Runs that neither passed nor failed,
-    /// such as toolkit errors, are ignored. If fewer runs were planned than `AtLeast` requires, all
-    /// runs must pass.
+    /// Planned runs that were not executed count as failed, and excused runs count as passed. Runs
+    /// that neither passed nor failed, such as toolkit errors, are ignored. If fewer runs were
+    /// requested than `AtLeast` requires, all runs must pass.
     fn earned_fraction(self, test: &TestCounts) -> f64 {
-        let graded_runs = test.planned.saturating_sub(test.errors);
-        let all_passed = test.verdict == TestVerdict::Pass && test.passed() >= graded_runs;
+        let requested = test.planned.saturating_add(test.excused);
+        let graded_runs = requested.saturating_sub(test.errors);
+        let passed = test.passed().saturating_add(test.excused);
+        let all_passed = test.verdict == TestVerdict::Pass && passed >= graded_runs;
         match self {
             _ if test.passes_on_real_clock => 1.0,
             _ if graded_runs == 0 || test.runs == 0 || test.verdict == TestVerdict::Fail => 0.0,
             _ if all_passed => 1.0,
             Self::AllOrNothing => 0.0,
-            Self::Proportional => test.passed() as f64 / graded_runs as f64,
-            Self::AtLeast(runs) => f64::from(u8::from(test.passed() >= runs.min(test.planned))),
+            Self::Proportional => passed as f64 / graded_runs as f64,
+            Self::AtLeast(runs) => f64::from(u8::from(passed >= runs.min(requested))),
+        }
+    }
+
+    /// Returns how many of a test's `count` runs may fail before the test can earn no points.
+    #[doc(hidden)]
+    pub fn max_failed_runs(self, count: u64) -> u64 {
+        match self {
+            Self::AllOrNothing => 0,
+            Self::Proportional => count.saturating_sub(1),
+            Self::AtLeast(runs) => count.saturating_sub(runs),
         }
     }
 
@@ -317,7 +329,8 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
         };
         lines.push(format!("{tests} {effect}: {}{suffix}", flaky.describe_condition()));
     }
-    let planned = scored.iter().map(|(test, _)| test.planned).max().unwrap_or(0);
+    let requested = scored.iter().map(|(test, _)| test.planned.saturating_add(test.excused));
+    let planned = requested.max().unwrap_or(0);
     if let Flaky::AtLeast(required) = flaky
         && (1..required).contains(&planned)
     {

@@ -322,6 +322,8 @@ struct TestTally {
     real_clock_failures: u64,
     /// Number of runs that passed in a second attempt after the simulated attempt did not pass.
     replaced_runs: u64,
+    /// Number of runs whose busy clients were paused.
+    paced_runs: u64,
     /// CPU time of the runs without a verdict, in microseconds. `sample` omits these runs.
     unjudged_cpu_us: u128,
     /// Index into `Aggregate::iterations` for the time limit that the test's suite shares. `None`
@@ -333,6 +335,7 @@ impl TestTally {
     fn record(&mut self, outcome: &RunOutcome) -> Noted {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
+            self.paced_runs += u64::from(record.was_paced);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
             let has_violation = record.watched.iter().any(|watched| watched.violated);
             let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
@@ -435,6 +438,7 @@ impl TestTally {
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
             real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
             replaced_runs: self.replaced_runs,
+            paced_runs: self.paced_runs,
             virtual_s: self.sample.seconds(Column::for_clock(clock)),
             wall_s: self.sample.seconds(Column::Wall),
             cpu_s: self.sample.seconds(Column::Cpu),

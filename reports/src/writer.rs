@@ -84,13 +84,17 @@ impl Writer {
     }
 
     /// Deletes the destination if it is an existing regular file, so that an old report is not
-    /// mistaken for the current result.
+    /// mistaken for the current result. A bind-mounted file cannot be deleted, so it is emptied.
     ///
     /// # Errors
     /// Returns an error if the file cannot be deleted.
     pub fn withdraw(&self) -> Result<(), WriteError> {
         let Target::File(path) = &self.target else { return Ok(()) };
-        match fs::remove_file(path) {
+        let removal = fs::remove_file(path).or_else(|error| match error.kind() {
+            io::ErrorKind::ResourceBusy => File::create(path).map(drop),
+            _ => Err(error),
+        });
+        match removal {
             Err(reason) if reason.kind() != io::ErrorKind::NotFound => {
                 Err(WriteError { path: self.path.clone(), reason })
             }

@@ -11,7 +11,7 @@ use reports::html::timelines::Timelines;
 use reports::score::{Flaky, Scheme, Score, story};
 use reports::terminal::Options;
 use reports::visible::without;
-use reports::{Report, html, json, markdown, terminal};
+use reports::{Report, RunOutcome, html, json, markdown, terminal};
 
 fn with_scores(mut report: Report, scheme: &Scheme) -> Report {
     scheme.mark(&mut report);
@@ -168,6 +168,43 @@ proptest! {
             let (less, more) = (score(passes), score(passes + 1));
             prop_assert!(less.points <= more.points && more.points <= more.of);
             prop_assert!((score(8).points - 30.0).abs() < 1e-9);
+        }
+    }
+}
+
+/// Returns the points of one test with `planned` runs. `results` says whether each finished run
+/// passed. With `is_excused`, the missing runs are excused.
+fn points_for_runs(flaky: Flaky, planned: usize, results: &[bool], is_excused: bool) -> f64 {
+    let run = |(iteration, has_passed): (u64, &bool)| RunOutcome {
+        failure: (!has_passed).then(|| protocol::Failure::check("wrong")),
+        ..passed_run(0, iteration)
+    };
+    let runs = (0..).zip(results).map(run);
+    let mut report = build_report(vec![part2_suite(1)], planned as u64, runs, false);
+    if is_excused {
+        report.suites[0].tests[0].excuse_runs(u64::MAX);
+    }
+    with_scores(report, &scheme_with_flaky_rule(flaky)).score.expect("a score").score.points
+}
+
+proptest! {
+    #[test]
+    fn excused_runs_never_lower_a_score_and_never_restore_lost_points(
+        results in proptest::collection::vec(proptest::bool::weighted(0.8), 2..20),
+        finished in 1..20_usize,
+        required in 1..20_u64,
+    ) {
+        let (planned, finished) = (results.len(), &results[..finished.min(results.len())]);
+        let mut best_case = finished.to_vec();
+        best_case.resize(planned, true);
+        for flaky in [Flaky::AllOrNothing, Flaky::Proportional, Flaky::AtLeast(required)] {
+            let excused = points_for_runs(flaky, planned, finished, true);
+            if finished.contains(&true) {
+                prop_assert!(excused >= points_for_runs(flaky, planned, &results, false));
+                prop_assert!(excused <= points_for_runs(flaky, planned, &best_case, false));
+            } else {
+                prop_assert!(excused <= 0.0, "no run has passed");
+            }
         }
     }
 }

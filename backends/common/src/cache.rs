@@ -67,10 +67,16 @@ static IS_USED: AtomicBool = AtomicBool::new(false);
 /// Whether this process has added data since it last measured the cache.
 static HAS_GROWN: AtomicBool = AtomicBool::new(false);
 
-/// Selects the cache of this process. Only the first call has an effect.
+/// Selects the cache of this process, and removes unused entries if its disk is nearly full. Only
+/// the first call has an effect.
 #[doc(hidden)]
 pub fn select(cache: Cache) {
-    let _ = CACHE.set((cache, Mutex::new(Instant::now() + MIN_TRIM_INTERVAL)));
+    CACHE.get_or_init(|| {
+        if cache.missing_disk_space() > 0 {
+            enforce_limit(&cache, true);
+        }
+        (cache, Mutex::new(Instant::now() + MIN_TRIM_INTERVAL))
+    });
 }
 
 /// Records that this process uses the cache. If the toolkit is an installed one, also locks its
@@ -119,7 +125,8 @@ fn enforce_limit(cache: &Cache, waits: bool) {
     };
     let path = cache.root().join(CHECKED_STATE_FILE);
     let is_unchanged = || fs::read_to_string(&path).is_ok_and(|checked| checked == state());
-    if !HAS_GROWN.load(Ordering::Relaxed) && is_unchanged() {
+    let missing_space = cache.missing_disk_space();
+    if missing_space == 0 && !HAS_GROWN.load(Ordering::Relaxed) && is_unchanged() {
         return;
     }
     let Ok(mut file) = File::create(&path) else { return };
@@ -127,7 +134,7 @@ fn enforce_limit(cache: &Cache, waits: bool) {
         return;
     }
     HAS_GROWN.store(false, Ordering::Relaxed);
-    if cache.evict() {
+    if cache.evict(missing_space) {
         let _ = io::Write::write_all(&mut file, state().as_bytes());
     }
 }

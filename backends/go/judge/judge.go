@@ -86,7 +86,7 @@ func (asked *request) carryOut(about string) *record {
 	told.Failure = tested.excuse(explainMissingProgram(left.explainLocks(told.Failure)))
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	told.CPUSeconds = totalCPUTime.Seconds()
-	told.IsReplacement = order.unpaced
+	told.IsReplacement, told.WasPaced = order.unpaced, left.trace.Paused > 0
 	told.figures = left.printed.figures
 	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
 	if told.Failure == nil {
@@ -102,12 +102,17 @@ func (asked *request) carryOut(about string) *record {
 	return told
 }
 
-// failsAgain tells whether the test fails at the same place with another seed. A test that needs
-// fast clients always does. A rare bug does not, and a run without pacing would hide it.
+// failsAgain tells whether the test fails at the same place with other seeds. A test that needs
+// fast clients always does. A bug usually does not, and a run without pacing could hide it.
 func (asked *request) failsAgain(other order, about string, first *failure) bool {
-	control, _ := asked.runControl(other.withOtherSeed(0), about, other.processorTime())
-	again := control.failure(asked.Limits)
-	return again != nil && again.Kind == first.Kind && again.Location == first.Location
+	for number := range controlSeeds {
+		control, _ := asked.runControl(other.withOtherSeed(number), about, other.processorTime())
+		again := control.failure(asked.Limits)
+		if again == nil || again.Kind != first.Kind || again.Location != first.Location {
+			return false
+		}
+	}
+	return true
 }
 
 // secondAttempt says how it differs from the first.

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -172,8 +173,9 @@ func (t trace) half() int64 {
 	return t.Now - int64(t.elapsed()/2)
 }
 
-// aftermath is how long after a pause a failure may be one for work that was too slow.
-const aftermath = 50 * time.Millisecond
+// aftermath is how long after a pause a failure may be one for work that was too slow. A pause
+// may end up to 200 ms before the tester wakes up (see the runtime's drivers.go).
+const aftermath = 250 * time.Millisecond
 
 // mayBlamePacing tells whether a run may have failed only because its clients were held back: the
 // tester complained during a pause or just after, or the pauses made the test late.
@@ -181,6 +183,10 @@ func (left remains) mayBlamePacing(why *failure) bool {
 	t := left.trace
 	// Testers end the process for wrong results, which a second attempt could hide.
 	if why == nil || t.Paused == 0 || why == left.printed.logFatal {
+		return false
+	}
+	// Slow clients cannot make a correct service give wrong answers.
+	if strings.Contains(why.Message, "not linearizable") {
 		return false
 	}
 	if why.Kind == "time-limit" {

@@ -13,8 +13,9 @@ const (
 	// Clients work at full speed for this long, plus one of their rounds, after a driver wakes up.
 	fullSpeedNS = 500e3
 	// The work at full speed may take 1/fullSpeedShare of the test's time. Without this budget, a
-	// driver that polls would turn pacing off.
-	fullSpeedShare = 80
+	// driver that polls would turn pacing off. Several clients get half as much, because they are
+	// more likely to hit an operation, and because their history is more expensive to check.
+	fullSpeedShare = 60
 	// The budget may be spent this far in advance, or up to the end of a tester's sleep.
 	advanceNS = 1e9
 	// A longer round of a client is a retry after a failure, and counts as this long.
@@ -30,11 +31,14 @@ var drivers struct {
 	round int64
 	// paidUntil is the time whose budget the work at full speed has used up.
 	paidUntil int64
-	// last is the driver of the test that woke up most recently, and lastID is its ID. The
-	// goroutines that it has started since then have IDs from firstHelperID on.
-	last                  guintptr
-	lastID, firstHelperID uint64
-	// paused are the clients of the current pause. Further clients sleep until its planned end.
+	// pauseStart is when the latest pause began, or 0 once a client has begun a round after it.
+	pauseStart int64
+	// background is the work per millisecond during that pause, such as for heartbeats.
+	background int64
+	// waiting contains the drivers of the test that are waiting for other goroutines, by their ID.
+	// Their helpers have IDs from firstHelperID on.
+	waiting [8]struct{ id, firstHelperID uint64 }
+	// paused are the clients of the latest pause. Further clients sleep until its planned end.
 	paused      [64]guintptr
 	pausedCount int
 }
@@ -45,23 +49,31 @@ func isDriver(gp *g) bool {
 	if isOfTest(gp) {
 		return gp.stretch.waits >= gp.stretch.clientUntilWait
 	}
-	return gp.parentGoid == drivers.lastID && gp.goid >= drivers.firstHelperID &&
-		drivers.last != 0 && drivers.last.ptr().stretch.waitedFor != waitReasonSleep
+	parent := &drivers.waiting[gp.parentGoid%uint64(len(drivers.waiting))]
+	return parent.id != 0 && parent.id == gp.parentGoid && gp.goid >= parent.firstHelperID
+}
+
+// noteWaitForHelpers records that gp is about to wait for other goroutines. If gp is a driver, the
+// goroutines that it has started since it last woke up become its helpers.
+func noteWaitForHelpers(gp *g) {
+	if isOfTest(gp) && isDriver(gp) {
+		entry := &drivers.waiting[gp.goid%uint64(len(drivers.waiting))]
+		entry.id, entry.firstHelperID = gp.goid, gp.stretch.firstChildID
+	}
 }
 
 // noteWake lets the clients work at full speed if gp, which has just woken up, is a driver.
 func noteWake(gp *g) {
-	if pace.until == 0 || !isDriver(gp) {
-		return
-	}
 	mp := acquirem()
-	if isOfTest(gp) {
-		drivers.last.set(gp)
-		drivers.lastID, drivers.firstHelperID = gp.goid, mp.p.ptr().goidcache
+	gp.stretch.firstChildID = mp.p.ptr().goidcache
+	if entry := &drivers.waiting[gp.goid%uint64(len(drivers.waiting))]; entry.id == gp.goid {
+		entry.firstHelperID = 1<<64 - 1
 	}
-	drivers.wokeAt = faketime
-	if hasFullSpeedBudget() {
-		endPause()
+	if pace.until != 0 && isDriver(gp) {
+		drivers.wokeAt = faketime
+		if hasFullSpeedBudget() {
+			endPause()
+		}
 	}
 	releasem(mp)
 }
@@ -79,6 +91,16 @@ func hasFullSpeedBudget() bool {
 	return drivers.paidUntil < max(faketime, pace.lastRest)+advanceNS
 }
 
+// withoutBackground returns the part of work that the clients have caused since their last round.
+// The rest of the work would also have been done during a pause.
+func withoutBackground(work int64) int64 {
+	if start := drivers.pauseStart; start != 0 {
+		drivers.pauseStart, drivers.background = 0, work*1e6/max(faketime-start, shortestPauseNS)
+		return 0
+	}
+	return max(work-(faketime-pace.until)/1e6*drivers.background, 0)
+}
+
 // payForFullSpeed charges work to the budget and returns true, if clients must not pause now. rest
 // is the next time at which a tester or a driver wakes up.
 func payForFullSpeed(work, rest int64) bool {
@@ -86,6 +108,9 @@ func payForFullSpeed(work, rest int64) bool {
 		faketime >= rest-leadNS-2*drivers.round
 	if !isNeeded || !hasFullSpeedBudget() {
 		return false
+	}
+	if drivers.pausedCount > 1 {
+		work *= 2
 	}
 	drivers.paidUntil = max(drivers.paidUntil, faketime) + work*fullSpeedShare + roundNS
 	return true
@@ -134,5 +159,4 @@ func endPause() {
 			gp.timer.reset(faketime, 0)
 		}
 	}
-	drivers.pausedCount = 0
 }

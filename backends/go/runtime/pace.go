@@ -192,9 +192,10 @@ func beginPauseIfDue() bool {
 	if faketime-pace.until > longestPauseNS {
 		work = 0
 	}
+	clientWork := withoutBackground(work)
 	pace.work, pace.until = sim.work, faketime
 	rest := nextRest()
-	if payForFullSpeed(work, rest) {
+	if payForFullSpeed(clientWork, rest) {
 		return false
 	}
 	pace.due = max(pace.due+work*currentSlowdown()+roundNS, faketime)
@@ -205,6 +206,6 @@ func beginPauseIfDue() bool {
 	pace.until, pace.due = end, end
 	sim.paused += end - faketime
 	sim.pausedUntil = end
-	drivers.pausedCount = 0
+	drivers.pausedCount, drivers.pauseStart = 0, faketime
 	return true
 }

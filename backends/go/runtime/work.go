@@ -57,6 +57,8 @@ type stretch struct {
 	clientUntilWait uint32
 	// roundStart is when the goroutine last began a round as a client.
 	roundStart int64
+	// firstChildID is the lowest ID that a goroutine started in this stretch can have.
+	firstChildID uint64
 	// isPaused tells whether the goroutine sleeps because clients are paced.
 	isPaused bool
 	// news is the process's count of news when the goroutine began to wait for more.
@@ -105,6 +107,9 @@ func noteWait(gp *g, reason waitReason) {
 		gp.stretch.isOver = true
 		gp.stretch.waits++
 		gp.stretch.waitedFor = reason
+		if reason != waitReasonSleep {
+			noteWaitForHelpers(gp)
+		}
 		if sim.busySince != 0 && isOfTest(gp) {
 			sim.progress = faketime
 		}

@@ -85,6 +85,13 @@ pub enum NotInForce {
     /// Programs keep running as root, and some resource limits do not apply to root.
     #[error("programs run as root, and the kernel does not limit the number of processes for root")]
     StaysRoot,
+    /// The kernel has the first version of Landlock, which cannot confine a program that moves
+    /// files.
+    #[error(
+        "builds, and runs that write files, are not protected by landlock, because that needs \
+         Linux 5.19 or later"
+    )]
+    OldLandlock,
 }
 
 impl Protection {

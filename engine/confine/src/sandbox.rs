@@ -91,8 +91,7 @@ impl Sandbox {
             _ if !launcher::is_ready() => Err(NotInForce::NoLauncher),
             _ => Ok("the launcher".to_owned()),
         };
-        let files =
-            features.landlock.as_ref().map(|abi| describe_landlock(*abi)).map_err(Clone::clone);
+        let files = features.landlock.clone().map(|abi| format!("landlock, ABI {abi}"));
         let calls = features.seccomp.clone().map(|()| "seccomp".to_owned());
         let network = match (&features.landlock, &features.seccomp) {
             (Ok(abi), Ok(())) if *abi >= MIN_ABI_FOR_TCP => Ok("seccomp and landlock".to_owned()),
@@ -130,6 +129,17 @@ impl Sandbox {
             status.map(|status| Protection { kind, standing: status })
         });
         protections.collect()
+    }
+
+    /// Checks whether the [protection of files](Kind::Files) also applies to programs that write to
+    /// a folder, such as compilers.
+    ///
+    /// # Errors
+    /// Fails if the protection is missing, or applies only to programs that write to no folder.
+    #[doc(hidden)]
+    pub fn protects_builds(&self) -> Result<(), NotInForce> {
+        let abi = self.0.features.landlock.clone()?;
+        if abi >= MIN_ABI_FOR_RENAME { Ok(()) } else { Err(NotInForce::OldLandlock) }
     }
 
     /// Checks whether jobs can have a private network namespace.
@@ -207,19 +217,6 @@ impl Protection {
     fn describe_if_missing(self) -> Option<String> {
         let Self { kind, standing } = self;
         standing.err().map(|reason| format!("{kind}: {reason}"))
-    }
-}
-
-/// Returns a description of the file protection that landlock version `abi` provides.
-fn describe_landlock(abi: u32) -> String {
-    match abi {
-        ..MIN_ABI_FOR_RENAME => {
-            format!(
-                "landlock, ABI {abi} (this version is too old to protect test runs that write \
-                 files)"
-            )
-        }
-        _ => format!("landlock, ABI {abi}"),
     }
 }
 
@@ -390,6 +387,17 @@ mod tests {
         assert!(!uses_landlock(&features_with_landlock(1), &writes));
         assert!(uses_landlock(&features_with_landlock(2), &writes));
         assert!(!uses_landlock(&ProbeResult::unavailable(NotInForce::SwitchedOff), &reads));
+    }
+
+    #[test]
+    fn sandbox_does_not_claim_to_protect_builds_with_landlock_version_1() {
+        let protects_builds = |abi| {
+            let features = features_with_landlock(abi);
+            let inner = Inner { mode: Mode::Auto, features, temp: PathBuf::new() };
+            Sandbox(Arc::new(inner)).protects_builds()
+        };
+        assert_eq!(protects_builds(1), Err(NotInForce::OldLandlock));
+        assert_eq!(protects_builds(2), Ok(()));
     }
 
     #[test]

@@ -15,7 +15,7 @@ use labrpc::Network;
 use labrt::diagnosis::{dismiss_clues, has_branched};
 use labrt::waits::{self, Thread, explained};
 use protocol::trace::TraceEvent;
-use protocol::{Lead, Locks, LogFocus};
+use protocol::{Lead, Limits, Locks, LogFocus};
 
 use crate::Failure;
 use crate::bookkeeping::Lock;
@@ -193,6 +193,7 @@ pub struct Context {
     /// `grader replay --why` switched the run to another seed.
     is_from_original_seed: bool,
     verbosity: u8,
+    limits: Limits,
     program: PathBuf,
     schedule: Option<PathBuf>,
     locks: Option<Arc<Locks>>,
@@ -504,6 +505,9 @@ impl Context {
     /// `network`.
     pub(crate) fn begin_scenario(&self, network: Network) -> Self {
         self.clear_scenario_data();
+        let (calls, bytes) =
+            (self.traffic(Network::total_count), self.traffic(Network::total_bytes));
+        network.enforce_limits(self.limits, calls, bytes);
         self.with_state(|state| {
             state.added_monitors.extend(state.monitor.take());
             state.networks.push(network.clone());

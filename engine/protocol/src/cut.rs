@@ -140,6 +140,7 @@ mod tests {
             verdict: Verdict::Fail,
             cause: Some(crate::Cause::Refused),
             is_replacement: true,
+            was_paced: true,
             watched: extra_lines.iter().take(16).map(watched).collect(),
             warnings: details.clone(),
             history: details.iter().chain(&extra_lines).cloned().collect(),

@@ -161,6 +161,10 @@ pub struct Record {
     /// did not pass.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_replacement: bool,
+    /// Whether the busy clients of a Go test were paused to make the run faster.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_paced: bool,
     /// Warnings for the user. A warning does not fail the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
@@ -221,6 +225,7 @@ impl Record {
             log_focus: None,
             cause: None,
             is_replacement: false,
+            was_paced: false,
             warnings: Vec::new(),
             watched: Vec::new(),
             history: Vec::new(),

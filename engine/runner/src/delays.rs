@@ -48,6 +48,11 @@ impl<'a> Delays<'a> {
         limit.saturating_add(extension).checked_sub(stall::elapsed(self.start))
     }
 
+    /// Returns the run's wall time so far, without the delays that have been measured.
+    pub(crate) fn net_wall(&self) -> Duration {
+        stall::elapsed(self.start).saturating_sub(self.cpu_wait + self.suspended_time)
+    }
+
     pub(crate) fn measure_load(&mut self) {
         let cpu_before = self.load.cpu_time();
         let lost = self.load.measure();

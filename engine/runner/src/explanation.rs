@@ -22,9 +22,9 @@ pub fn explain_failure(
         return Duration::ZERO;
     };
     let allowance = Allowance { live_log: false, ..allowance.clone() };
-    let (repetition, cpu_time) = run_and_measure(program, &request, &allowance, cancel);
+    let (repetition, used) = run_and_measure(program, &request, &allowance, cancel);
     adopt_explanation(result, repetition);
-    cpu_time
+    used.cpu
 }
 
 /// Replaces the failure in `result` with the more detailed failure in `repetition`, the result of

@@ -268,6 +268,7 @@ mod tests {
             log: Log::default(),
             was_suspended: false,
             lost_time: Duration::from_millis(lost_ms),
+            net_wall: Duration::ZERO,
         };
         let mut result = RunResult {
             clock: Clock::Real,

@@ -60,6 +60,8 @@ pub(crate) struct ProcessOutput {
     pub(crate) cpu_time: Duration,
     /// The time that the run lost to the machine's load.
     pub(crate) lost_time: Duration,
+    /// The run's wall time, without the time in which it was suspended or waited for a CPU.
+    pub(crate) net_wall: Duration,
 }
 
 /// Limits the CPU time of `child` and disables its core dumps. The limits are set from outside with
@@ -177,7 +179,17 @@ pub(crate) fn watch(
     stderr.read(MAX_FINAL_CHUNKS, &mut keep_log);
     keep_text(sanitizer.end());
     let lost_time = delays.load.total();
-    Ok(ProcessOutput { stop_reason, status, output, log, was_suspended, cpu_time, lost_time })
+    let net_wall = delays.net_wall();
+    Ok(ProcessOutput {
+        stop_reason,
+        status,
+        output,
+        log,
+        was_suspended,
+        cpu_time,
+        lost_time,
+        net_wall,
+    })
 }
 
 /// Returns a file descriptor that becomes readable when the process exits, or `None` if the kernel

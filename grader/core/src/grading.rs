@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
+use reports::score::Flaky;
 use reports::{Aggregate, Report, SourceCheck, part};
 use runner::session_delay::DelayMeter;
 use runner::shares::{Holder, Load};
@@ -28,7 +29,7 @@ use crate::session::deadline::{self, Deadline};
 use crate::session::early_stop::{self, StopCondition};
 use crate::session::event::{Event, Reporter};
 use crate::session::forecast::Forecast;
-use crate::session::hang_tracker::HangTracker;
+use crate::session::hang_tracker::{HangTracker, Stakes};
 use crate::session::interim::{self, InterimReporter};
 use crate::session::logs::LogFolder;
 use crate::session::metadata;
@@ -69,9 +70,9 @@ pub struct Grading<'a> {
     pub early_stop_check: Option<StopCondition<'a>>,
     /// Whether a run that passes with a warning is treated as failed.
     pub warnings_fail: bool,
-    /// Whether the result is used for a grade. In that case, a failing seed is run again before it
-    /// costs points.
-    pub is_for_points: bool,
+    /// The rule for flaky tests, if the result is used for a grade. In that case, a failing seed is
+    /// run again before it costs points, and no test is skipped while it can still earn points.
+    pub points_rule: Option<Flaky>,
     /// The findings of the style check, if the check was requested.
     pub style: Option<style::Findings>,
     /// How the progress of an exploration is displayed.
@@ -120,7 +121,7 @@ impl<'a> Grading<'a> {
             order: RunOrder::RoundRobin,
             early_stop_check: None,
             warnings_fail: false,
-            is_for_points: false,
+            points_rule: None,
             style: None,
             progress: ProgressMode::None,
         })
@@ -181,7 +182,7 @@ impl<'a> Grading<'a> {
         for (test, real_clock_test) in tests.iter_mut().zip(&on_real_clock) {
             test.allow_go_attempts(real_clock_test);
         }
-        let repeats = tests.iter().filter(|_| self.is_for_points).map(|test| {
+        let repeats = tests.iter().filter(|_| self.points_rule.is_some()).map(|test| {
             let program = programs.get(&test.id).unwrap_or(&program);
             RetryState::new(plan.count, program.starts.is_some())
         });
@@ -189,12 +190,19 @@ impl<'a> Grading<'a> {
             command: Some(NodeCommand { check_determinism: true, ..command }),
             ..program.clone()
         });
+        let stakes = self.points_rule.map(|rule| Stakes {
+            max_failed_runs: rule.max_failed_runs(plan.count),
+            may_be_overruled: !on_real_clock.is_empty(),
+        });
         Session {
             retries: repeats.collect(),
             first_run_program: first_program,
             program,
             programs_by_test: programs,
-            hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract.as_deref())),
+            hang_tracker: HangTracker::new(
+                tests.iter().map(|test| test.contract.as_deref()),
+                stakes,
+            ),
             tests,
             real_clock_tests: on_real_clock,
             order: self.order,

@@ -15,9 +15,8 @@ shard:
     - |
       {{ grader }} {{ command }} \
         {{ option }} "part-$CI_NODE_INDEX{{ suffix }}" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL"
-  retry:
-    max: 2
-    when: [runner_system_failure, stuck_or_timeout_failure]
+  # No list of reasons, because their names differ between versions of GitLab.
+  retry: 2
   artifacts:
     # Also when the shard ended early.
     when: always

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::TestDir;
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 
 #[test]
 fn cache_size_option_rejects_a_number_without_a_unit() {
@@ -27,4 +28,17 @@ fn run_evicts_old_cache_entries_only_above_the_size_limit() {
     run("100kB");
     assert!(!old_program.exists());
     assert!(fs::exists(dir.path("target/debug/mine")).expect("readable"));
+}
+
+#[test]
+fn replay_unpacks_an_archive_again_after_the_cache_has_removed_its_copy() {
+    let dir = dir_with_toolkit();
+    write_submission(&dir.path("ann"), "ann", &lib_source("half"));
+    let tar = dir.process("tar".as_ref()).args(["czf", "ann.tar.gz", "ann"]).status();
+    assert!(tar.expect("started").success());
+    fs::remove_dir_all(dir.path("ann")).expect("removed");
+    let cached = |args| grader(&dir, args).env("XDG_CACHE_HOME", dir.path("cache"));
+    cached("run -S ann.tar.gz s --json report.json").assert().code(100);
+    fs::remove_dir_all(dir.path("cache/grader/unpacked")).expect("removed");
+    cached("replay report.json").assert().success();
 }

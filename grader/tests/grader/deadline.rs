@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::process::{Child, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -12,6 +12,8 @@ use crate::{TestDir, grader_path, read, read_validated_json};
 
 /// A shell command that uses two seconds of CPU time.
 const SPIN: &str = "(ulimit -t 2; while :; do :; done) || :";
+/// A shell command that takes four seconds, and uses no CPU time.
+const BLOCK: &str = "sleep 4";
 
 /// Starts an autograder whose third run executes the shell command `work` and then never ends.
 /// Suspends the autograder when `work` is done.
@@ -32,26 +34,36 @@ fn start_and_suspend(dir: &TestDir, count: u32, work: &str) -> Child {
 #[test]
 #[ignore = "slow"]
 fn timeout_costs_points_unless_caused_by_a_busy_machine() {
+    let (hangs, is_excused) =
+        ("a run of steady/first may hang", "Missing runs therefore cost no points in 1 test");
+    let is_too_slow = "Even an idle machine would probably not have finished 1 test";
     let cases = [
-        (3, SPIN, 0.0, "a run of steady/first may hang"),
-        (3, ":", 1.0, "Missing runs therefore cost no points in 1 test"),
-        (1_000_000, ":", 0.0, "Even an idle machine would probably not have finished 1 test"),
+        (3, "all-or-nothing", SPIN, 0.0, hangs),
+        (3, "all-or-nothing", BLOCK, 0.0, hangs),
+        (4, "proportional", BLOCK, 0.75, hangs),
+        (5, "at-least 4", BLOCK, 1.0, hangs),
+        (3, "all-or-nothing", ":", 1.0, is_excused),
+        (1_000_000, "all-or-nothing", ":", 0.0, is_too_slow),
     ];
-    let dirs = cases.map(|_| TestDir::new());
-    let graders =
-        [0, 1, 2].map(|case| start_and_suspend(&dirs[case], cases[case].0, cases[case].1));
-    std::thread::sleep(Duration::from_secs(10));
-    for grader in &graders {
-        kill_process(Pid::from_child(grader), Signal::CONT).expect("continued");
-    }
-    for ((mut grader, dir), (count, _, score, note)) in graders.into_iter().zip(dirs).zip(cases) {
-        assert_eq!(grader.wait().expect("ended").code(), Some(122));
-        let results = read_validated_json(&dir.path("out.json"), "gradescope");
-        let output = results["output"].as_str().expect("a text");
-        assert_eq!(results["score"], score, "{count} runs: {output}");
-        assert!(output.contains("reached its time limit of 20s after 2 of "), "{output}");
-        assert!(output.contains("the machine was busy") && output.contains(note), "{output}");
-    }
+    std::thread::scope(|scope| {
+        for (count, rule, work, score, note) in cases {
+            scope.spawn(move || {
+                let dir = TestDir::new();
+                dir.write("grader.toml", &format!("[points]\nflaky = '{rule}'\n"));
+                let start = Instant::now();
+                let mut grader = start_and_suspend(&dir, count, work);
+                std::thread::sleep(Duration::from_secs(20).saturating_sub(start.elapsed()));
+                kill_process(Pid::from_child(&grader), Signal::CONT).expect("continued");
+                assert_eq!(grader.wait().expect("ended").code(), Some(122));
+                let results = read_validated_json(&dir.path("out.json"), "gradescope");
+                let output = results["output"].as_str().expect("a text");
+                assert_eq!(results["score"], score, "{count} runs, {rule}, {work}: {output}");
+                assert!(output.contains("reached its time limit of 20s after 2 of "), "{output}");
+                assert!(output.contains("the machine was busy"), "{output}");
+                assert!(output.contains(note), "{output}");
+            });
+        }
+    });
 }
 
 #[test]

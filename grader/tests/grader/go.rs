@@ -30,6 +30,7 @@ mod machine;
 mod mapreduce;
 mod modules;
 mod network;
+mod pacing;
 mod places;
 mod programs;
 mod race;

@@ -66,6 +66,24 @@ fn run_reports_a_full_or_read_only_cache_folder() {
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
+fn problem_of_the_machine_leaves_no_score_in_a_bind_mounted_result_file() {
+    let dir = dir_with_class();
+    fs::create_dir(dir.path("cache")).expect("a folder");
+    dir.write("outside.json", "");
+    dir.write("results.json", "");
+    let mount = "mount --bind outside.json results.json && mount -t tmpfs -o ro none cache";
+    let mut command = unshare_command(&dir);
+    command.args(["sh", "-c", &format!("{mount} && exec \"$@\""), "sh"]).arg(grader_path());
+    command.args(["run", "-S", "class/ann", "--gradescope", "results.json"]);
+    command.env("CARGO_TARGET_DIR", dir.path("cache"));
+    let output = run_for_output(command, 97);
+    assert!(output.contains("is read-only"), "{output}");
+    assert_eq!(crate::read(&dir.path("outside.json")), "");
+}
+
+#[needs(mounts)]
+#[test]
+#[ignore = "slow"]
 fn class_grading_works_on_a_read_only_root_file_system() {
     let dir = dir_with_class();
     // Make the root file system read-only, except for the test folder.

@@ -124,6 +124,17 @@ fn fail_fast_stops_all_workers_at_the_first_failure() {
 }
 
 #[test]
+fn fail_fast_shows_no_points_if_it_has_left_runs_out() {
+    let dir = TestDir::new();
+    dir.write("grader.toml", "[points]\nflaky = 'proportional'\n");
+    let stopped = dir.report("run --suite steady,broken --count 9 --failfast", 100);
+    assert_eq!(stopped["score"], Value::Null);
+    assert!(stopped["notes"].to_string().contains("no points are shown"), "{stopped}");
+    let complete = dir.report("run --suite steady --count 2 --failfast", 0);
+    assert_eq!(complete["score"]["points"], 2.0);
+}
+
+#[test]
 fn json_report_on_stdout_moves_other_output_to_stderr() {
     let dir = TestDir::new();
     let done = dir.grader("run --suite steady --seed 1 --json -").assert().success();

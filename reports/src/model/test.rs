@@ -45,8 +45,13 @@ pub struct TestReport {
     /// its points, unless the instructor overrules the reruns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
-    /// Number of runs that were requested.
+    /// Number of runs that were requested, without `excused_runs`.
     pub planned: u64,
+    /// Number of requested runs that a busy machine prevented before an autograder's deadline. For
+    /// the score, these runs count as passed.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub excused_runs: u64,
     /// Whether the remaining runs were cancelled, because several runs hung and none passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub given_up: bool,
@@ -78,6 +83,10 @@ pub struct TestReport {
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub replaced_runs: u64,
+    /// Number of runs in which the busy clients of a Go test were paced (paused to save time).
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub paced_runs: u64,
     /// The fraction of runs that failed, with its 95 % confidence interval. `None` if there were no
     /// runs.
     pub failure_rate: Option<Rate>,
@@ -137,6 +146,7 @@ impl TestReport {
             score: None,
             second_opinion: None,
             planned,
+            excused_runs: 0,
             given_up: false,
             runs: 0,
             failed: 0,
@@ -145,6 +155,7 @@ impl TestReport {
             real_clock_runs: 0,
             real_clock_failures: 0,
             replaced_runs: 0,
+            paced_runs: 0,
             failure_rate: None,
             virtual_s: None,
             wall_s: None,
@@ -216,6 +227,15 @@ impl TestReport {
             TestVerdict::NotImplemented => 0,
             _ => self.planned.saturating_sub(self.runs + self.errors),
         }
+    }
+
+    /// Excuses `runs` of the planned runs, so that they do not lower the score. Does nothing unless
+    /// a run has passed, because there is then no evidence that the missing runs would pass.
+    #[doc(hidden)]
+    pub fn excuse_runs(&mut self, runs: u64) {
+        let runs = if self.passed() > 0 { runs.min(self.not_made()) } else { 0 };
+        self.planned -= runs;
+        self.excused_runs += runs;
     }
 
     /// Returns `true` if all planned runs of the test finished and passed. Also returns `true` if

@@ -11,6 +11,10 @@ use confine::walk::Walk;
 
 use super::Cache;
 use super::holds::{self, Claim, TEMP_MARKER};
+use crate::machine::{MIN_FREE_BYTES, free_bytes};
+
+/// If less space is free on the cache's disk, entries are removed even below the size limit.
+const RESERVED_DISK_SPACE: u64 = 2 * MIN_FREE_BYTES;
 
 /// If locks cannot show whether an entry is in use, it is kept for this long after its last use.
 /// Some file systems have no locks, and older versions of `grader` do not lock their folders.
@@ -140,13 +144,20 @@ impl Cache {
         (usage, candidates)
     }
 
-    /// Removes the least recently used entries until the cache fits its limit. Returns `false` if
-    /// the entries that are in use exceed the limit.
-    pub(super) fn evict(&self) -> bool {
+    /// Returns how many more bytes should be free on the cache's disk.
+    pub(super) fn missing_disk_space(&self) -> u64 {
+        free_bytes(&self.target).map_or(0, |free| RESERVED_DISK_SPACE.saturating_sub(free))
+    }
+
+    /// Removes the least recently used entries until the cache fits its limit, and has become at
+    /// least `missing_space` bytes smaller. Returns `false` if the entries that are in use prevent
+    /// that.
+    pub(super) fn evict(&self, missing_space: u64) -> bool {
         self.entry_folders().iter().for_each(|folder| holds::remove_stale_locks(folder));
         let (mut usage, mut candidates) = self.scan();
         let latest_go_build = estimate_go_usage(&mut candidates);
-        if usage.bytes <= self.limit {
+        let limit = self.limit.min(usage.bytes.saturating_sub(missing_space));
+        if usage.bytes <= limit {
             return true;
         }
         let go_claim = self.go_build_cache().map(|folder| holds::claim(&folder));
@@ -164,7 +175,7 @@ impl Cache {
             if is_removed {
                 usage.subtract(&candidate.files);
             }
-            if usage.bytes <= self.limit {
+            if usage.bytes <= limit {
                 return true;
             }
         }

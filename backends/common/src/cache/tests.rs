@@ -48,9 +48,19 @@ fn eviction_removes_the_least_recently_used_entries_across_folders() {
         add_entry(cache.root().join("courses/reused"), 600),
     ];
     drop(hold(&entries[6]));
-    assert!(cache.evict());
+    assert!(cache.evict(0));
     assert_eq!(entries.map(|path| path.exists()), [false, false, false, false, false, true, true]);
     assert!(cargo_output.exists() && cache.size() <= cache.limit);
+}
+
+#[test]
+fn eviction_frees_missing_disk_space_even_below_the_size_limit() {
+    let home = TempDir::new().expect("a folder");
+    let cache = installed_cache(&home, 100);
+    let entries = [("old", 20), ("new", 10)]
+        .map(|(name, age)| add_entry(cache.root().join("programs").join(name), age));
+    assert!(cache.evict(1));
+    assert_eq!(entries.map(|path| path.exists()), [false, true]);
 }
 
 #[test]
@@ -63,7 +73,7 @@ fn eviction_keeps_entries_in_use_even_above_the_size_limit() {
     let running_old_version = add_entry(home.path().join("grader/toolkit-1-other"), 5);
     let kept = [add_entry(programs.join("held"), 900), add_entry(staging.path().into(), 900)];
     let abandoned = add_entry(programs.join("building-1-2.tmp.abc"), 0);
-    assert!(!cache.evict());
+    assert!(!cache.evict(0));
     assert!(kept.iter().all(|path| path.exists()) && running_old_version.exists());
     assert!(!abandoned.exists());
 }
@@ -91,10 +101,10 @@ fn eviction_keeps_recent_go_build_files_while_go_is_running() {
     let old = add_file(folder.join("aa/a-d"), 90);
     let recent = add_file(folder.join("bb/b-d"), 50);
     let go_hold = hold(&folder);
-    assert!(!cache.evict());
+    assert!(!cache.evict(0));
     assert!(!old.exists() && recent.exists());
     drop(go_hold);
-    assert!(cache.evict());
+    assert!(cache.evict(0));
 }
 
 #[test]
@@ -111,7 +121,7 @@ fn eviction_never_removes_files_outside_the_cache() {
     for link in [entry.join("link"), entry.with_file_name("link"), cache.root().join("servers")] {
         symlink(home.path().join("work"), link).expect("linked");
     }
-    assert!(cache.evict());
+    assert!(cache.evict(0));
     assert!(!entry.exists() && foreign.iter().all(|folder| folder.join("file").exists()));
 }
 
@@ -121,5 +131,5 @@ fn cache_size_counts_hard_linked_files_once() {
     let cache = installed_cache(&home, 1);
     let entry = add_entry(cache.root().join("libraries/first"), 900);
     fs::hard_link(entry.join("file"), entry.with_file_name("second")).expect("linked");
-    assert!(cache.evict() && entry.exists());
+    assert!(cache.evict(0) && entry.exists());
 }

@@ -106,6 +106,9 @@ fn run_request_can_override_the_rpc_limit() {
     assert!(result.passed(), "{result:?}");
     let result = run(&request("tiny/sends-too-much"));
     assert_eq!(result.failure().unwrap().message, "the run sent 3 RPCs, but the limit is 2");
+    let lower_limits = Limits { rpcs: Some(1), ..Limits::default() };
+    let result = run(&Request { limits: lower_limits, ..request("tiny/sends-too-much") });
+    assert_eq!(result.record.unwrap().rpcs, 2, "the run ends at the first RPC beyond the limit");
 }
 
 fn very_long_output_is_truncated_in_the_log() {

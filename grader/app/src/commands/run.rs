@@ -143,7 +143,7 @@ impl RunCommand<'_> {
         if outputs.gives_points() {
             grading.order = RunOrder::TestByTest;
         }
-        grading.is_for_points = is_for_points;
+        grading.points_rule = is_for_points.then_some(plan.scoring.scheme.flaky);
         plan.scoring.check(&harness.catalogue)?;
         if let Some(time) = plan.session_time {
             plan.tests.check_time_limit(&harness.catalogue, time, "session-time")?;
@@ -262,8 +262,15 @@ impl RunCommand<'_> {
     }
 
     /// Returns `report`, with points computed if an output format or the settings require them.
+    /// There are no points if `--failfast` has left runs out, because these runs would cost points.
     fn with_points(&self, mut report: Report) -> Report {
-        if self.outputs.gives_points() || self.plan.scoring.has_point_settings {
+        let has_stopped =
+            self.plan.tests.fail_fast && report.tests().any(|test| test.not_made() > 0);
+        if has_stopped && self.plan.scoring.has_point_settings {
+            let note = "no points are shown, because points need all runs. To see the points, run \
+                        without `--failfast`";
+            report.add_note(note, Subject::Session);
+        } else if self.outputs.gives_points() || self.plan.scoring.has_point_settings {
             self.outputs.apply_score(&mut report, &self.plan.scoring);
         }
         report

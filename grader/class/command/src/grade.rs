@@ -131,7 +131,7 @@ impl SubmissionGrader<'_> {
             save_timelines: with_timelines,
             real_clock_budget: confirmation_budget,
             reporter,
-            is_for_points: true,
+            points_rule: Some(self.plan.scoring.scheme.flaky),
             ..GradeOptions::default()
         };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;

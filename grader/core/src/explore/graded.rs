@@ -17,6 +17,7 @@ use crate::build::exploration::TEST_ID;
 use crate::cli::values::ExploreLimit;
 use crate::plan::submission::Source;
 use crate::session::collect::Collector;
+use crate::session::forecast::Forecast;
 use crate::session::replay_line::RunOrigin;
 use crate::terminal::Progress;
 
@@ -61,6 +62,9 @@ pub fn explore(
         findings.add_run(run, spec, result);
         show_findings(progress, &findings);
     });
+    if workers.may_hang() {
+        collector.forecast.iter_mut().for_each(Forecast::record_explored_hang);
+    }
     let Some(first) = findings.take_violations().into_iter().next() else { return };
     let effort = Work { max_time: DEFAULT_SHRINK_TIME, max_runs: None };
     let shrunk = shrink(workers, &first.first_failure, effort, cancel, progress);

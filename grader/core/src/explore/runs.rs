@@ -1,6 +1,7 @@
 //! Generates the inputs of an exploration run from a seed, and executes such runs on a worker pool.
 
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use protocol::{Clock, Failure, FailureKind, Isolation, Policy, Request};
 use runner::shares::{Holder, Load};
@@ -12,7 +13,8 @@ use crate::build::{Harness, go};
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use crate::session::SCENARIO_TEST_ID;
-use crate::session::pool::{self, Message, RunSource};
+use crate::session::pool::{self, FinishedRun, Message, RunSource};
+use crate::session::usual_time::UsualTime;
 
 /// The inputs that completely determine one exploration run.
 #[derive(Clone, Debug)]
@@ -107,6 +109,10 @@ pub struct ExploreWorkers<'a> {
     pub jobs: Jobs,
     /// The handle through which the workers reserve their share of the machine's CPUs.
     pub holder: &'a Holder<'a>,
+    /// The times of the finished runs, or `None` before the first run has finished.
+    usual_time: Mutex<Option<UsualTime>>,
+    /// Whether a cancelled run had taken far longer than the finished runs.
+    may_hang: AtomicBool,
 }
 
 impl<'a> ExploreWorkers<'a> {
@@ -122,6 +128,8 @@ impl<'a> ExploreWorkers<'a> {
                 has_policies: false,
                 jobs,
                 holder,
+                usual_time: Mutex::default(),
+                may_hang: AtomicBool::default(),
             };
         }
         let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
@@ -129,7 +137,16 @@ impl<'a> ExploreWorkers<'a> {
         let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
         let kinds = implemented.filter_map(|suite| suite.needs.clone()).collect();
         let (program, allowance) = (harness.program(), allowance.with(isolation));
-        Self { program, allowance, contract_kinds: kinds, has_policies: true, jobs, holder }
+        Self {
+            program,
+            allowance,
+            contract_kinds: kinds,
+            has_policies: true,
+            jobs,
+            holder,
+            usual_time: Mutex::default(),
+            may_hang: AtomicBool::default(),
+        }
     }
 
     /// Returns `true` if the submission implements the contract of the given `kind`.
@@ -157,10 +174,20 @@ impl<'a> ExploreWorkers<'a> {
             cancel,
             |message| {
                 if let Message::Finished((number, spec), run) = message {
+                    self.usual_time().get_or_insert_default().record(&run);
                     on_end(number, spec, run.result);
                 }
             },
         );
+    }
+
+    fn usual_time(&self) -> MutexGuard<'_, Option<UsualTime>> {
+        self.usual_time.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether a cancelled run is suspected of hanging.
+    pub(crate) fn may_hang(&self) -> bool {
+        self.may_hang.load(Ordering::Relaxed)
     }
 
     /// Runs `test` once with the given seed and policy.
@@ -180,10 +207,10 @@ impl<'a> ExploreWorkers<'a> {
 
     /// Executes a single run. Returns `None` if `cancel` stopped the run.
     pub(crate) fn run_one(&self, spec: &RunSpec, cancel: &CancelToken) -> Option<RunResult> {
-        let is_taken = std::sync::atomic::AtomicBool::new(false);
+        let is_taken = AtomicBool::new(false);
         let mut outcome = None;
         let next_once = || {
-            let is_first = !is_taken.swap(true, std::sync::atomic::Ordering::Relaxed);
+            let is_first = !is_taken.swap(true, Ordering::Relaxed);
             is_first.then(|| (0, spec.clone()))
         };
         self.run_all(next_once, |_, _, _| {}, cancel, |_, _, result| outcome = Some(result));
@@ -231,6 +258,11 @@ where
 
     fn on_finished(&self, (run, spec): &Self::Job, result: &RunResult, _: &CancelToken) {
         (self.observe)(*run, spec, result);
+    }
+
+    fn on_cancelled(&self, _: Self::Job, run: FinishedRun) {
+        let may_hang = self.workers.usual_time().is_some_and(|usual| usual.suggests_hang(&run));
+        self.workers.may_hang.fetch_or(may_hang, Ordering::Relaxed);
     }
 }
 

@@ -15,6 +15,7 @@ pub mod select;
 pub mod submission;
 pub mod toolkit;
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -65,6 +66,9 @@ pub struct BaseConfig {
     pub has_remote_readers: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
     pub hidden_tests: scoring::TestPatterns,
+    /// The options that specify the submission as the user gave it, if the submission was unpacked
+    /// or completed in the cache. Replay commands use them, because the cache may remove its copy.
+    pub upload_options: OnceLock<Vec<OsString>>,
     /// The working directory at the time the command started.
     working_dir: PathBuf,
     /// The toolkit folder from `--toolkit` or the settings file, if one was specified.
@@ -91,6 +95,12 @@ impl BaseConfig {
         let toolkit_override = args.toolkit.clone().or_else(|| settings.toolkit.clone());
         let sandbox = Sandbox::new(args.sandbox.or(settings.sandbox).unwrap_or_default().into())
             .map_err(|missing| Stop::new(UNCONFINED, missing.to_string()))?;
+        if let (confine::Mode::Require, Err(reason)) = (sandbox.mode(), sandbox.protects_builds()) {
+            terminal::warn(&format!(
+                "the sandbox is incomplete: {reason}. A submission may therefore read files that \
+                 it should not see, such as the course's solution. See `docs/trust.md`"
+            ));
+        }
         let history_override = args.history.clone().or_else(|| settings.history.folder.clone());
         let detail = args.detail();
         let progress = match detail {
@@ -111,6 +121,7 @@ impl BaseConfig {
             start_date,
             for_debugger: false,
             has_remote_readers: false,
+            upload_options: OnceLock::new(),
             working_dir: folder,
             toolkit_override,
             toolkit: OnceLock::new(),

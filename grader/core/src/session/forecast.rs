@@ -1,8 +1,8 @@
 //! Estimates which runs a session with a deadline would have finished on an idle machine.
 //!
-//! The deadline is never extended. If a busy machine leaves too little time, a test is instead
-//! judged on the runs that it had. This applies only to the tests that an idle machine would have
-//! finished in time, so a slow submission gets no more points on a busy machine.
+//! The deadline is never extended. If a busy machine leaves too little time, the missing runs are
+//! instead *excused*, so that they count as passed. This applies only to the tests that an idle
+//! machine would have finished in time, so a slow submission gets no more points on a busy machine.
 
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use super::Session;
 use super::deadline::Deadline;
 use super::pool::FinishedRun;
 use super::queue::{Job, Priority, RunOrder};
+use super::usual_time::UsualTime;
 use crate::build::exploration::TEST_ID as EXPLORATION_ID;
 use crate::explore::plan::SearchConfig;
 
@@ -31,11 +32,6 @@ const DELAY_TOLERANCE: f64 = 1.4;
 /// On a busy machine, at most this fraction of the time limit is reserved for the exploration.
 const MAX_EXPLORATION_RESERVE: f64 = 0.25;
 
-/// A cancelled run is suspected of hanging if it took at least this many times as long as the
-/// longest finished run of its test. It must also have taken at least `MIN_HANG_TIME`.
-const HANG_FACTOR: u32 = 5;
-const MIN_HANG_TIME: Duration = Duration::from_secs(1);
-
 /// The runs of one test, and their cost.
 #[derive(Clone, Debug, Default)]
 struct TestCost {
@@ -46,12 +42,11 @@ struct TestCost {
     /// load on the machine.
     disturbed_runs: u64,
     /// Sum of `run_weight` over the finished runs, which measures how much of the machine's time
-    /// they needed. Also includes the run in `suspected_hang`.
+    /// they needed.
     weight: f64,
-    /// The time of the longest finished run. See `Forecast::run_time`.
-    longest_run: Duration,
-    /// The iteration of a cancelled run that had taken far longer than the finished runs.
-    suspected_hang: Option<u64>,
+    usual_time: UsualTime,
+    /// The iterations of the cancelled runs that had taken far longer than the finished runs.
+    suspected_hangs: Vec<u64>,
 }
 
 /// The time that all planned runs of a test need on an idle machine.
@@ -67,9 +62,6 @@ enum Progress {
     /// No run has finished, so the test cannot be judged and its time is only a guess.
     NotRun,
     Partial,
-    /// A cancelled run of the test is suspected of hanging, so the finished runs are not enough to
-    /// judge the test.
-    MayHang,
     Finished,
 }
 
@@ -99,6 +91,8 @@ struct Exploration {
     cost: TestCost,
     max_time: Option<Duration>,
     is_finished: bool,
+    /// Whether a cancelled run is suspected of hanging, which would fail the whole exploration.
+    may_hang: bool,
 }
 
 impl<'a> Forecast<'a> {
@@ -120,6 +114,7 @@ impl<'a> Forecast<'a> {
             cost: cost(EXPLORATION_ID, search.max_runs.unwrap_or(0)),
             max_time: search.max_time,
             is_finished: false,
+            may_hang: false,
         });
         let start = meter.read();
         let tests = tests.collect();
@@ -146,30 +141,23 @@ impl<'a> Forecast<'a> {
         self.tests[test].finished_runs += 1;
         self.tests[test].disturbed_runs += u64::from(is_disturbed);
         self.tests[test].weight += run_weight(result, shares);
-        self.tests[test].longest_run = self.tests[test].longest_run.max(self.run_time(test, run));
+        self.tests[test].usual_time.record(run);
         self.finished_time = self.used_time();
     }
 
-    /// Records that the run `job` was cancelled. The run affects the forecast only if it took so
-    /// long that it is suspected of hanging.
+    /// Records that the run `job` was cancelled. If the run is suspected of hanging, it will not be
+    /// excused.
     pub(crate) fn record_cancelled(&mut self, job: Job, run: &FinishedRun) {
-        let time = self.run_time(job.test, run);
-        let shares = self.session.jobs.shares_per_run(self.session.tests[job.test].load);
         let cost = &mut self.tests[job.test];
-        let is_overlong = time >= MIN_HANG_TIME.max(cost.longest_run * HANG_FACTOR);
-        if is_overlong && cost.finished_runs > 0 && cost.suspected_hang.is_none() {
-            cost.suspected_hang = Some(job.iteration);
-            cost.weight += time.as_secs_f64() * shares as f64;
-            self.finished_time = self.used_time();
+        if cost.finished_runs > 0 && cost.usual_time.suggests_hang(run) {
+            cost.suspected_hangs.push(job.iteration);
         }
     }
 
-    /// Returns the CPU time of `run` if its test is simulated, and its wall time otherwise.
-    fn run_time(&self, test: usize, run: &FinishedRun) -> Duration {
-        if self.session.tests[test].clock == Clock::Sim {
-            run.cpu_time
-        } else {
-            Duration::from_secs_f64(run.result.wall_s)
+    /// Records that a cancelled run of the exploration is suspected of hanging.
+    pub(crate) fn record_explored_hang(&mut self) {
+        if let Some(exploration) = &mut self.exploration {
+            exploration.may_hang = true;
         }
     }
 
@@ -241,13 +229,11 @@ impl<'a> Forecast<'a> {
         let total_runs: u64 = costs().map(|cost| cost.finished_runs).sum();
         let total_s = self.finished_time.as_secs_f64();
         let work = |cost: &TestCost, planned_runs: u64| {
-            let may_hang = cost.suspected_hang.is_some();
-            let run_s = match cost.finished_runs + u64::from(may_hang) {
+            let run_s = match cost.finished_runs {
                 0 => total_s / total_runs.max(1) as f64,
                 runs => total_s * (cost.weight / total_weight) / runs as f64,
             };
             let progress = match cost.finished_runs {
-                _ if may_hang => Progress::MayHang,
                 runs if runs >= planned_runs => Progress::Finished,
                 0 => Progress::NotRun,
                 _ => Progress::Partial,
@@ -258,19 +244,22 @@ impl<'a> Forecast<'a> {
             let tests = self.tests.iter().enumerate();
             tests.filter(move |(index, _)| self.session.hang_tracker.priority(*index) == priority)
         };
-        // List the tests that hung first, and count only their finished runs. These runs have
-        // already used up time, whereas the remaining runs of such tests are postponed or skipped.
-        let hung = tests(Priority::Skip).chain(tests(Priority::Low));
-        let hung = hung.map(|(_, cost)| work(cost, cost.finished_runs));
+        // List the postponed and skipped tests first, and count only their finished runs. These
+        // runs have already used up time, whereas the remaining runs come last, if at all.
+        let postponed = [Priority::Skip, Priority::Hanging, Priority::Lost].map(tests);
+        let postponed = postponed.into_iter().flatten();
+        let postponed = postponed.map(|(_, cost)| work(cost, cost.finished_runs));
         let normal = tests(Priority::Normal).map(|(_, cost)| work(cost, cost.planned_runs));
-        let exploration_work = exploration.map(|Exploration { cost, max_time, is_finished }| {
-            let planned_runs = if *is_finished { cost.finished_runs } else { cost.planned_runs };
-            match max_time.filter(|_| !is_finished) {
-                Some(time) => Work { seconds: time.as_secs_f64(), ..work(cost, u64::MAX) },
-                None => work(cost, planned_runs),
-            }
-        });
-        hung.chain(normal).chain(exploration_work).collect()
+        let exploration_work =
+            exploration.map(|Exploration { cost, max_time, is_finished, .. }| {
+                let planned_runs =
+                    if *is_finished { cost.finished_runs } else { cost.planned_runs };
+                match max_time.filter(|_| !is_finished) {
+                    Some(time) => Work { seconds: time.as_secs_f64(), ..work(cost, u64::MAX) },
+                    None => work(cost, planned_runs),
+                }
+            });
+        postponed.chain(normal).chain(exploration_work).collect()
     }
 
     /// Removes from `report` the real-clock runs that have no verdict because the machine was too
@@ -287,7 +276,7 @@ impl<'a> Forecast<'a> {
             return;
         }
         let consequence = if affected().all(|test| test.runs > 0) {
-            "The tests were judged on their other runs"
+            "These runs cost no points if another run of their test passed"
         } else {
             "A test without other runs gives no points, so the score may be too low. Submit again, \
              or ask the course staff to grade the submission again"
@@ -300,12 +289,17 @@ impl<'a> Forecast<'a> {
 
     /// Adds a note to `report` for each test with a cancelled run that is suspected of hanging.
     pub(crate) fn report_suspected_hangs(&self, report: &mut Report) {
-        for TestCost { id, suspected_hang, .. } in &self.tests {
-            let Some(iteration) = suspected_hang else { continue };
+        if self.exploration.as_ref().is_some_and(|exploration| exploration.may_hang) {
+            let note = "a run of the exploration may hang. When time ran out, it had taken far \
+                        longer than the other runs. To check, run `grader explore`";
+            report.add_note(note, Subject::Tests(vec![EXPLORATION_ID.to_owned()]));
+        }
+        for TestCost { id, suspected_hangs, .. } in &self.tests {
+            let Some(iteration) = suspected_hangs.iter().min() else { continue };
             let note = format!(
                 "a run of {id} may hang. When time ran out, it had taken far longer than the \
-                 test's other runs, so the missing runs of this test cost points. To check, run \
-                 `grader run {id} --count {} --seed {}`",
+                 test's other runs, so it counts as failed. To check, run `grader run {id} --count \
+                 {} --seed {}`",
                 iteration + 1,
                 self.session.seed
             );
@@ -314,8 +308,8 @@ impl<'a> Forecast<'a> {
     }
 
     /// Changes `report` so that runs that are missing because of a busy machine cost no points.
-    /// This applies only to the tests that an idle machine would have finished in time. Such a test
-    /// is judged on its finished runs.
+    /// This applies only to the tests that an idle machine would have finished in time. A run that
+    /// is suspected of hanging is not excused.
     ///
     /// Also adds a note that explains the change. Does nothing if the machine was not busy.
     pub(crate) fn excuse_missing_runs(&self, report: &mut Report) {
@@ -333,17 +327,36 @@ impl<'a> Forecast<'a> {
         let available = self.used_time() + delay + unused_time;
         let tolerance = delay.mul_f64(DELAY_TOLERANCE - 1.0);
         let excused = excused_tests(&work, available.as_secs_f64(), tolerance.as_secs_f64());
+        let too_slow = count(Progress::Partial) - excused.len();
+        let (mut with_excuse, mut undecided) = (0, count(Progress::NotRun));
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
+            let index = self.tests.iter().position(|cost| cost.id == test.id);
+            let priority = index.map(|index| self.session.hang_tracker.priority(index));
             if excused.contains(&test.id.as_str()) {
-                test.planned = test.runs + test.errors;
+                test.excuse_runs(test.not_made().saturating_sub(self.unexcused_runs(index)));
+                with_excuse += usize::from(test.excused_runs > 0);
+            } else if priority != Some(Priority::Hanging) {
+                continue;
             }
+            // No run has passed, but the rule for flaky tests still allows points.
+            let is_open = index.is_some_and(|index| !self.session.hang_tracker.is_lost(index));
+            undecided += usize::from(is_open && test.passed() == 0 && test.not_made() > 0);
         }
-        let (too_slow, not_run) =
-            (count(Progress::Partial) - excused.len(), count(Progress::NotRun));
         // Mention the slow tests and the tests without runs only if time has run out. In an interim
         // report, these tests may still finish.
-        let [too_slow, not_run] = if self.is_out_of_time() { [too_slow, not_run] } else { [0, 0] };
-        report.add_note(&busy_note(delay, excused.len(), too_slow, not_run), Subject::Deadline);
+        let [too_slow, undecided] =
+            if self.is_out_of_time() { [too_slow, undecided] } else { [0, 0] };
+        report.add_note(&busy_note(delay, with_excuse, too_slow, undecided), Subject::Deadline);
+    }
+
+    /// Returns how many missing runs of the test with index `test` count as failed because of a
+    /// suspected hang. `None` stands for the exploration.
+    fn unexcused_runs(&self, test: Option<usize>) -> u64 {
+        match (test, &self.exploration) {
+            (Some(test), _) => self.tests[test].suspected_hangs.len() as u64,
+            (None, Some(exploration)) if exploration.may_hang => u64::MAX,
+            (None, _) => 0,
+        }
     }
 }
 
@@ -375,9 +388,9 @@ fn excused_tests(work: &[Work], available_s: f64, tolerance_s: f64) -> Vec<&str>
 /// Returns a note that explains how a busy machine affected the result.
 ///
 /// The counts are numbers of unfinished tests. `excused` tests lose no points for their missing
-/// runs, `too_slow` tests would not have finished on an idle machine either, and `not_run` tests
-/// have no finished run.
-fn busy_note(delay: Duration, excused: usize, too_slow: usize, not_run: usize) -> String {
+/// runs, `too_slow` tests would not have finished on an idle machine either, and `undecided` tests
+/// have no passed run, but might have earned points with more runs.
+fn busy_note(delay: Duration, excused: usize, too_slow: usize, undecided: usize) -> String {
     let delay = humantime::format_duration(Duration::from_secs(delay.as_secs().max(1)));
     let tests = |count: usize| plural(count as u64, "test");
     let mut sentences =
@@ -392,11 +405,11 @@ fn busy_note(delay: Duration, excused: usize, too_slow: usize, not_run: usize) -
             tests(too_slow)
         ));
     }
-    if not_run > 0 {
+    if undecided > 0 {
         sentences.push(format!(
-            "No time was left to run {}, so the score may be too low. Submit again, or ask the \
-             course staff to grade the submission again",
-            tests(not_run)
+            "Too little time was left to judge {}, so the score may be too low. Submit again, or \
+             ask the course staff to grade the submission again",
+            tests(undecided)
         ));
     }
     sentences.join(". ")
@@ -467,8 +480,8 @@ mod tests {
             busy_note(Duration::from_secs(200), 5, 2, 1),
             "the machine was busy, which delayed the grader by about 3m 20s. Missing runs \
              therefore cost no points in 5 tests. Even an idle machine would probably not have \
-             finished 2 tests in time. No time was left to run 1 test, so the score may be too \
-             low. Submit again, or ask the course staff to grade the submission again"
+             finished 2 tests in time. Too little time was left to judge 1 test, so the score may \
+             be too low. Submit again, or ask the course staff to grade the submission again"
         );
     }
 }

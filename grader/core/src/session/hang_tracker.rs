@@ -2,13 +2,15 @@
 //!
 //! Most failures take milliseconds, so failing tests keep running in order to measure their failure
 //! rate. A hanging run takes seconds and gives the same result each time. A test is therefore
-//! abandoned if several of its runs hung and none passed. All tests of a contract are abandoned if
-//! many of their runs hung and none passed. A submission that hangs in one lab still gets its
-//! points in the other labs.
+//! abandoned if several of its runs hung and none passed. Tests are abandoned sooner if many runs
+//! of their contract hung and none passed.
+//!
+//! If the session awards points, a test is abandoned only after its own failures have cost it all
+//! its points.
 //!
 //! Each shard counts only its own runs, so shards abandon tests independently.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use protocol::{Clock, FailureKind};
 use runner::RunResult;
@@ -19,9 +21,13 @@ use super::queue::Priority;
 /// hangs in a third of its runs is abandoned with probability 1/27.
 const MAX_HANGS_PER_TEST: usize = 3;
 
-/// Number of hung runs after which all tests of a contract are abandoned, if none of their runs
-/// passed.
+/// Number of slow hung runs of a contract after which its tests are abandoned, if none of their
+/// runs passed. If the session awards points, each test must also have hung itself.
 const MAX_HANGS_PER_CONTRACT: usize = 8;
+
+/// A hung run counts for its contract only if it took at least this many seconds. Some hangs are
+/// detected immediately, and skipping other tests because of them would save no time.
+const SLOW_HANG_S: f64 = 1.0;
 
 /// Tracks the hung and passed runs of a session, to decide which tests to abandon.
 #[derive(Debug)]
@@ -30,6 +36,18 @@ pub(crate) struct HangTracker {
     /// For each test, the index of its contract in `contracts`.
     contract_indices: Vec<usize>,
     contracts: Vec<HangCounts>,
+    /// `None` if the session awards no points.
+    stakes: Option<Stakes>,
+}
+
+/// The facts that decide when a test has lost its points.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stakes {
+    /// Number of runs that may fail before a test can earn no points.
+    pub(crate) max_failed_runs: u64,
+    /// Whether runs on the real clock may later overrule the failures. That decision needs the
+    /// failure rate, so a failing test is then not postponed.
+    pub(crate) may_be_overruled: bool,
 }
 
 /// Hang statistics for one test, or for all tests of one contract.
@@ -37,6 +55,8 @@ pub(crate) struct HangTracker {
 struct HangCounts {
     /// Number of runs that hung.
     hung_runs: AtomicUsize,
+    /// Number of runs that failed, including the runs that hung. Not counted for a contract.
+    failed_runs: AtomicU64,
     /// Whether at least one run passed.
     has_passed: AtomicBool,
 }
@@ -76,7 +96,10 @@ fn has_hung(result: &RunResult) -> bool {
 impl HangTracker {
     /// Creates a tracker. `tests` yields the name of each test's contract, in the order of the
     /// tests.
-    pub(crate) fn new<'a>(tests: impl Iterator<Item = Option<&'a str>>) -> Self {
+    pub(crate) fn new<'a>(
+        tests: impl Iterator<Item = Option<&'a str>>,
+        stakes: Option<Stakes>,
+    ) -> Self {
         let mut contract_names = Vec::new();
         let index_of = |contract| {
             contract_names.iter().position(|other| *other == contract).unwrap_or_else(|| {
@@ -90,35 +113,49 @@ impl HangTracker {
             tests: new_counts(contract_indices.len()),
             contracts: new_counts(contract_names.len()),
             contract_indices,
+            stakes,
         }
     }
 
     /// Records the result of a run of the test with index `test`.
     pub(crate) fn record_result(&self, test: usize, result: &RunResult) {
-        for counts in [&self.tests[test], &self.contracts[self.contract_indices[test]]] {
-            if result.passed() {
-                counts.has_passed.store(true, Ordering::Relaxed);
-            } else if has_hung(result) {
-                counts.hung_runs.fetch_add(1, Ordering::Relaxed);
-            }
+        let (own, contract) = (&self.tests[test], &self.contracts[self.contract_indices[test]]);
+        if result.passed() {
+            own.has_passed.store(true, Ordering::Relaxed);
+            contract.has_passed.store(true, Ordering::Relaxed);
+        } else if has_hung(result) {
+            own.hung_runs.fetch_add(1, Ordering::Relaxed);
+            contract.hung_runs.fetch_add((result.wall_s >= SLOW_HANG_S).into(), Ordering::Relaxed);
         }
+        let has_failed = result.failure().is_some_and(|failure| !failure.kind.says_nothing());
+        own.failed_runs.fetch_add(has_failed.into(), Ordering::Relaxed);
+    }
+
+    /// Returns whether the test with index `test` has failed too often to earn any points.
+    pub(crate) fn is_lost(&self, test: usize) -> bool {
+        let failed_runs = self.tests[test].failed_runs.load(Ordering::Relaxed);
+        self.stakes.is_some_and(|stakes| failed_runs > stakes.max_failed_runs)
     }
 
     /// Returns whether the test with index `test` is abandoned, because too many runs hung and none
     /// passed.
     pub(crate) fn is_abandoned(&self, test: usize) -> bool {
-        self.tests[test].has_reached_limit(MAX_HANGS_PER_TEST)
-            || self.contracts[self.contract_indices[test]].has_reached_limit(MAX_HANGS_PER_CONTRACT)
+        let (own, contract) = (&self.tests[test], &self.contracts[self.contract_indices[test]]);
+        let keeps_hanging = own.has_reached_limit(MAX_HANGS_PER_TEST)
+            || contract.has_reached_limit(MAX_HANGS_PER_CONTRACT);
+        keeps_hanging && (self.stakes.is_none() || (own.has_reached_limit(1) && self.is_lost(test)))
     }
 
-    /// Returns the queue priority of the test with index `test`. A test that has hung and never
-    /// passed gets a low priority, so that it does not use up the time that other tests need to
-    /// earn their points.
+    /// Returns the queue priority of the test with index `test`. A test that hangs or has lost its
+    /// points is postponed, so that it does not use up the time that other tests need to earn their
+    /// points.
     pub(crate) fn priority(&self, test: usize) -> Priority {
-        match self.tests[test].has_reached_limit(1) {
-            _ if self.is_abandoned(test) => Priority::Skip,
-            true => Priority::Low,
-            false => Priority::Normal,
+        let is_final = self.stakes.is_some_and(|stakes| !stakes.may_be_overruled);
+        match () {
+            () if self.is_abandoned(test) => Priority::Skip,
+            () if self.tests[test].has_reached_limit(1) => Priority::Hanging,
+            () if is_final && self.is_lost(test) => Priority::Lost,
+            () => Priority::Normal,
         }
     }
 }
@@ -149,12 +186,13 @@ mod tests {
     }
 
     fn record_hangs(hang_tracker: &HangTracker, test: usize, times: usize) {
-        (0..times).for_each(|_| hang_tracker.record_result(test, &failed_run(FailureKind::Killed)));
+        let hang = RunResult { wall_s: 60.0, ..failed_run(FailureKind::Killed) };
+        (0..times).for_each(|_| hang_tracker.record_result(test, &hang));
     }
 
     #[test]
     fn test_that_hangs_repeatedly_is_abandoned_unless_a_run_passed() {
-        let hang_tracker = HangTracker::new([None; 3].into_iter());
+        let hang_tracker = HangTracker::new([None; 3].into_iter(), None);
         record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST);
         (0..MAX_HANGS_PER_TEST)
             .for_each(|_| hang_tracker.record_result(1, &failed_run(FailureKind::Check)));
@@ -169,7 +207,7 @@ mod tests {
 
     #[test]
     fn run_that_needs_the_real_clock_is_treated_as_hung_only_if_slow() {
-        let hang_tracker = HangTracker::new([None; 2].into_iter());
+        let hang_tracker = HangTracker::new([None; 2].into_iter(), None);
         let quick_run = failed_run(FailureKind::NeedsRealClock);
         let long_run = RunResult { wall_s: 16.0, ..quick_run.clone() };
         (0..MAX_HANGS_PER_TEST).for_each(|_| hang_tracker.record_result(0, &quick_run));
@@ -179,9 +217,9 @@ mod tests {
 
     #[test]
     fn test_that_hung_has_low_priority_until_a_run_passes() {
-        let hang_tracker = HangTracker::new([None].into_iter());
+        let hang_tracker = HangTracker::new([None].into_iter(), None);
         record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST - 1);
-        assert_eq!(hang_tracker.priority(0), Priority::Low);
+        assert_eq!(hang_tracker.priority(0), Priority::Hanging);
         hang_tracker.record_result(0, &run_result(Ending::Passed));
         assert_eq!(hang_tracker.priority(0), Priority::Normal);
     }
@@ -189,10 +227,40 @@ mod tests {
     #[test]
     fn hangs_in_one_lab_do_not_stop_the_tests_of_other_labs() {
         let labs = [[Some("raft"); 9], [Some("bank"); 9]];
-        let hang_tracker = HangTracker::new(labs.into_iter().flatten());
+        let hang_tracker = HangTracker::new(labs.into_iter().flatten(), None);
         (0..MAX_HANGS_PER_CONTRACT).for_each(|test| record_hangs(&hang_tracker, test, 1));
         assert_eq!([8, 9].map(|test| hang_tracker.is_abandoned(test)), [true, false]);
         hang_tracker.record_result(8, &run_result(Ending::Passed));
         assert!(!hang_tracker.is_abandoned(8));
+    }
+
+    #[test]
+    fn hangs_that_are_detected_immediately_do_not_stop_other_tests() {
+        let hang_tracker = HangTracker::new([Some("weather"); 9].into_iter(), None);
+        let quick_hang = failed_run(FailureKind::BlockedOutside);
+        (0..MAX_HANGS_PER_CONTRACT).for_each(|test| hang_tracker.record_result(test, &quick_hang));
+        assert!(!hang_tracker.is_abandoned(8));
+    }
+
+    #[test]
+    fn test_worth_points_is_not_abandoned_before_it_has_hung_itself() {
+        let stakes = Stakes { max_failed_runs: 0, may_be_overruled: false };
+        let hang_tracker = HangTracker::new([Some("weather"); 10].into_iter(), Some(stakes));
+        (0..MAX_HANGS_PER_CONTRACT).for_each(|test| record_hangs(&hang_tracker, test, 1));
+        hang_tracker.record_result(8, &failed_run(FailureKind::Check));
+        assert_eq!(
+            [0, 8, 9].map(|test| hang_tracker.priority(test)),
+            [Priority::Skip, Priority::Lost, Priority::Normal]
+        );
+    }
+
+    #[test]
+    fn hanging_test_is_not_abandoned_while_the_flaky_rule_still_allows_points() {
+        let stakes = Stakes { max_failed_runs: 5, may_be_overruled: false };
+        let hang_tracker = HangTracker::new([None].into_iter(), Some(stakes));
+        record_hangs(&hang_tracker, 0, 5);
+        assert_eq!(hang_tracker.priority(0), Priority::Hanging);
+        record_hangs(&hang_tracker, 0, 1);
+        assert_eq!(hang_tracker.priority(0), Priority::Skip);
     }
 }

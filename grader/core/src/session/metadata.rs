@@ -50,6 +50,9 @@ pub fn sandbox_info(sandbox: &Sandbox, may_run_before_main: bool) -> reports::Sa
                           `main` starts";
             return Reported::new(name, Err(reason));
         }
+        if kind == Kind::Files {
+            return Reported::new(name, sandbox.protects_builds().and(standing));
+        }
         Reported::new(name, standing)
     };
     let orphan_cleanup = if children::adopts_orphans() {

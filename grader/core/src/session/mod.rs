@@ -28,6 +28,7 @@ pub mod replay_line;
 pub mod second_opinion;
 pub mod timelines;
 pub mod unfinished;
+pub(crate) mod usual_time;
 
 use std::ops::Range;
 

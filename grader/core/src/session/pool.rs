@@ -9,7 +9,9 @@ use protocol::{Clock, Failure, FailureKind, Request};
 use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::solo_run::SoloRuns;
-use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_and_measure, stall};
+use runner::{
+    Allowance, CancelToken, Ending, Log, Program, RunResult, UsedTime, run_and_measure, stall,
+};
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
@@ -74,6 +76,8 @@ pub struct FinishedRun {
     /// Total CPU time of all attempts. This includes retries, and the simulated attempt of a run
     /// that was then repeated on the real clock.
     pub cpu_time: Duration,
+    /// Total wall time of all attempts, without the time that they lost to a busy machine.
+    pub(crate) net_wall: Duration,
 }
 
 /// A message from a worker about a run. A cancelled run never produces a `Finished` message.
@@ -122,11 +126,12 @@ fn run_job<W: RunSource>(
         return;
     }
     send(Message::Started(job.clone()));
-    let cpu_time = Cell::new(Duration::ZERO);
+    let (cpu_time, net_wall) = (Cell::new(Duration::ZERO), Cell::new(Duration::ZERO));
     let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
         let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
-        holder.add_cpu_time(used);
-        cpu_time.set(cpu_time.get().saturating_add(used));
+        holder.add_cpu_time(used.cpu);
+        cpu_time.set(cpu_time.get().saturating_add(used.cpu));
+        net_wall.set(net_wall.get().saturating_add(used.net_wall));
         result
     };
     let run = || attempt(&|nonce| work.request(&job, nonce), &work.allowance(&job));
@@ -160,7 +165,7 @@ fn run_job<W: RunSource>(
         // repeating a failed run to explain it, so that their explanations are not lost.
         drop(explanations.write());
     }
-    let run = FinishedRun { result, cpu_time: cpu_time.get() };
+    let run = FinishedRun { result, cpu_time: cpu_time.get(), net_wall: net_wall.get() };
     if run.result.ending == Ending::Cancelled {
         return work.on_cancelled(job, run);
     }
@@ -222,13 +227,13 @@ fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunR
 }
 
 /// Executes one run with a fresh nonce, a secret that only the run's judge receives. Returns the
-/// result and the CPU time of the run.
+/// result and the time that the run has used.
 fn run_with_nonce(
     program: &Program,
     request: impl Fn(String) -> Request,
     allowance: &Allowance,
     cancel: &CancelToken,
-) -> (RunResult, Duration) {
+) -> (RunResult, UsedTime) {
     match runner::secret::nonce() {
         Ok(nonce) => run_and_measure(program, &request(nonce), allowance, cancel),
         Err(error) => (
@@ -246,7 +251,7 @@ fn run_with_nonce(
                 pages: Vec::new(),
                 evidence: None,
             },
-            Duration::ZERO,
+            UsedTime::default(),
         ),
     }
 }

@@ -17,9 +17,11 @@ pub struct Job {
 pub enum Priority {
     /// The test runs in its normal position in the queue order.
     Normal,
-    /// The test runs only after the other tests have had [many more runs](LOW_PRIORITY_LAG), or
-    /// have no runs left.
-    Low,
+    /// The test has hung, and has never passed. It runs only after the other tests have had
+    /// [many more runs](LOW_PRIORITY_LAG), or have no runs left.
+    Hanging,
+    /// The test can no longer earn points. It is postponed like a hanging test.
+    Lost,
     /// The test gets no more runs.
     Skip,
 }
@@ -79,7 +81,8 @@ impl Queue {
         // Once a test has hung, `TestByTest` no longer starts with one run of every test. It
         // finishes each test before it starts the next. The first runs of other tests might hang
         // too, and use up the time that passing tests need to earn their points.
-        let has_hung_test = (0..next.len()).any(|test| priority(test) != Priority::Normal);
+        let has_hung_test = (0..next.len())
+            .any(|test| matches!(priority(test), Priority::Hanging | Priority::Skip));
         let round = |test: usize| match order {
             RunOrder::RoundRobin => next[test],
             RunOrder::Sequential => self.start,
@@ -90,7 +93,9 @@ impl Queue {
         };
         let candidates = unfinished.filter_map(|test| match priority(test) {
             Priority::Normal => Some((round(test), test)),
-            Priority::Low => Some((round(test).saturating_add(LOW_PRIORITY_LAG), test)),
+            Priority::Hanging | Priority::Lost => {
+                Some((round(test).saturating_add(LOW_PRIORITY_LAG), test))
+            }
             Priority::Skip => None,
         });
         let (_, test) = candidates.min()?;
@@ -119,14 +124,21 @@ mod tests {
 
     #[test]
     fn queue_postpones_a_low_priority_test_until_other_tests_finish() {
-        let priority = |test| [Priority::Normal, Priority::Low, Priority::Normal][test];
+        let priority = |test| [Priority::Normal, Priority::Hanging, Priority::Normal][test];
         let runs = [(0, 0), (1, 0), (0, 2), (1, 2), (0, 1), (1, 1)];
         assert_eq!(drain_runs(&Queue::new(3, 0..2, RunOrder::TestByTest), priority), runs);
     }
 
     #[test]
+    fn queue_postpones_a_test_without_hope_of_points_but_runs_the_others_once_first() {
+        let priority = |test| [Priority::Lost, Priority::Normal, Priority::Normal][test];
+        let runs = [(0, 1), (0, 2), (1, 1), (1, 2), (0, 0), (1, 0)];
+        assert_eq!(drain_runs(&Queue::new(3, 0..2, RunOrder::TestByTest), priority), runs);
+    }
+
+    #[test]
     fn round_robin_queue_delays_but_does_not_starve_low_priority_tests() {
-        let priority = |test| [Priority::Low, Priority::Skip, Priority::Normal][test];
+        let priority = |test| [Priority::Hanging, Priority::Skip, Priority::Normal][test];
         assert_eq!(
             drain_runs(&Queue::new(3, 0..2, RunOrder::RoundRobin), priority),
             [(0, 2), (1, 2), (0, 0), (1, 0)]

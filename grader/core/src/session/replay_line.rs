@@ -30,6 +30,8 @@ use crate::plan::submission::Source;
 pub struct RunOrigin {
     /// The submission or prebuilt harness that was tested.
     source: Source,
+    /// The command-line options that specify `source`.
+    source_options: Vec<OsString>,
     /// The toolkit that the program was built with, if the user specified a toolkit.
     toolkit: Option<PathBuf>,
     /// The settings file that the build depends on, if any.
@@ -52,6 +54,7 @@ impl RunOrigin {
         let (toolkit, config) = backends::build_inputs(source, base);
         Self {
             source: source.clone(),
+            source_options: base.upload_options.get().cloned().unwrap_or_else(|| source.options()),
             toolkit,
             config: config.map(Path::to_owned),
             is_portable: base.has_remote_readers || protocol::is_ci(),
@@ -68,7 +71,7 @@ impl RunOrigin {
     fn base_words(&self, subcommand: &str) -> Vec<OsString> {
         let invoked_as = std::env::args_os().next().unwrap_or_default();
         let mut words = vec![portable_command(invoked_as.as_ref()), subcommand.into()];
-        words.extend(self.source.options());
+        words.extend(self.source_options.iter().cloned());
         for (name, path) in [("--toolkit", &self.toolkit), ("--config", &self.config)] {
             if let Some(path) = path {
                 words.extend([name.into(), path.into()]);
@@ -231,6 +234,7 @@ mod tests {
 
     fn origin(source: Source) -> RunOrigin {
         RunOrigin {
+            source_options: source.options(),
             source,
             toolkit: None,
             config: None,

@@ -147,7 +147,7 @@ impl TimelineRecorder<'_> {
         }
         let allowance = session.run_allowance(test, seed);
         let (mut result, used) = run_and_measure(program, &request, &allowance, cancel);
-        cpu_time.set(cpu_time.get().saturating_add(used));
+        cpu_time.set(cpu_time.get().saturating_add(used.cpu));
         ensure!(
             is_same(&result),
             "a second run with seed {seed} behaved differently from the first run"

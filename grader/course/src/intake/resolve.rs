@@ -2,6 +2,7 @@
 //! files that the student wrote.
 
 use std::env;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use class_import_export::package::reader::Reader;
@@ -84,6 +85,12 @@ pub fn resolve_source_with_notes(
     if !opened.has_row_each {
         opened.found.truncate(1);
     }
+    let record_upload = |source: Source| {
+        if source.path().starts_with(&unpacked) {
+            let _ = base.upload_options.set(upload_options(&source, &real_path, starter));
+        }
+        source
+    };
     let folder = match (&opened.found[..], direct) {
         (_, Some(Ok(direct))) if opened.notes.is_empty() && opened.folder == real_path => {
             return Ok(direct);
@@ -103,7 +110,7 @@ pub fn resolve_source_with_notes(
         }
         (several @ [Found { package: Ok(Source::Command(_)), .. }, _, ..], None | Some(Err(_))) => {
             let only = search::require_single(&opened.folder, several.to_vec()).package;
-            return only.map_err(Stop::no_package);
+            return only.map(record_upload).map_err(Stop::no_package);
         }
         (_, Some(direct)) if opened.folder == real_path => return direct,
         ([Found { package: Err(reason), .. }], _) if opened.folder == real_path => {
@@ -116,6 +123,19 @@ pub fn resolve_source_with_notes(
     opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
     notes.extend(opened.notes);
     base.find_source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
+        .map(record_upload)
+}
+
+/// Returns the command-line options that create `source` again from `upload` and `starter`.
+fn upload_options(source: &Source, upload: &Path, starter: Option<&Path>) -> Vec<OsString> {
+    let mut options = source.options();
+    if let Some(index) = options.iter().position(|option| option == "-S") {
+        options[index + 1] = upload.into();
+    }
+    options.extend(
+        starter.into_iter().flat_map(|path| ["--starter".into(), files::absolute(path).into()]),
+    );
+    options
 }
 
 /// Returns whether `source` contains Go files but no tests. Such files may belong to a server whose

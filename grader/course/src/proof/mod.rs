@@ -30,7 +30,7 @@ use std::time::Duration;
 
 use protocol::{Catalogue, SuiteInfo, SuiteKind, TestInfo};
 use reports::remarks::listed;
-use reports::score::Scheme;
+use reports::score::{Flaky, Scheme};
 use runner::shares::{Load, Shares};
 
 use crate::build::{self, Harness, Needs};
@@ -285,7 +285,11 @@ impl Proof<'_> {
         // earn full points.
         let plan = TestPlan { selection, seed, count, fail_fast: is_starter, ..self.tests.clone() };
         let order = if is_starter { RunOrder::RoundRobin } else { RunOrder::TestByTest };
-        let options = GradeOptions { order, is_for_points: true, ..GradeOptions::default() };
+        let options = GradeOptions {
+            order,
+            points_rule: Some(Flaky::AllOrNothing),
+            ..GradeOptions::default()
+        };
         let (source, logs) = (&control.source, logs.to_owned());
         let mut report = self.environment.run(source, &harness, &plan, options, logs, task)?;
         self.scheme.mark(&mut report);

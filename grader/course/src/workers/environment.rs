@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use reports::Report;
+use reports::score::Flaky;
 use runner::shares::Load;
 
 use super::TaskContext;
@@ -36,7 +37,6 @@ pub struct Environment<'a> {
 
 /// Options for grading a submission that are not part of the test plan.
 #[derive(Default)]
-#[allow(clippy::struct_excessive_bools, reason = "independent options")]
 pub struct GradeOptions<'a> {
     /// A callback that decides when further runs are unnecessary. With `None`, grading never stops
     /// early for this reason.
@@ -45,9 +45,8 @@ pub struct GradeOptions<'a> {
     pub order: RunOrder,
     /// Whether a run that passes with a warning is treated as a failed run.
     pub warnings_fail: bool,
-    /// Whether the result is used for a grade. If so, a failure must be reproduced before it costs
-    /// points.
-    pub is_for_points: bool,
+    /// The rule for flaky tests, if the result is used for a grade. See [`Grading::points_rule`].
+    pub points_rule: Option<Flaky>,
     /// Whether timelines are saved for some of the failing runs.
     pub save_timelines: bool,
     /// The time budget for rerunning failures on the real clock, in addition to the submission's
@@ -116,7 +115,7 @@ impl Environment<'_> {
         let mut grading = Grading::new(plan, source, harness, self.base)?;
         grading.early_stop_check = options.early_stop;
         grading.order = options.order;
-        grading.is_for_points = options.is_for_points;
+        grading.points_rule = options.points_rule;
         grading.warnings_fail = options.warnings_fail;
         if let Some(package) = source.package().filter(|_| grading.has_source_checks()) {
             let _core = holder.take_untimed(Load::Core);
@@ -131,7 +130,8 @@ impl Environment<'_> {
         let quiet = &mut ProgressReporter::new(ProgressMode::None);
         let reporter = options.reporter.unwrap_or(quiet);
         let mut report = grading.run_and_report(&session, about, logs, holder, cancel, reporter);
-        let has_deaths = options.is_for_points && crate::build::trial::has_crash_or_exit(&report);
+        let has_deaths =
+            options.points_rule.is_some() && crate::build::trial::has_crash_or_exit(&report);
         if (has_deaths || (report.interrupted && !plan.fail_fast))
             && self.interrupt.signal().is_none()
         {

@@ -17,7 +17,7 @@ pub(crate) struct Departures {
     /// The message of the latest departure from Figure 2, for each property and server.
     latest_messages: BTreeMap<(Property, ServerId), String>,
     /// The warnings that `take_warnings` has not returned yet.
-    warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
 }
 
 impl Departures {
@@ -33,8 +33,9 @@ impl Departures {
 }
 
 impl Checkers {
-    /// Returns the new warnings since the last call. Each warning describes a departure from Figure
-    /// 2 that is not unsafe by itself. A cluster gets at most one warning for each property.
+    /// Returns the new warnings since the last call. Each warning describes behaviour that is not
+    /// unsafe by itself. A cluster gets at most one warning for each property, and one about
+    /// refused requests.
     pub fn take_warnings(&mut self) -> Vec<String> {
         std::mem::take(&mut self.departures.warnings)
     }

@@ -165,6 +165,7 @@ impl Checkers {
     ) -> SafetyResult {
         if self.lives(receiver) {
             self.servers[receiver.server].unanswered_request = None;
+            self.count_refusal(receiver.server, request, reply);
         }
         match (request, reply) {
             _ if !self.lives(receiver)

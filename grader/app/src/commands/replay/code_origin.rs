@@ -43,6 +43,7 @@ pub(crate) fn remove_foreign_paths(args: &mut ReplayArgs, global: &mut GlobalArg
     let options = [
         ("-S", &mut submission.submission),
         ("--tests", &mut submission.go.tests),
+        ("--starter", &mut submission.starter.starter),
         ("--toolkit", &mut global.toolkit),
         ("--config", &mut global.config),
     ];

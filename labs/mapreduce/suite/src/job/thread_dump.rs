@@ -19,6 +19,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The time on a process's own clock, and the state of the process's threads at that time.
 type ThreadDump = (Duration, Vec<Thread>);
 
+/// Returns whether the run has spent over four fifths of its time waiting for a CPU. A small error
+/// in measuring that wait is then enough to make a timeout expire.
+fn is_starved() -> bool {
+    labrt::load::lost_time() * 5 > labrt::world::elapsed() * 4
+}
+
 impl TestJob<'_> {
     /// Returns a liveness failure for an expected event that did not happen. The details show where
     /// the coordinator and the workers are blocked.
@@ -33,7 +39,7 @@ impl TestJob<'_> {
         message: impl Into<String>,
         extra_process: Option<&mut Process>,
     ) -> Failure {
-        self.ctx.set_depends_on_timing(self.may_have_reissued_under_load());
+        self.ctx.set_depends_on_timing(is_starved() || self.may_have_reissued_under_load());
         let dumps = self.collect_thread_dumps(extra_process);
         self.blame_lost_calls();
         let mut failure = self.failure(message);

@@ -2,6 +2,7 @@
 //! a violation, or the reason why a cluster makes no progress.
 
 use super::*;
+use crate::refusals::WARNING_REFUSALS;
 use crate::terms::Terms;
 
 #[test]
@@ -243,5 +244,23 @@ fn checker_explains_why_a_command_was_not_applied() {
     assert_explains(
         reason,
         "but received no reply. The leader has not resent the snapshot for 60.0 s",
+    );
+}
+
+#[test]
+fn checker_warns_once_about_a_request_that_is_refused_thousands_of_times() {
+    let mut cluster = replicated_cluster();
+    let request = Request::Append(append_request(1, 0, position(9, 1), &[], 0));
+    let reply = crate::Reply::Append(AppendEntriesReply { term: 1, success: false, next_index: 0 });
+    let refuse = |cluster: &mut Cluster, times| {
+        let follower = cluster.incarnation(2);
+        (0..times).for_each(|_| cluster.0.handled(follower, 0, &request, &reply).unwrap());
+    };
+    refuse(&mut cluster, WARNING_REFUSALS - 1);
+    assert_eq!(cluster.0.take_warnings(), [""; 0]);
+    refuse(&mut cluster, 2 * WARNING_REFUSALS);
+    cluster.assert_warning(
+        "server 2 refused the same AppendEntries request from server 0 (term 1, prevLogIndex 9) \
+         at least 2000 times",
     );
 }
