@@ -75,18 +75,19 @@ pub(crate) fn adapt_result(
     request: &Request,
     lives: &Lives,
 ) -> (Option<Failure>, Vec<String>) {
-    use FailureKind::{BusyWait, ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
+    use FailureKind::{BusyWait, ByteLimit, Check, Liveness, RpcLimit, TimeLimit, TooManyThreads};
 
     let Some(command) = &request.command else { return (failure, notes) };
     // Remove the runtime's notes about the toolkit's threads that communicate with the servers,
     // because these notes do not help a student.
     let was_busy = notes.extract_if(.., |note| note.contains(json_lines::SOURCES)).count() > 0;
+    let failure = failure.map(describe_threads_as_calls);
     let Some(timer) = lives.short_timer() else {
         return (check_determinism(failure, request, lives), notes);
     };
     let is_caused_by_timer = |failure: &Failure| match failure.kind {
         BusyWait => true,
-        Check | Liveness | TimeLimit | RpcLimit | ByteLimit => timer.floods(),
+        Check | Liveness | TimeLimit | RpcLimit | ByteLimit | TooManyThreads => timer.floods(),
         _ => false,
     };
     match failure {
@@ -111,6 +112,17 @@ pub(crate) fn adapt_result(
             (check_determinism(failure, request, lives), notes)
         }
     }
+}
+
+/// Rewords a failure about too many threads. A server in another language has no simulated threads.
+/// The toolkit uses one such thread for each of the server's unanswered calls.
+fn describe_threads_as_calls(failure: Failure) -> Failure {
+    if failure.kind != FailureKind::TooManyThreads {
+        return failure;
+    }
+    let message = "thousands of RPCs are in progress at the same time, which is more than a run \
+                   allows. Check for requests that are sent in a loop or by a very short timer";
+    Failure { message: message.to_owned(), location: None, details: Vec::new(), ..failure }
 }
 
 /// Replays each server's events to a new process, and compares the responses. A difference is added
