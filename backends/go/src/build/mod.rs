@@ -423,20 +423,22 @@ impl<'a> GoBuilder<'a> {
             lab.data.files.iter().for_each(|(path, bytes)| lab::hash_file(&mut hash, path, bytes));
         }
         let settings = &self.base.settings;
-        Ok(vec![
+        let mut terms = vec![
             ("sandbox", self.base.sandbox.mode().to_string()),
             ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
             ("go.race", self.detects_races.to_string()),
             ("go.flags", settings.flags.join(" ")),
             ("go.violations", (settings.violations == Violations::Fail).to_string()),
             ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
-            ("go.pacing", (settings.pacing != Some(false)).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),
             ("the judge", self.judge_cache_key()),
             ("the course's tests", short_name(hash)),
-        ])
+        ];
+        // Omit the default, because the terms that earlier releases stored do not have this key.
+        terms.extend((settings.pacing == Some(false)).then(|| ("go.pacing", "false".to_owned())));
+        Ok(terms)
     }
 
     fn catalogue(&self, lab: &Lab) -> Result<Catalogue> {

@@ -22,6 +22,8 @@ type ThreadDump = (Duration, Vec<Thread>);
 /// Returns whether the run has spent over four fifths of its time waiting for a CPU. A small error
 /// in measuring that wait is then enough to make a timeout expire.
 fn is_starved() -> bool {
+    // The latest measurement may be old, because the runner also waits for a CPU.
+    labrt::load::wait_for_measurement();
     labrt::load::lost_time() * 5 > labrt::world::elapsed() * 4
 }
 
