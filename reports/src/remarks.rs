@@ -145,6 +145,22 @@ impl Report {
         plain_text::describe_overruns(self).into_iter().map(|(_, message)| message).collect()
     }
 
+    /// Returns whether a test lacks runs because other tests failed or hung, and not because of a
+    /// time limit.
+    #[doc(hidden)]
+    pub fn has_skipped_runs(&self) -> bool {
+        let has_deadline =
+            self.notes.iter().any(|note| self.note_subject(note) == Subject::Deadline);
+        let may_have_failed_fast = self.totals.failed_runs > 0 && !has_deadline;
+        self.tests().any(|test| {
+            if test.given_up {
+                test.is_not_run()
+            } else {
+                may_have_failed_fast && test.not_made() > 0
+            }
+        })
+    }
+
     /// Returns a remark that lists the tests whose busy clients were paced. Returns `None` if no
     /// client was paced.
     pub(crate) fn paced(&self) -> Option<String> {

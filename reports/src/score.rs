@@ -190,7 +190,8 @@ impl Scheme {
             suite.tests.iter().map(|test| (test.clone(), self.test(suite, test).rounded()))
         });
         let scored: Vec<(TestCounts, Score)> = scored.collect();
-        explain_passed_tests(&scored).into_iter().chain(explain_deductions(&scored)).collect()
+        let lines = explain_passed_tests(&scored).into_iter().chain(explain_deductions(&scored));
+        lines.chain(explain_undecided_tests(&scored, self.flaky)).collect()
     }
 
     /// Computes the total score of a submission over all `suites`.
@@ -311,6 +312,7 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
     let scored: Vec<(TestCounts, Score)> = scored.collect();
     let mut lines = explain_passed_tests(&scored);
     lines.extend(explain_deductions(&scored));
+    lines.extend(explain_undecided_tests(&scored, flaky));
     let lost_points = |(test, score): &&(TestCounts, Score)| {
         test.verdict == TestVerdict::Flaky && score.of > 0.0 && score.points < score.of
     };
@@ -341,6 +343,24 @@ fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
         ));
     }
     lines
+}
+
+/// Returns a message about the tests with failed runs whose missing runs could have earned points
+/// under the rule `flaky`. Returns `None` if there is no such test.
+fn explain_undecided_tests(scored: &[(TestCounts, Score)], flaky: Flaky) -> Option<String> {
+    let is_undecided = |(test, score): &&(TestCounts, Score)| {
+        let max_failed = flaky.max_failed_runs(test.planned.saturating_add(test.excused));
+        let has_missing_runs = test.runs.saturating_add(test.errors) < test.planned;
+        has_missing_runs && (1..=max_failed).contains(&test.failed) && score.points < score.of
+    };
+    let tests = scored.iter().filter(is_undecided).count() as u64;
+    (tests > 0).then(|| {
+        format!(
+            "{} with failed runs did not get all planned runs. The score may be too low, because \
+             the missing runs count as failed",
+            plural(tests, "test")
+        )
+    })
 }
 
 /// Returns messages that explain why passed tests earned less than their maximum. If the submission

@@ -172,6 +172,18 @@ proptest! {
     }
 }
 
+#[test]
+fn score_explanation_warns_if_missing_runs_of_a_failed_test_could_have_earned_points() {
+    let run = RunOutcome { failure: Some(protocol::Failure::check("wrong")), ..passed_run(0, 0) };
+    let report = build_report(vec![part2_suite(1)], 4, [run], false);
+    let warns = |flaky| {
+        let lines = story(&with_scores(report.clone(), &scheme_with_flaky_rule(flaky)));
+        lines.iter().any(|line| line.contains("The score may be too low"))
+    };
+    let rules = [Flaky::AllOrNothing, Flaky::AtLeast(4), Flaky::AtLeast(3), Flaky::Proportional];
+    assert_eq!(rules.map(warns), [false, false, true, true]);
+}
+
 /// Returns the points of one test with `planned` runs. `results` says whether each finished run
 /// passed. With `is_excused`, the missing runs are excused.
 fn points_for_runs(flaky: Flaky, planned: usize, results: &[bool], is_excused: bool) -> f64 {

@@ -102,17 +102,12 @@ func (asked *request) carryOut(about string) *record {
 	return told
 }
 
-// failsAgain tells whether the test fails at the same place with other seeds. A test that needs
-// fast clients always does. A bug usually does not, and a run without pacing could hide it.
+// failsAgain tells whether the test fails at the same place with another seed. A test that needs
+// fast clients always does. A rare bug does not, and a run without pacing would hide it.
 func (asked *request) failsAgain(other order, about string, first *failure) bool {
-	for number := range controlSeeds {
-		control, _ := asked.runControl(other.withOtherSeed(number), about, other.processorTime())
-		again := control.failure(asked.Limits)
-		if again == nil || again.Kind != first.Kind || again.Location != first.Location {
-			return false
-		}
-	}
-	return true
+	control, _ := asked.runControl(other.withOtherSeed(0), about, other.processorTime())
+	again := control.failure(asked.Limits)
+	return again != nil && again.Kind == first.Kind && again.Location == first.Location
 }
 
 // secondAttempt says how it differs from the first.

@@ -5,7 +5,8 @@
 // Many bugs need a client's request in the middle of another operation, such as the move of a
 // shard. A paced client would nearly always miss that moment. A driver is a goroutine that performs
 // such an operation for the test. Clients work at full speed shortly before a driver's sleep ends,
-// and shortly after a driver has woken up for any reason.
+// and shortly after a driver has woken up for any reason. A tester, as in pace.go, is the code in a
+// course's test files. A driver may also sleep or wait inside the student's code.
 
 package runtime
 
@@ -29,7 +30,7 @@ var drivers struct {
 	wokeAt int64
 	// round estimates how long one round of a client takes.
 	round int64
-	// paidUntil is the time whose budget the work at full speed has used up.
+	// The budget grows with time. paidUntil is when it will have covered the work done so far.
 	paidUntil int64
 	// pauseStart is when the latest pause began, or 0 once a client has begun a round after it.
 	pauseStart int64

@@ -130,6 +130,7 @@ fn fail_fast_shows_no_points_if_it_has_left_runs_out() {
     let stopped = dir.report("run --suite steady,broken --count 9 --failfast", 100);
     assert_eq!(stopped["score"], Value::Null);
     assert!(stopped["notes"].to_string().contains("no points are shown"), "{stopped}");
+    dir.plain_grader("report report.json --gradescope out.json").assert().code(2);
     let complete = dir.report("run --suite steady --count 2 --failfast", 0);
     assert_eq!(complete["score"]["points"], 2.0);
 }

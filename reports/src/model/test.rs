@@ -47,8 +47,8 @@ pub struct TestReport {
     pub second_opinion: Option<SecondOpinion>,
     /// Number of runs that were requested, without `excused_runs`.
     pub planned: u64,
-    /// Number of requested runs that a busy machine prevented before an autograder's deadline. For
-    /// the score, these runs count as passed.
+    /// Number of requested runs that have no result because the machine was busy, in a session with
+    /// a time limit. For the score, these runs count as passed.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub excused_runs: u64,

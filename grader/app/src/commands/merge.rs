@@ -40,7 +40,7 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
         return Err(Stop::new(SETUP, missing_shards_message(&missing)));
     }
     let scoring = ScoringRules::new(&base.settings)?;
-    let report = report::with_points(&report, &outputs, &scoring)?;
+    let report = report::with_points(&report, &outputs, &scoring, args.accept_missing)?;
     let text = outputs.screen().render(&outputs.for_screen(&report, &scoring), base.detail);
     let print_result = outputs.screen().print(&text);
     let write_result = outputs.write(&report, &scoring);

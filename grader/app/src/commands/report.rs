@@ -104,7 +104,7 @@ pub(super) fn output_saved_report(
     base: &BaseConfig,
 ) -> Result<u8> {
     let scoring = ScoringRules::new(&base.settings)?;
-    let report = with_points(report, outputs, &scoring)?;
+    let report = with_points(report, outputs, &scoring, false)?;
     if outputs.is_empty() {
         let screen = outputs.screen();
         screen.print(&screen.render(&report, base.detail))?;
@@ -115,20 +115,33 @@ pub(super) fn output_saved_report(
 }
 
 /// Returns a copy of `report`, with points computed if an output format or the settings require
-/// them.
+/// them. Runs that were skipped because of other tests' failures must not cost points, unless the
+/// user `accepts_missing` runs.
 pub(super) fn with_points(
     report: &Report,
     outputs: &Outputs,
     scoring: &ScoringRules,
+    accepts_missing: bool,
 ) -> Result<Report> {
     let mut report = report.clone();
     // Keep the points that the report already has, unless an output format awards points. In that
     // case, compute them again.
     if outputs.gives_points() || (scoring.has_point_settings && report.score.is_none()) {
+        if report.score.is_none() && !accepts_missing && report.has_skipped_runs() {
+            let message = "cannot award points, because runs were skipped after other runs had \
+                           failed or hung. Run the tests again without `--failfast`, and with the \
+                           options or settings that award points";
+            if outputs.gives_points() {
+                return Err(Stop::usage(message));
+            }
+            terminal::warn(message);
+            return Ok(report);
+        }
         outputs.apply_score(&mut report, scoring);
     }
     if outputs.gives_points() {
-        let planned = report.tests().map(|test| test.planned).max().unwrap_or(0);
+        let requested = report.tests().map(|test| test.planned.saturating_add(test.excused_runs));
+        let planned = requested.max().unwrap_or(0);
         scoring.check_run_count(planned.max(1))?;
         // Only warn about unknown IDs in the settings, because the report may cover just some of
         // the tests.

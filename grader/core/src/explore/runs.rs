@@ -109,8 +109,7 @@ pub struct ExploreWorkers<'a> {
     pub jobs: Jobs,
     /// The handle through which the workers reserve their share of the machine's CPUs.
     pub holder: &'a Holder<'a>,
-    /// The times of the finished runs, or `None` before the first run has finished.
-    usual_time: Mutex<Option<UsualTime>>,
+    usual_time: Mutex<UsualTime>,
     /// Whether a cancelled run had taken far longer than the finished runs.
     may_hang: AtomicBool,
 }
@@ -174,14 +173,14 @@ impl<'a> ExploreWorkers<'a> {
             cancel,
             |message| {
                 if let Message::Finished((number, spec), run) = message {
-                    self.usual_time().get_or_insert_default().record(&run);
+                    self.usual_time().record(&run);
                     on_end(number, spec, run.result);
                 }
             },
         );
     }
 
-    fn usual_time(&self) -> MutexGuard<'_, Option<UsualTime>> {
+    fn usual_time(&self) -> MutexGuard<'_, UsualTime> {
         self.usual_time.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -261,7 +260,7 @@ where
     }
 
     fn on_cancelled(&self, _: Self::Job, run: FinishedRun) {
-        let may_hang = self.workers.usual_time().is_some_and(|usual| usual.suggests_hang(&run));
+        let may_hang = self.workers.usual_time().suggests_hang(&run);
         self.workers.may_hang.fetch_or(may_hang, Ordering::Relaxed);
     }
 }

@@ -149,7 +149,7 @@ impl<'a> Forecast<'a> {
     /// excused.
     pub(crate) fn record_cancelled(&mut self, job: Job, run: &FinishedRun) {
         let cost = &mut self.tests[job.test];
-        if cost.finished_runs > 0 && cost.usual_time.suggests_hang(run) {
+        if cost.usual_time.suggests_hang(run) {
             cost.suspected_hangs.push(job.iteration);
         }
     }
@@ -298,8 +298,8 @@ impl<'a> Forecast<'a> {
             let Some(iteration) = suspected_hangs.iter().min() else { continue };
             let note = format!(
                 "a run of {id} may hang. When time ran out, it had taken far longer than the \
-                 test's other runs, so it counts as failed. To check, run `grader run {id} --count \
-                 {} --seed {}`",
+                 test's other runs, so the score treats it as failed. To check, run `grader run \
+                 {id} --count {} --seed {}`",
                 iteration + 1,
                 self.session.seed
             );
@@ -316,7 +316,7 @@ impl<'a> Forecast<'a> {
         let delay = self.meter.read().delay();
         let work = self.planned_work();
         let count = |progress| work.iter().filter(|work| work.progress == progress).count();
-        if delay.is_zero() || count(Progress::Finished) == work.len() {
+        if delay.is_zero() || report.tests().all(|test| test.not_made() == 0) {
             return;
         }
         let unused_time = if self.has_stopped_for_exploration {
@@ -346,7 +346,17 @@ impl<'a> Forecast<'a> {
         // report, these tests may still finish.
         let [too_slow, undecided] =
             if self.is_out_of_time() { [too_slow, undecided] } else { [0, 0] };
-        report.add_note(&busy_note(delay, with_excuse, too_slow, undecided), Subject::Deadline);
+        let mut note = busy_note(delay, with_excuse, too_slow, undecided);
+        let is_flaky = |index: usize| {
+            let test = report.tests().find(|test| test.id == self.tests[index].id);
+            test.is_some_and(|test| test.excused_runs > 0 && test.failed > 0)
+                && !self.session.hang_tracker.is_lost(index)
+        };
+        if (0..self.tests.len()).any(is_flaky) {
+            note +=
+                ". The missing runs of a flaky test count as passed, so the score may be too high";
+        }
+        report.add_note(&note, Subject::Deadline);
     }
 
     /// Returns how many missing runs of the test with index `test` count as failed because of a

@@ -112,6 +112,7 @@ impl RealClockRunner<'_> {
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.second_opinion = self.test_index(test).and_then(|index| opinions.remove(&index));
         }
+        add_note_on_unchecked_tests(report);
         report.fail_replaced_runs(|test| {
             test.second_opinion.as_ref().is_some_and(|opinion| opinion.failure.is_some())
         });
@@ -222,6 +223,25 @@ impl RealClockRunner<'_> {
             }
         });
     }
+}
+
+/// Adds a note that lists the tests that were not rerun, because the real clock has confirmed the
+/// same failure in another test.
+fn add_note_on_unchecked_tests(report: &mut Report) {
+    let is_unchecked = |test: &&TestReport| {
+        let confirms = |other: &TestReport| {
+            other.second_opinion.is_some() && other.failure_key() == test.failure_key()
+        };
+        let needs_opinion = can_be_overruled(test) && fails_often(test);
+        needs_opinion && test.second_opinion.is_none() && report.tests().any(confirms)
+    };
+    let ids: Vec<_> = report.tests().filter(is_unchecked).map(|test| &*test.id).collect();
+    let Some(tests) = reports::remarks::listed(&ids) else { return };
+    let note = format!(
+        "these tests were not rerun on the real clock, because another test has the same failure \
+         on both clocks: {tests}"
+    );
+    report.add_note(&note, Subject::Runs);
 }
 
 /// Returns whether real-clock runs may overrule the simulated result of `test`.
