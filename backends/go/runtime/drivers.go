@@ -14,9 +14,9 @@ const (
 	// Clients work at full speed for this long, plus one of their rounds, after a driver wakes up.
 	fullSpeedNS = 500e3
 	// The work at full speed may take 1/fullSpeedShare of the test's time. Without this budget, a
-	// driver that polls would turn pacing off. Several clients get half as much, because they are
-	// more likely to hit an operation, and because their history is more expensive to check.
-	fullSpeedShare = 60
+	// driver that polls would turn pacing off. Several clients get a quarter of it, because they
+	// are more likely to hit an operation, and because their history is more expensive to check.
+	fullSpeedShare = 45
 	// The budget may be spent this far in advance, or up to the end of a tester's sleep.
 	advanceNS = 1e9
 	// A longer round of a client is a retry after a failure, and counts as this long.
@@ -36,41 +36,70 @@ var drivers struct {
 	pauseStart int64
 	// background is the work per millisecond during that pause, such as for heartbeats.
 	background int64
-	// waiting contains the drivers of the test that are waiting for other goroutines, by their ID.
-	// Their helpers have IDs from firstHelperID on.
-	waiting [8]struct{ id, firstHelperID uint64 }
+	// known and clients are indexed by goroutine ID. A collision only makes pacing less exact.
+	known   [8]knownDriver
+	clients [251]pacedClient
 	// paused are the clients of the latest pause. Further clients sleep until its planned end.
 	paused      [64]guintptr
 	pausedCount int
+}
+
+// A knownDriver is a goroutine of the test that may have helpers.
+type knownDriver struct {
+	id uint64
+	// firstHelperID is the lowest ID of the goroutines that it has started since it last woke up.
+	firstHelperID uint64
+	// isWaiting tells whether it is waiting for other goroutines.
+	isWaiting bool
+}
+
+// A pacedClient is a goroutine that has begun a round of a paced loop.
+type pacedClient struct {
+	id         uint64
+	roundStart int64
+	// lastWait is the goroutine's number of waits from which it no longer counts as a client.
+	lastWait uint32
+}
+
+func driverSlot(id uint64) *knownDriver {
+	return &drivers.known[id%uint64(len(drivers.known))]
+}
+
+func clientSlot(gp *g) *pacedClient {
+	return &drivers.clients[gp.goid%uint64(len(drivers.clients))]
 }
 
 // isDriver tells whether gp performs an operation for the test. A driver is a goroutine of the test
 // that is not a paced client, or a helper for which such a goroutine waits.
 func isDriver(gp *g) bool {
 	if isOfTest(gp) {
-		return gp.stretch.waits >= gp.stretch.clientUntilWait
+		client := clientSlot(gp)
+		return client.id != gp.goid || gp.stretch.waits >= client.lastWait
 	}
-	parent := &drivers.waiting[gp.parentGoid%uint64(len(drivers.waiting))]
-	return parent.id != 0 && parent.id == gp.parentGoid && gp.goid >= parent.firstHelperID
+	parent := driverSlot(gp.parentGoid)
+	return parent.isWaiting && parent.id == gp.parentGoid && gp.goid >= parent.firstHelperID
 }
 
 // noteWaitForHelpers records that gp is about to wait for other goroutines. If gp is a driver, the
 // goroutines that it has started since it last woke up become its helpers.
 func noteWaitForHelpers(gp *g) {
-	if isOfTest(gp) && isDriver(gp) {
-		entry := &drivers.waiting[gp.goid%uint64(len(drivers.waiting))]
-		entry.id, entry.firstHelperID = gp.goid, gp.stretch.firstChildID
+	if !isOfTest(gp) || !isDriver(gp) {
+		return
 	}
+	slot := driverSlot(gp.goid)
+	if slot.id != gp.goid {
+		*slot = knownDriver{id: gp.goid}
+	}
+	slot.isWaiting = true
 }
 
 // noteWake lets the clients work at full speed if gp, which has just woken up, is a driver.
 func noteWake(gp *g) {
 	mp := acquirem()
-	gp.stretch.firstChildID = mp.p.ptr().goidcache
-	if entry := &drivers.waiting[gp.goid%uint64(len(drivers.waiting))]; entry.id == gp.goid {
-		entry.firstHelperID = 1<<64 - 1
-	}
-	if pace.until != 0 && isDriver(gp) {
+	if isDriver(gp) {
+		if isOfTest(gp) {
+			*driverSlot(gp.goid) = knownDriver{id: gp.goid, firstHelperID: mp.p.ptr().goidcache}
+		}
 		drivers.wokeAt = faketime
 		if hasFullSpeedBudget() {
 			endPause()
@@ -81,11 +110,11 @@ func noteWake(gp *g) {
 
 // noteClientRound records that the client gp begins a round.
 func noteClientRound(gp *g) {
-	s := &gp.stretch
-	if s.roundStart != 0 {
-		drivers.round = max(min(faketime-s.roundStart, longestRoundNS), drivers.round/8*7)
+	client := clientSlot(gp)
+	if client.id == gp.goid {
+		drivers.round = max(min(faketime-client.roundStart, longestRoundNS), drivers.round/8*7)
 	}
-	s.roundStart, s.clientUntilWait = faketime, s.waits+clientWaits
+	*client = pacedClient{gp.goid, faketime, gp.stretch.waits + clientWaits}
 }
 
 func hasFullSpeedBudget() bool {
@@ -111,7 +140,7 @@ func payForFullSpeed(work, rest int64) bool {
 		return false
 	}
 	if drivers.pausedCount > 1 {
-		work *= 2
+		work *= 4
 	}
 	drivers.paidUntil = max(drivers.paidUntil, faketime) + work*fullSpeedShare + roundNS
 	return true
@@ -143,7 +172,7 @@ func sleepUntilPauseEnds(gp *g) {
 	}
 	gp.stretch.isPaused = true
 	timeSleep(pace.until - faketime)
-	gp.stretch.isPaused, gp.stretch.roundStart = false, faketime
+	gp.stretch.isPaused, clientSlot(gp).roundStart = false, faketime
 }
 
 // endPause wakes the paused clients, if a pause is in progress.

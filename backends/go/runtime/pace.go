@@ -199,8 +199,11 @@ func beginPauseIfDue() bool {
 		return false
 	}
 	pace.due = max(pace.due+work*currentSlowdown()+roundNS, faketime)
+	if pace.due-faketime < shortestPauseNS {
+		return false
+	}
 	end := min(pace.due, faketime+longestPauseNS, rest-leadNS-extraLead())
-	if pace.due-faketime < shortestPauseNS || end <= faketime {
+	if end <= faketime {
 		return false
 	}
 	pace.until, pace.due = end, end

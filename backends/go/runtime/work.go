@@ -42,7 +42,8 @@ const (
 	busyNS = 50e6
 )
 
-// A stretch is a goroutine's time since it last waited for something other than a lock.
+// A stretch is a goroutine's time since it last waited for something other than a lock. It is
+// allocated with each goroutine, so a larger type would give each seed another run.
 type stretch struct {
 	goid  uint64 // The runtime uses a g again.
 	since int64
@@ -53,12 +54,6 @@ type stretch struct {
 	isOfTest, isKnown bool
 	waits             uint32
 	waitedFor         waitReason
-	// clientUntilWait is the value of waits from which the goroutine is no longer a paced client.
-	clientUntilWait uint32
-	// roundStart is when the goroutine last began a round as a client.
-	roundStart int64
-	// firstChildID is the lowest ID that a goroutine started in this stretch can have.
-	firstChildID uint64
 	// isPaused tells whether the goroutine sleeps because clients are paced.
 	isPaused bool
 	// news is the process's count of news when the goroutine began to wait for more.
