@@ -206,7 +206,8 @@ proptest! {
         finished in 1..20_usize,
         required in 1..20_u64,
     ) {
-        let (planned, finished) = (results.len(), &results[..finished.min(results.len())]);
+        let planned = results.len();
+        let finished = &results[..finished.min(planned)];
         let mut best_case = finished.to_vec();
         best_case.resize(planned, true);
         for flaky in [Flaky::AllOrNothing, Flaky::Proportional, Flaky::AtLeast(required)] {

@@ -29,7 +29,7 @@ use crate::session::deadline::{self, Deadline};
 use crate::session::early_stop::{self, StopCondition};
 use crate::session::event::{Event, Reporter};
 use crate::session::forecast::Forecast;
-use crate::session::hang_tracker::{HangTracker, Stakes};
+use crate::session::hang_tracker::{FailureLimit, HangTracker};
 use crate::session::interim::{self, InterimReporter};
 use crate::session::logs::LogFolder;
 use crate::session::metadata;
@@ -190,7 +190,7 @@ impl<'a> Grading<'a> {
             command: Some(NodeCommand { check_determinism: true, ..command }),
             ..program.clone()
         });
-        let stakes = self.points_rule.map(|rule| Stakes {
+        let failure_limit = self.points_rule.map(|rule| FailureLimit {
             max_failed_runs: rule.max_failed_runs(plan.count),
             may_be_overruled: !on_real_clock.is_empty(),
         });
@@ -201,7 +201,7 @@ impl<'a> Grading<'a> {
             programs_by_test: programs,
             hang_tracker: HangTracker::new(
                 tests.iter().map(|test| test.contract.as_deref()),
-                stakes,
+                failure_limit,
             ),
             tests,
             real_clock_tests: on_real_clock,

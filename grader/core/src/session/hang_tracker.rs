@@ -37,12 +37,12 @@ pub(crate) struct HangTracker {
     contract_indices: Vec<usize>,
     contracts: Vec<HangCounts>,
     /// `None` if the session awards no points.
-    stakes: Option<Stakes>,
+    failure_limit: Option<FailureLimit>,
 }
 
 /// The facts that decide when a test has lost its points.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Stakes {
+pub(crate) struct FailureLimit {
     /// Number of runs that may fail before a test can earn no points.
     pub(crate) max_failed_runs: u64,
     /// Whether runs on the real clock may later overrule the failures. That decision needs the
@@ -98,7 +98,7 @@ impl HangTracker {
     /// tests.
     pub(crate) fn new<'a>(
         tests: impl Iterator<Item = Option<&'a str>>,
-        stakes: Option<Stakes>,
+        failure_limit: Option<FailureLimit>,
     ) -> Self {
         let mut contract_names = Vec::new();
         let index_of = |contract| {
@@ -113,44 +113,49 @@ impl HangTracker {
             tests: new_counts(contract_indices.len()),
             contracts: new_counts(contract_names.len()),
             contract_indices,
-            stakes,
+            failure_limit,
         }
     }
 
     /// Records the result of a run of the test with index `test`.
     pub(crate) fn record_result(&self, test: usize, result: &RunResult) {
-        let (own, contract) = (&self.tests[test], &self.contracts[self.contract_indices[test]]);
+        let test_counts = &self.tests[test];
+        let contract_counts = &self.contracts[self.contract_indices[test]];
         if result.passed() {
-            own.has_passed.store(true, Ordering::Relaxed);
-            contract.has_passed.store(true, Ordering::Relaxed);
+            test_counts.has_passed.store(true, Ordering::Relaxed);
+            contract_counts.has_passed.store(true, Ordering::Relaxed);
         } else if has_hung(result) {
-            own.hung_runs.fetch_add(1, Ordering::Relaxed);
-            contract.hung_runs.fetch_add((result.wall_s >= SLOW_HANG_S).into(), Ordering::Relaxed);
+            test_counts.hung_runs.fetch_add(1, Ordering::Relaxed);
+            let is_slow = result.wall_s >= SLOW_HANG_S;
+            contract_counts.hung_runs.fetch_add(is_slow.into(), Ordering::Relaxed);
         }
         let has_failed = result.failure().is_some_and(|failure| !failure.kind.says_nothing());
-        own.failed_runs.fetch_add(has_failed.into(), Ordering::Relaxed);
+        test_counts.failed_runs.fetch_add(has_failed.into(), Ordering::Relaxed);
     }
 
     /// Returns whether the test with index `test` has failed too often to earn any points.
     pub(crate) fn is_lost(&self, test: usize) -> bool {
         let failed_runs = self.tests[test].failed_runs.load(Ordering::Relaxed);
-        self.stakes.is_some_and(|stakes| failed_runs > stakes.max_failed_runs)
+        self.failure_limit.is_some_and(|failure_limit| failed_runs > failure_limit.max_failed_runs)
     }
 
     /// Returns whether the test with index `test` is abandoned, because too many runs hung and none
     /// passed.
     pub(crate) fn is_abandoned(&self, test: usize) -> bool {
-        let (own, contract) = (&self.tests[test], &self.contracts[self.contract_indices[test]]);
-        let keeps_hanging = own.has_reached_limit(MAX_HANGS_PER_TEST)
-            || contract.has_reached_limit(MAX_HANGS_PER_CONTRACT);
-        keeps_hanging && (self.stakes.is_none() || (own.has_reached_limit(1) && self.is_lost(test)))
+        let test_counts = &self.tests[test];
+        let contract_counts = &self.contracts[self.contract_indices[test]];
+        let keeps_hanging = test_counts.has_reached_limit(MAX_HANGS_PER_TEST)
+            || contract_counts.has_reached_limit(MAX_HANGS_PER_CONTRACT);
+        let has_lost_by_hanging = test_counts.has_reached_limit(1) && self.is_lost(test);
+        keeps_hanging && (self.failure_limit.is_none() || has_lost_by_hanging)
     }
 
     /// Returns the queue priority of the test with index `test`. A test that hangs or has lost its
     /// points is postponed, so that it does not use up the time that other tests need to earn their
     /// points.
     pub(crate) fn priority(&self, test: usize) -> Priority {
-        let is_final = self.stakes.is_some_and(|stakes| !stakes.may_be_overruled);
+        let is_final =
+            self.failure_limit.is_some_and(|failure_limit| !failure_limit.may_be_overruled);
         match () {
             () if self.is_abandoned(test) => Priority::Skip,
             () if self.tests[test].has_reached_limit(1) => Priority::Hanging,
@@ -244,8 +249,8 @@ mod tests {
 
     #[test]
     fn test_worth_points_is_not_abandoned_before_it_has_hung_itself() {
-        let stakes = Stakes { max_failed_runs: 0, may_be_overruled: false };
-        let hang_tracker = HangTracker::new([Some("weather"); 10].into_iter(), Some(stakes));
+        let failure_limit = FailureLimit { max_failed_runs: 0, may_be_overruled: false };
+        let hang_tracker = HangTracker::new([Some("weather"); 10].into_iter(), Some(failure_limit));
         (0..MAX_HANGS_PER_CONTRACT).for_each(|test| record_hangs(&hang_tracker, test, 1));
         hang_tracker.record_result(8, &failed_run(FailureKind::Check));
         assert_eq!(
@@ -256,8 +261,8 @@ mod tests {
 
     #[test]
     fn hanging_test_is_not_abandoned_while_the_flaky_rule_still_allows_points() {
-        let stakes = Stakes { max_failed_runs: 5, may_be_overruled: false };
-        let hang_tracker = HangTracker::new([None].into_iter(), Some(stakes));
+        let failure_limit = FailureLimit { max_failed_runs: 5, may_be_overruled: false };
+        let hang_tracker = HangTracker::new([None].into_iter(), Some(failure_limit));
         record_hangs(&hang_tracker, 0, 5);
         assert_eq!(hang_tracker.priority(0), Priority::Hanging);
         record_hangs(&hang_tracker, 0, 1);

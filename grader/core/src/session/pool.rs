@@ -126,7 +126,8 @@ fn run_job<W: RunSource>(
         return;
     }
     send(Message::Started(job.clone()));
-    let (cpu_time, net_wall) = (Cell::new(Duration::ZERO), Cell::new(Duration::ZERO));
+    let cpu_time = Cell::new(Duration::ZERO);
+    let net_wall = Cell::new(Duration::ZERO);
     let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
         let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
         holder.add_cpu_time(used.cpu);

@@ -20,7 +20,7 @@ pub enum Priority {
     /// The test has hung, and has never passed. It runs only after the other tests have had
     /// [many more runs](LOW_PRIORITY_LAG), or have no runs left.
     Hanging,
-    /// The test can no longer earn points. It is postponed like a hanging test.
+    /// The test has failed too often to earn points. It is postponed like a hanging test.
     Lost,
     /// The test gets no more runs.
     Skip,
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn queue_postpones_a_test_without_hope_of_points_but_runs_the_others_once_first() {
+    fn queue_postpones_a_test_that_lost_its_points_and_starts_each_other_test_once() {
         let priority = |test| [Priority::Lost, Priority::Normal, Priority::Normal][test];
         let runs = [(0, 1), (0, 2), (1, 1), (1, 2), (0, 0), (1, 0)];
         assert_eq!(drain_runs(&Queue::new(3, 0..2, RunOrder::TestByTest), priority), runs);
