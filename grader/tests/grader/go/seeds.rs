@@ -154,6 +154,25 @@ fn simulation_supports_time_based_random_numbers_and_log_files() {
     assert_eq!(run_and_read_report(&dir, "go", 0)["totals"]["pass"], 2);
 }
 
+/// Sampling for these profiles would draw from the seed at moments that depend on the machine.
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn mutex_and_block_profiles_are_recorded_only_on_the_real_clock() {
+    let dir = dir_with_go_course();
+    let mutex = "
+    runtime.SetMutexProfileFraction(5)
+    if runtime.SetMutexProfileFraction(-1) != 0 { t.Fatal(`the profile is on`) }";
+    add_test(&dir, "Mutex", "runtime", mutex);
+    let block = "
+    runtime.SetBlockProfileRate(1)
+    <-time.After(50 * time.Millisecond)
+    if count, _ := runtime.BlockProfile(nil); count != 0 { t.Fatal(`the profile is on`) }";
+    add_test(&dir, "Block", "runtime time", block);
+    assert_eq!(run_and_read_report(&dir, "go", 0)["totals"]["pass"], 2);
+    assert_eq!(run_and_read_report(&dir, "go --clock real", TESTS_FAILED)["totals"]["fail"], 2);
+}
+
 /// Runs `grader replay` for the first failure in `report.json`, and returns the last line of
 /// stdout.
 fn replay_last_line(dir: &TestDir) -> String {
