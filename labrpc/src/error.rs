@@ -4,6 +4,7 @@ use std::any::type_name;
 use std::panic::Location;
 
 use labrt::diagnosis::{self, Clue};
+use protocol::hint::Part;
 
 /// The reason why an RPC did not return a reply.
 ///
@@ -81,12 +82,10 @@ impl RpcError {
             Self::Codec(_) => "the argument and reply types",
         };
         if place.is_none_or(diagnosis::is_submissions) {
-            let location_suffix = place.map(|place| format!(" at {place}")).unwrap_or_default();
-            let code = format!(
-                "{suspect} in the RPC call{location_suffix}, and in the code that registers the \
-                 RPC handler"
-            );
-            diagnosis::add_clue(Clue::new(format!("an RPC failed: {self}"), code));
+            let location_suffix =
+                place.map(|place| format!(" in the call at {place}")).unwrap_or_default();
+            let hint = Part::RpcCalls.advise(format!("Compare {suspect}{location_suffix}"));
+            diagnosis::add_clue(Clue::with_hint(format!("an RPC failed: {self}"), &hint));
         }
     }
 

@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::Explanation;
 use protocol::{Failure, FailureKind, cut};
 
 use crate::model::{FailureGroup, Seed};
@@ -60,13 +60,13 @@ impl Key {
     ///
     /// A failed check is keyed without its location, because each test checks on a different line.
     /// A crash with a known location is keyed without its message, because one line can crash with
-    /// many messages. Failures with a hint of the form "Look at …" are grouped by the code that the
-    /// hint names.
+    /// many messages. Failures with a hint are grouped by that hint.
     pub fn across_tests(failure: &Failure) -> Self {
         let key = Self::of(failure);
         let mut texts = std::iter::once(&failure.message).chain(failure.details.first());
-        if let Some((_, code)) = texts.find_map(|text| text.rsplit_once(LOOK_AT)) {
-            return Self { kind: FailureKind::Liveness, location: None, shape: shape(code), ..key };
+        if let Some(hint) = texts.find_map(|text| Explanation::parse(text).hint) {
+            let shape = shape(&hint.to_string());
+            return Self { kind: FailureKind::Liveness, location: None, shape, ..key };
         }
         match failure.kind {
             FailureKind::Check => Self { location: None, ..key },

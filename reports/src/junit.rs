@@ -13,6 +13,7 @@ mod xml;
 use std::time::Duration;
 
 use protocol::FailureKind;
+use protocol::hint::Explanation;
 
 use self::xml::Element;
 use crate::format::Format;
@@ -171,12 +172,13 @@ fn rerun(suite: &SuiteReport, test: &TestReport, failure: &FailureGroup) -> Elem
         _ if is_error(failure) => "rerunError",
         _ => "rerunFailure",
     };
-    let message = plain_text::sanitize_and_truncate(&failure.message, MAX_MESSAGE_CHARS);
+    let Explanation { facts, hint, .. } = failure.explanation();
+    let message = plain_text::sanitize_and_truncate(&facts, MAX_MESSAGE_CHARS);
     let lines: Vec<String> = failure
         .location
         .iter()
         .map(|location| format!("at {location}"))
-        .chain(failure.hint().map(|code| format!("look at {code}")))
+        .chain(hint.map(|hint| format!("look at {hint}")))
         .chain(plain_text::replay_command(suite, failure))
         .chain(failure.details.iter().cloned())
         .chain(plain_text::output_lines(failure))

@@ -189,8 +189,9 @@ fn render_failure(
         (Evidence::Runs, runs) => format!(" in {} of {}", count(runs), plural(test.runs, "run")),
     };
     let _ = write!(text, "\n{number}. **{}**{frequency}\n\n", escape_markdown(&failure.title()));
-    let mut lines = vec![failure.message.clone()];
-    lines.extend(failure.hint().map(|code| format!("look at {code}")));
+    let explanation = failure.explanation();
+    let mut lines = vec![explanation.facts];
+    lines.extend(explanation.hint.map(|hint| format!("look at {hint}")));
     lines.extend(failure.step.iter().map(|step| format!("step  {step}")));
     lines.extend(failure.location.iter().map(|location| format!("at    {location}")));
     let omitted = failure.details.len().saturating_sub(MAX_DETAIL_LINES);

@@ -121,8 +121,9 @@ fn append_failure(
         return;
     }
     let runs = plural(failure.runs, "run");
-    lines.push(format!("{} in {runs}: {}", failure.title(), failure.message));
-    lines.extend(failure.hint().map(|code| format!("  look at {code}")));
+    let explanation = failure.explanation();
+    lines.push(format!("{} in {runs}: {}", failure.title(), explanation.facts));
+    lines.extend(explanation.hint.map(|hint| format!("  look at {hint}")));
     for (label, text) in [("step", &failure.step), ("at", &failure.location)] {
         lines.extend(text.iter().map(|text| format!("  {label:8}{text}")));
     }

@@ -6,7 +6,7 @@ use std::io::{self, BufRead, BufWriter, Write};
 use std::path::Path;
 use std::time::Duration;
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::Explanation;
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
 use recording::{Dialect, Findings, Inference, Played, Review, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
@@ -189,10 +189,7 @@ impl Violations {
                 )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
-                let hint =
-                    reports::hint::for_violation(&violation).map(|code| format!("{LOOK_AT}{code}"));
-                let hint = hint.unwrap_or_default();
-                record.warnings.push(format!("{}: {}{hint}", violation.title(), violation.message));
+                record.warnings.push(format!("{}: {}", violation.title(), violation.message));
                 record.history = violation.details;
                 return;
             }
@@ -295,11 +292,11 @@ fn describe_later_failure(failure: &Failure) -> String {
     let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
         // The first detail line may explain a wrong value of a key/value store. Append that
-        // explanation, but not the "Look at …" hint at its end.
+        // explanation, but not its hint.
         FailureKind::Check => {
-            return match details.first().and_then(|detail| detail.split_once(LOOK_AT)) {
-                Some((explanation, _)) => format!("{line}; {explanation}"),
-                None => line,
+            return match details.first().map(|detail| Explanation::parse(detail)) {
+                Some(Explanation { facts, hint: Some(_), .. }) => format!("{line}; {facts}"),
+                _ => line,
             };
         }
         FailureKind::Panic | FailureKind::Crash => (1, ", called by "),
@@ -316,7 +313,7 @@ fn describe_later_failure(failure: &Failure) -> String {
 /// Returns `None` if `test_failure` is inconclusive, because then only the violation fails the run.
 fn with_earlier_violation(test_failure: &Failure, violation: &Failure) -> Option<Box<Failure>> {
     // Leave out the violation's hint, because it may have nothing to do with the test's failure.
-    let facts = violation.message.split(LOOK_AT).next().unwrap_or_default();
+    let facts = Explanation::parse(&violation.message).facts;
     let line = format!("earlier in the same run, {}: {facts}", violation.title());
     (!test_failure.kind.says_nothing())
         .then(|| Box::new(with_first_detail(test_failure.clone(), line).bounded()))

@@ -20,6 +20,7 @@ mod check;
 mod history;
 mod logs;
 mod requests;
+mod suspects;
 mod versioned;
 mod whole_values;
 mod wording;

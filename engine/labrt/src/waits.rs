@@ -8,7 +8,8 @@ use std::fmt::Write as _;
 use std::panic::Location;
 use std::time::Duration;
 
-use protocol::clue::{LOOK_AT, WAITS_WITH_LOCK};
+use protocol::clue::WAITS_WITH_LOCK;
+use protocol::hint::Explanation;
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
 
@@ -170,9 +171,8 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
-    // Remove the message's own "Look at" hint, because the description of the blocking thread
-    // replaces it.
-    let facts = message.split(LOOK_AT).next().unwrap_or_default();
+    // The description of the blocking thread replaces the message's hint.
+    let facts = Explanation::parse(&message).facts;
     let with_culprit = describe_culprit(&message, worlds, now)
         .map(|culprit| format!("{facts}. Likely cause: {culprit}"));
     (with_culprit.unwrap_or(message), told(worlds, now))

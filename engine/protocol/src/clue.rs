@@ -2,13 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::hint::{Explanation, Hint};
 use crate::{Failure, FailureKind};
 
 /// The separator in a failure message between the observed facts and the hint about which code to
 /// inspect. Reports print the hint on a separate line.
 ///
 /// The separator is part of the format of a message. Stored reports contain it, and so do the
-/// messages of a course's own lab. It must not be reworded.
+/// messages of a course's own lab. It must not be reworded. Only [`crate::hint`] uses the
+/// separator.
 pub const LOOK_AT: &str = ". Look at ";
 
 /// The phrase that every diagnosis uses for a thread that blocks while it holds a lock.
@@ -28,6 +30,12 @@ impl Clue {
         Self { fact: fact.into(), code: code.into() }
     }
 
+    /// Creates a clue about the observed mistake `fact`, with a typed hint.
+    #[doc(hidden)]
+    pub fn with_hint(fact: impl Into<String>, hint: &Hint) -> Self {
+        Self::new(fact, hint.to_string())
+    }
+
     /// Appends this clue to the message of `failure`, replacing any earlier hint about which code
     /// to inspect.
     ///
@@ -39,8 +47,9 @@ impl Clue {
         let is_symptom =
             matches!(failure.kind, Check | Liveness | TimeLimit | RpcLimit | ByteLimit);
         if is_symptom {
-            let symptom = failure.message.split(LOOK_AT).next().unwrap_or_default();
-            failure.message = format!("{symptom}. Possible cause: {fact}{LOOK_AT}{code}");
+            let symptom = Explanation::parse(&failure.message).facts;
+            let facts = format!("{symptom}. Possible cause: {fact}");
+            failure.message = Explanation::new(facts, Hint::parse(code)).into();
         }
         failure
     }

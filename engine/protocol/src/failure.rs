@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::hint::{Explanation, Hint};
 use crate::trace::VerdictKind;
 
 /// The category of a failure. It shows which check detected the failure, and whether the submission
@@ -209,6 +210,14 @@ impl Failure {
     /// property.
     pub fn violated(&self) -> Option<&str> {
         self.property.as_deref()
+    }
+
+    /// Returns the failure with `hint` in place of any earlier hint.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_hint(self, hint: impl Into<Hint>) -> Self {
+        let message = Explanation::new(Explanation::parse(&self.message).facts, hint).into();
+        Self { message, ..self }
     }
 
     /// Returns the failure's kind and violated property as text, such as

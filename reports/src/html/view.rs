@@ -580,13 +580,13 @@ fn failure_view<'a>(
     if omitted > 0 {
         details.push(format!("… {}", plural(omitted as u64, "more line")));
     }
-    let (facts, hint) = crate::hint::split(group.property.as_deref(), &group.message);
+    let explanation = group.explanation();
     FailureView {
         number,
         title: sanitize_line(&group.title()),
         often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
-        message: sanitize_line(facts),
-        hint: hint.map(sanitize_line),
+        message: sanitize_line(&explanation.facts),
+        hint: explanation.hint.map(|hint| sanitize_line(&hint.to_string())),
         step: group.step.as_deref().map(sanitize_line),
         location: group.location.as_deref().map(sanitize_line),
         heading: if group.kind == FailureKind::Style {

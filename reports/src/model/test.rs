@@ -1,5 +1,6 @@
 //! The types that store the results of one test in a report: its verdict, costs and failures.
 
+use protocol::hint::Explanation;
 use protocol::{Failure, FailureKind, Limits, TestInfo};
 use serde::{Deserialize, Serialize};
 
@@ -432,9 +433,9 @@ impl FailureGroup {
         self.log_filter.as_ref().map_or_else(|| "--log".into(), |filter| format!("--log {filter}"))
     }
 
-    /// Returns the code to look at for the violated property, unless the message has its own hint.
-    pub(crate) fn hint(&self) -> Option<&'static str> {
-        crate::hint::for_property(self.property.as_deref(), &self.message)
+    /// Returns the facts and the hint of the failure.
+    pub(crate) fn explanation(&self) -> Explanation {
+        crate::hint::explain(self.property.as_deref(), &self.message)
     }
 
     /// Converts the group back to the `Failure` that its first run reported.

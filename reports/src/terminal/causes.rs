@@ -3,11 +3,11 @@
 
 use std::path::Path;
 
-use protocol::clue::LOOK_AT;
+use protocol::Failure;
 
 use super::brevity::Brevity;
 use super::findings::{self, LABEL_WIDTH};
-use super::text::{TextStyle, plain, truncate_to_width, wrap, wrap_at_most};
+use super::text::{TextStyle, plain, truncate_to_width, wrap_at_most};
 use super::unwritten::hit_unimplemented_code;
 use super::{Page, summary::Layout};
 use crate::groups::Key;
@@ -93,12 +93,7 @@ pub(super) fn print_causes(
         if is_in_full {
             findings::print_context(page, INDENT, failure, brevity);
         } else {
-            for (label, text) in [("at", failure.location.as_deref()), ("look at", failure.hint())]
-            {
-                if let Some(text) = text {
-                    page.labelled(INDENT, LABEL_WIDTH, (label, TextStyle::Dim), text);
-                }
-            }
+            findings::print_places(page, INDENT, failure);
             findings::print_details(page, INDENT, failure, 0);
         }
         cause.print_other_tests(page, layout.rows.is_none());
@@ -177,25 +172,20 @@ impl FailureCause<'_> {
     }
 }
 
-/// Prints the failure's kind and message in at most `max_lines` lines. The message may end with a
-/// hint about which code to look at. If there is room, that hint gets a separate, labelled line.
+/// Prints the failure's kind and message in at most `max_lines` lines.
 fn print_headline(page: &mut Page, failure: &FailureGroup, max_lines: usize) {
     let width = page.width - INDENT;
-    let mut text = failure.as_failure().headline();
+    let facts = Failure { message: failure.explanation().facts, ..failure.as_failure() };
+    let mut text = facts.headline();
     if max_lines < usize::MAX {
         // Shorten very long words, because a course's test code may quote a command with thousands
         // of characters.
         let words = text.split(' ').map(|word| truncate_to_width(word, width));
         text = words.collect::<Vec<_>>().join(" ");
     }
-    let parts = text.rsplit_once(LOOK_AT).filter(|_| wrap(&text, width).len() < max_lines);
-    let (facts, code) = parts.map_or((&*text, None), |(facts, code)| (facts, Some(code)));
-    for line in wrap_at_most(facts, width, max_lines) {
+    for line in wrap_at_most(&text, width, max_lines) {
         let line = page.painter.paint(TextStyle::Bold, &line);
         page.line(&format!("{:INDENT$}{line}", ""));
-    }
-    if let Some(code) = code {
-        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), code);
     }
 }
 

@@ -49,10 +49,10 @@ fn print_violation(
         ),
     };
     page.line(&format!("{number}. {headline} ({frequency})"));
-    let (facts, code) = hint::split(case.failure.property.as_deref(), &case.failure.message);
-    page.wrapped(INDENT, facts);
-    if let Some(code) = code {
-        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), code);
+    let explanation = hint::explain(case.failure.violated(), &case.failure.message);
+    page.wrapped(INDENT, &explanation.facts);
+    if let Some(hint) = explanation.hint {
+        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), &hint.to_string());
     }
     if let Some(location) = &case.failure.location {
         page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
-use protocol::clue::LOOK_AT;
+use protocol::hint::Explanation;
 
 use super::Page;
 use super::brevity::Brevity;
@@ -137,7 +137,7 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     let indent = number.len();
     let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
     page.line(&format!("{number}{title}{frequency}"));
-    page.wrapped(indent, &failure.message);
+    page.wrapped(indent, &failure.explanation().facts);
     print_context(page, indent, failure, Brevity::unlimited(1));
     page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
     page.labelled_verbatim(indent, "files", TextStyle::Plain, failure.folder.as_deref());
@@ -148,6 +148,16 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     page.labelled_verbatim(indent, "events", TextStyle::Command, log_command.as_deref());
 }
 
+/// Prints the failure's source location, and the code to look at.
+pub(super) fn print_places(page: &mut Page, indent: usize, failure: &FailureGroup) {
+    let hint = failure.explanation().hint.map(|hint| hint.to_string());
+    for (label, text) in [("at", &failure.location), ("look at", &hint)] {
+        if let Some(text) = text {
+            page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), text);
+        }
+    }
+}
+
 /// Prints the context of a failure: its location and test step, the code to look at, the details,
 /// and the run's last output.
 pub(super) fn print_context(
@@ -156,12 +166,9 @@ pub(super) fn print_context(
     failure: &FailureGroup,
     brevity: Brevity,
 ) {
-    let code = failure.hint();
-    let (location, step) = (failure.location.as_deref(), failure.step.as_deref());
-    for (label, text) in [("at", location), ("look at", code), ("step", step)] {
-        if let Some(text) = text {
-            page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), text);
-        }
+    print_places(page, indent, failure);
+    if let Some(step) = &failure.step {
+        page.labelled(indent, LABEL_WIDTH, ("step", TextStyle::Dim), step);
     }
     print_details(page, indent, failure, brevity.detail_lines);
     // Reserve two columns for the `> ` prefix. It marks every wrapped line as output from the
@@ -200,7 +207,7 @@ pub(super) fn print_details(
     // If the failure has a log filter, its first detail line may explain the operations that the
     // filtered log shows. Print that line even if `max_lines` is 0.
     let is_explained = failure.log_filter.is_some()
-        && failure.details.first().is_some_and(|detail| detail.contains(LOOK_AT));
+        && failure.details.first().is_some_and(|detail| Explanation::parse(detail).hint.is_some());
     if max_lines == 0 && !is_explained {
         return;
     }

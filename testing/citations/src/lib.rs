@@ -6,10 +6,10 @@
 
 mod claims;
 mod evidence;
+pub mod hints;
 
 use std::sync::LazyLock;
 
-use protocol::clue::LOOK_AT;
 use protocol::{Failure, FailureKind};
 use regex_lite::Regex;
 use reports::Trace;
@@ -39,8 +39,7 @@ pub struct Verification {
 impl Verification {
     /// Compares `failure` with the `trace` of its run. `name` identifies the run in `problems`.
     pub fn check(&mut self, name: &str, failure: &Failure, trace: &Trace) {
-        let has_hint =
-            failure.message.contains(LOOK_AT) || reports::hint::for_violation(failure).is_some();
+        let has_hint = reports::hint::explain(failure.violated(), &failure.message).hint.is_some();
         if failure.kind == FailureKind::Safety && !has_hint {
             self.problems.push(format!("{name}: no hint for `{}`", failure.message));
         }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Incarnation;
+use protocol::hint::{Explanation, Hint, Part};
 use raft_checkers::{Property, Violation};
 
 use super::{CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, UNSEEN_SNAPSHOT};
@@ -87,9 +88,12 @@ impl Group {
         let (property, hint) = match kind {
             "gap" => (
                 Property::NoGaps,
-                "the order in which your code sends entries and snapshots on `applyCh`",
+                Part::Applying.advise("Check the order of the entries and snapshots on `applyCh`"),
             ),
-            "snapshot" => (Property::StateMachineSafety, "the code that saves and sends snapshots"),
+            "snapshot" => (
+                Property::StateMachineSafety,
+                Hint::at([Part::Saving, Part::SendingSnapshots, Part::TakingSnapshots]),
+            ),
             _ => return None,
         };
         let server = parse_json(note.field(1)).filter(|server| *server < self.size());
@@ -97,6 +101,6 @@ impl Group {
         let violation =
             Violation::new(property, String::new()).index(parse_json(note.field(2)).unwrap_or(0));
         let failure = self.checkers.failure(&violation.servers(server));
-        Some(Failure { message: format!("{text}. Look at {hint}"), ..failure })
+        Some(Failure { message: Explanation::new(text, hint).into(), ..failure })
     }
 }

@@ -5,63 +5,26 @@
 
 use std::ops::Range;
 
+use protocol::hint::Hint;
+
 use super::check::{Finding, Symptom};
 use super::history::{Method, Operation};
 use super::logs::{Entry, Logs, Restore};
 use super::requests::Requests;
+use super::suspects::{
+    CHANGED_REQUEST, DATA_IN_SHARD, DATA_IN_SNAPSHOT, DUPLICATE_TABLE, DUPLICATE_WAKE_UP,
+    EARLY_REPLY, ENTRIES_AFTER_SNAPSHOT, ERR_MAYBE, ORDER_OF_CALLS, READ_WITHOUT_LOG,
+    REPEATED_REPLY, REPLY_MATCHING, SAVED_REPLY, SHARD_NEVER_READY, SHARED_IDENTITY, SKIPPED_WRITE,
+    Suspect, TABLE_IN_SHARD, TABLE_IN_SNAPSHOT, VALUE_SOURCE, VERSION_CHECK, WAKE_UP,
+};
 use super::wording::Names;
-
-const DUPLICATE_TABLE: &str = "the duplicate table. A server must recognize a repeated request, \
-    and must not apply it again";
-const CHANGED_REQUEST: &str = "how the clerk repeats a request. Every attempt must carry the same \
-    client ID and sequence number, or the server cannot recognize the repetition";
-const DUPLICATE_WAKE_UP: &str = "the code that applies a repeated request. It must skip the write, \
-    but still wake the waiting handler, so that the handler replies with success";
-const WAKE_UP: &str =
-    "how the code that applies a command passes the result to the waiting handler";
-const SHARD_NEVER_READY: &str = "when a group starts to serve a shard, and how the clerk learns of \
-    a new configuration";
-const TABLE_IN_SNAPSHOT: &str = "how the duplicate table is saved and restored. A snapshot must \
-    contain the table as well as the values";
-const TABLE_IN_SHARD: &str = "how a shard moves. The duplicate table must move with the shard, so \
-    that the new group recognizes a repeated request";
-const ENTRIES_AFTER_SNAPSHOT: &str = "the code that applies log entries. It must apply each entry \
-    once, and skip the entries that a snapshot already contains";
-const REPLY_MATCHING: &str = "how a handler waits for its command. After a change of leader, \
-    another command can appear at the same index, so the index alone is not enough";
-const EARLY_REPLY: &str = "when a handler replies. It may report success only after its own \
-    command has been committed and applied";
-const DATA_IN_SHARD: &str = "how a shard moves. The old group must stop writing before it sends \
-    the data. The new group must install that data exactly once, before it serves the shard";
-const DATA_IN_SNAPSHOT: &str = "how snapshots are saved and restored. A snapshot must contain \
-    every write up to its index. The service must install a snapshot that Raft delivers, unless \
-    its own state is newer";
-const SHARED_IDENTITY: &str = "how a clerk gets its ID. Each clerk needs a unique ID, or the \
-    server takes a new request for a repetition and skips it";
-const SKIPPED_WRITE: &str = "the code that applies a write. It may skip a write only if the same \
-    request was applied before. A write that is skipped for another reason must not be answered \
-    with success";
-const READ_WITHOUT_LOG: &str = "how a server answers a `Get`. The server may be behind or no \
-    longer the leader, so the `Get` must go through the log";
-const SAVED_REPLY: &str = "where the reply comes from. A saved reply may be used only for a \
-    repetition of the same request";
-const REPEATED_REPLY: &str = "how a server handles a repeated request. The server must not apply \
-    it again, and must send the same reply as the first time";
-const VALUE_SOURCE: &str = "how a server applies a write, and how it passes a result to the \
-    handler that waits for it";
-const ERR_MAYBE: &str = "what the clerk returns after it has resent a `Put`. The first request may \
-    have been applied, so `ErrVersion` must become `ErrMaybe`";
-const VERSION_CHECK: &str = "how a server compares and increases the version of a key";
-const ORDER_OF_CALLS: &str = "when a server answers a call. Each call must take effect once, \
-    before its answer";
 
 /// A wrong answer, with what the recording shows about its cause.
 pub(super) struct Cause {
     pub(super) finding: Finding,
     /// Observations about the requests and the servers, one per line.
     pub(super) facts: Vec<String>,
-    /// The part of the student's code that probably has the bug. It is printed after "Look at".
-    pub(super) hint: &'static str,
+    pub(super) hint: Hint,
 }
 
 pub(super) fn find_cause(
@@ -75,7 +38,7 @@ pub(super) fn find_cause(
     let mut search =
         CauseSearch { finding, facts: Vec::new(), read, operations, logs, requests, names };
     let symptom = search.finding.symptom;
-    let hint = match symptom {
+    let (part, advice) = match symptom {
         Symptom::RepeatedWrite(write) => search.examine_repeated(write),
         Symptom::LostWrite(write) | Symptom::StaleRead(write) => search.examine_missing(write),
         Symptom::RejectedPutApplied(put) => {
@@ -97,7 +60,7 @@ pub(super) fn find_cause(
         Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
         Symptom::Unclear => ORDER_OF_CALLS,
     };
-    Cause { finding: search.finding, facts: search.facts, hint }
+    Cause { finding: search.finding, facts: search.facts, hint: part.advise(advice) }
 }
 
 /// The state of the search for the cause of a wrong answer. Each `examine_*` method adds its
@@ -182,7 +145,7 @@ impl<'s> CauseSearch<'s, '_> {
 
     /// Examines a `write` that reported success but had no effect. Checks whether another client
     /// sent a write with the same IDs, so that the server mistook `write` for a duplicate.
-    fn examine_skipped(&mut self, write: &Operation<'_>) -> &'static str {
+    fn examine_skipped(&mut self, write: &Operation<'_>) -> Suspect {
         let identity = |operation: &Operation<'_>| {
             self.requests.identity(operation.client_node, operation.key, Self::events_of(operation))
         };
@@ -202,7 +165,7 @@ impl<'s> CauseSearch<'s, '_> {
         SHARED_IDENTITY
     }
 
-    fn examine_repeated(&mut self, write: usize) -> &'static str {
+    fn examine_repeated(&mut self, write: usize) -> Suspect {
         let operation = &self.operations[write];
         self.note_retries(operation);
         let entries = self.entries_of(write).unwrap_or_default();
@@ -248,7 +211,7 @@ impl<'s> CauseSearch<'s, '_> {
 
     /// Examines a write that Raft has committed and passed to the service, but whose call never
     /// returned to the client.
-    fn examine_stuck(&mut self) -> &'static str {
+    fn examine_stuck(&mut self) -> Suspect {
         let write = self.read;
         self.note_retries(write);
         let entries = self.entries_of(self.finding.wrong_operation).unwrap_or_default();
@@ -267,7 +230,7 @@ impl<'s> CauseSearch<'s, '_> {
         }
     }
 
-    fn examine_missing(&mut self, write: usize) -> &'static str {
+    fn examine_missing(&mut self, write: usize) -> Suspect {
         let operation = &self.operations[write];
         let entries = self.entries_of(write);
         let last_entry = entries.as_ref().and_then(|entries| entries.last().copied());
@@ -339,7 +302,7 @@ impl<'s> CauseSearch<'s, '_> {
     }
 
     /// Examines a `write` that had returned before any server applied one of its `entries`.
-    fn examine_early_reply(&mut self, write: usize, entries: &[Entry<'_>]) -> &'static str {
+    fn examine_early_reply(&mut self, write: usize, entries: &[Entry<'_>]) -> Suspect {
         let operation = &self.operations[write];
         let noun = operation.noun();
         if let Some(entry) = entries.first() {
@@ -389,7 +352,7 @@ impl<'s> CauseSearch<'s, '_> {
         ))
     }
 
-    fn examine_unwritten(&mut self) -> &'static str {
+    fn examine_unwritten(&mut self) -> Suspect {
         let value = self.read.read_value().filter(|value| !value.is_empty());
         let source = self.operations.iter().rposition(|other| {
             other.key != self.read.key

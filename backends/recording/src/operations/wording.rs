@@ -1,6 +1,6 @@
 //! Writes the sentences that explain a wrong answer.
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::Explanation;
 use protocol::trace::ServerName;
 
 use super::cause::Cause;
@@ -123,7 +123,7 @@ impl<'a> Names<'a> {
                 "an answer is wrong: {call}, has a result that no order of the calls can produce"
             ),
         };
-        format!("{sentence}{LOOK_AT}{}", cause.hint)
+        Explanation::new(sentence, cause.hint.clone()).into()
     }
 
     /// Returns a phrase like `client 5's Put("k", "v"), answered by server 2 at 1.500 s`.

@@ -6,6 +6,7 @@
 use std::cell::Cell;
 
 use protocol::clue::{Clue, WAITS_WITH_LOCK};
+use protocol::hint::Part;
 
 use super::task::{Slot, Status, WaitFor};
 use super::{Sim, SimCore, deadlock};
@@ -96,15 +97,14 @@ impl SimCore {
         let thread_noun = if waiter_count == 1 { "thread" } else { "threads" };
         let thread_name = thread.name;
         let wait_reason = wait.what;
-        self.clues.add(Clue::new(
+        self.clues.add(Clue::with_hint(
             format!(
                 "{thread_name} {WAITS_WITH_LOCK} {wait_reason} at {location}. This lock blocks \
                  {waiter_count} other {thread_noun}"
             ),
-            format!(
-                "the lock that the thread took at {taken_at}. Release the lock before the thread \
-                 waits"
-            ),
+            &Part::Locking.advise(format!(
+                "The thread took the lock at {taken_at}. Release the lock before the thread waits"
+            )),
         ));
     }
 }

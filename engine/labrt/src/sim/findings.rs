@@ -3,7 +3,7 @@
 use std::panic::Location;
 use std::time::Duration;
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Explanation, Part};
 
 use super::SimCore;
 use super::busy::MAX_BUSY_STEPS;
@@ -128,17 +128,18 @@ impl SimCore {
         // deadlock can also occur because a reader of an `RwLock` is queued behind a waiting
         // writer.
         let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
-        let hint = if cycle_tasks.iter().all(holds_and_waits) {
-            format!("{LOOK_AT}the order of the locks. All threads must take them in the same order")
-        } else {
-            String::new()
-        };
         let message = match &names[..] {
             [name] => format!("{name} called `join` on itself, so the thread waits forever"),
-            _ => format!(
-                "{} wait for each other, so none of these threads can continue{hint}",
-                names.join(" and ")
-            ),
+            _ => {
+                let mut explanation = Explanation::without_hint(format!(
+                    "{} wait for each other, so none of these threads can continue",
+                    names.join(" and ")
+                ));
+                explanation.hint = cycle_tasks.iter().all(holds_and_waits).then(|| {
+                    Part::Locking.advise("All threads must take the locks in the same order")
+                });
+                explanation.into()
+            }
         };
         Some(deadlock(message).with_details(details).with_hidden_backtrace(&Frames::capture()))
     }

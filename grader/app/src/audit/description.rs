@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
+use protocol::hint::Part;
 use reports::audit::{AboutBug, AboutVariant, LeftOut};
 use serde::Deserialize;
 
@@ -35,6 +36,10 @@ pub(crate) trait EntryDescription: Sized {
 struct BugFile {
     title: String,
     breaks: String,
+    /// The faulty parts. The audit only validates the names. The project's tests compare the parts
+    /// with the hints.
+    #[serde(default, rename = "parts")]
+    _parts: Vec<Part>,
     #[serde(default)]
     suites: Vec<String>,
     #[serde(default)]

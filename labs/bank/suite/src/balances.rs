@@ -2,7 +2,7 @@
 
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labkit::{Context, Failure};
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Explanation, Part};
 
 use super::checks::{CallExt, check_result};
 use crate::proxy::Bank;
@@ -37,12 +37,13 @@ pub(super) fn check_call(
     })?;
     check_balances(bank, call, balances).map_err(|mut failure| {
         if let Err(error) = answer {
-            failure.message = format!(
+            let facts = format!(
                 "{}. The call correctly returned `Err({error:?})`, so it must not change any \
-                 balance{LOOK_AT}the order of the steps in that call. Check for every error \
-                 before you change a balance",
+                 balance",
                 failure.message
             );
+            let advice = "Check for every error before you change a balance";
+            failure.message = Explanation::new(facts, Part::ChangingBalances.advise(advice)).into();
         }
         failure
     })

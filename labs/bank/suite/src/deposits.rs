@@ -6,7 +6,7 @@ use labkit::expect::{check, equal};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
-use protocol::clue::LOOK_AT;
+use protocol::hint::Part;
 use rand::RngExt;
 
 use super::DEFAULT_TEST;
@@ -108,7 +108,7 @@ const DEPOSIT_AMOUNT: Amount = 100;
 
 /// The hint for a failure in which too many or too few calls report that the balance has reached
 /// the threshold.
-const COMPARISON_HINT: &str = "`deposit_and_compare`. It must add the amount and compare the new \
+const COMPARISON_ADVICE: &str = "`deposit_and_compare` must add the amount and compare the new \
     balance while holding one lock, and return `true` if that balance is at least the threshold";
 
 fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
@@ -137,11 +137,9 @@ fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
             "number of `deposit_and_compare` calls on account {id} that returned `false` \
              ({deposits} deposits of {DEPOSIT_AMOUNT} each, threshold {threshold})"
         );
-        equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT).map_err(|mut failure| {
+        equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT).map_err(|failure| {
             recorded.bank().focus_log_on(id);
-            failure.message += LOOK_AT;
-            failure.message += COMPARISON_HINT;
-            failure
+            failure.with_hint(Part::Locking.advise(COMPARISON_ADVICE))
         })?;
     }
     ctx.step(3);

@@ -5,7 +5,7 @@ use bank_api::{AccountId, Answer, Call};
 use labkit::expect::{check, equal};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
-use protocol::clue::LOOK_AT;
+use protocol::hint::Part;
 
 use super::DEFAULT_TEST;
 use super::balances::{Balances, check_balances, check_call, create_bank};
@@ -122,12 +122,12 @@ fn run_create_once(ctx: &Context) -> Result<(), Failure> {
         let label = format!(
             "number of successful `create_account({id})` calls among {threads} concurrent calls"
         );
-        equal(&label, creator_count, 1).map_err(|mut failure| {
+        equal(&label, creator_count, 1).map_err(|failure| {
             bank.focus_log_on(id);
-            failure.message += LOOK_AT;
-            failure.message += "`create_account`. It must check whether the account exists and \
-                                add the account while holding one write lock";
-            failure
+            failure.with_hint(Part::Locking.advise(
+                "`create_account` must check whether the account exists and add the account while \
+                 holding one write lock",
+            ))
         })?;
     }
     ctx.step(3);

@@ -5,15 +5,19 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use bank_api::{AccountId, Amount, Call};
 use labapi::call_log::blame_last_calls;
 use labkit::Failure;
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Hint, Part};
 
 use super::checks::CallExt;
 use crate::proxy::Bank;
 
-/// The code to look at if a balance is wrong after concurrent calls.
-pub(super) const BALANCE_HINT: &str = "the methods that this test calls concurrently. Each must \
-    hold the account's lock from reading the balance until writing it, or it overwrites the update \
-    of another thread. A call that is refused must change nothing";
+/// Returns the hint for a balance that is wrong after concurrent calls.
+pub(super) fn lost_update_hint() -> Hint {
+    Part::Locking.advise(
+        "Each method that this test calls concurrently must hold the account's lock from reading \
+         the balance until writing it. Otherwise it overwrites the update of another thread. A \
+         call that is refused must change nothing",
+    )
+}
 
 /// The expected balances of the accounts `0..n`. Each thread updates them after an operation
 /// succeeds. They are compared with the bank after all threads have finished.
@@ -44,8 +48,9 @@ impl Ledger {
                 bank.focus_log_on(id);
                 return Err(Failure::check(format!(
                     "account {id} has a balance of {actual}, but the operations that succeeded add \
-                     up to {expected}{LOOK_AT}{BALANCE_HINT}"
-                )));
+                     up to {expected}"
+                ))
+                .with_hint(lost_update_hint()));
             }
         }
         Ok(())

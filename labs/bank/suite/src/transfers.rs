@@ -3,10 +3,9 @@
 use bank_api::{AccountId, Answer, Call};
 use labkit::expect::check;
 use labkit::{Context, Failure, Test};
-use protocol::clue::LOOK_AT;
 
 use super::DEFAULT_TEST;
-use super::ledger::BALANCE_HINT;
+use super::ledger::lost_update_hint;
 use super::races::run_race_test;
 use super::recorded_bank::RecordedBank;
 use super::scale::{by_clock, run_jobs};
@@ -50,9 +49,10 @@ fn run_few_transfers(ctx: &Context) -> Result<(), Failure> {
     check((first, second) == (60, 140), || {
         format!(
             "after all transfers, accounts 0 and 1 must have the balances 60 and 140, but their \
-             balances are {first} and {second}{LOOK_AT}{BALANCE_HINT}"
+             balances are {first} and {second}"
         )
     })
+    .map_err(|failure| failure.with_hint(lost_update_hint()))
 }
 
 pub(super) const MANY_TRANSFERS: Test = Test {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::cluster::name_servers;
+use protocol::hint::{Explanation, Hint, Part};
 
 use crate::server::{Candidate, TimerRestart};
 use crate::stall::Scope;
@@ -67,12 +68,17 @@ impl Candidate {
 
 /// Formats the hint for a `server` that started an election too soon after voting for another
 /// server. `waited` is the time between the vote and the election.
-pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> String {
-    format!(
-        "server {server} started an election only {} ms after it voted for another server. Look at \
-         whether the RequestVote handler restarts the election timer when it grants a vote (Figure \
-         2)",
-        waited.as_millis()
+pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> Explanation {
+    Explanation::new(
+        format!(
+            "server {server} started an election only {} ms after it voted for another \
+                     server",
+            waited.as_millis()
+        ),
+        Part::ElectionTimer.advise(
+            "The RequestVote handler must restart the timer when it grants a vote (Figure \
+                     2)",
+        ),
     )
 }
 
@@ -104,7 +110,8 @@ impl Checkers {
             let (term, leader) = self.leader_among(connected)?;
             leader.inactive_leader_stall(term)
         });
-        stall.map(|stall| stall.cause).or_else(|| self.explain_failed_elections(scope))
+        let explanation = stall.map(|stall| stall.explanation);
+        explanation.or_else(|| self.explain_failed_elections(scope)).map(String::from)
     }
 
     /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
@@ -115,11 +122,8 @@ impl Checkers {
     /// another server refuses to follow.
     pub fn elections_after(&self, term: Term) -> Option<String> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
-        self.explain_failed_elections(Scope {
-            servers: &servers,
-            after_term: term,
-            since: Duration::ZERO,
-        })
+        let scope = Scope { servers: &servers, after_term: term, since: Duration::ZERO };
+        self.explain_failed_elections(scope).map(String::from)
     }
 
     /// Describes the outcome of the elections since the last election that had a winner.
@@ -130,12 +134,12 @@ impl Checkers {
     /// Describes the outcome of the elections within `scope`. Returns `None` if the outcome is
     /// unknown. Usually also returns `None` if a server has won one of these elections. The
     /// exceptions are a cluster of one server, and a winner that another server refuses to follow.
-    pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<String> {
+    pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<Explanation> {
         if self.sees_traffic && self.servers.len() == 1 {
-            return Some(
-                "the cluster has only one server, so that server's own vote is already a majority"
-                    .to_owned(),
-            );
+            return Some(Explanation::new(
+                "the cluster has only one server, so that server's own vote is already a majority",
+                Part::CountingVotes,
+            ));
         }
         let mut terms: BTreeMap<Term, Vec<_>> = BTreeMap::new();
         for (&(term, server), candidacy) in &self.candidates {
@@ -146,7 +150,9 @@ impl Checkers {
                 terms.entry(term).or_default().push((server, candidacy));
             }
         }
-        if let Some(reason) = terms.keys().next().and_then(|first| self.refused_leader(*first)) {
+        if let Some(reason) =
+            terms.keys().next().and_then(|first| self.explain_refused_leader(*first))
+        {
             return Some(reason);
         }
         let has_won = terms.keys().any(|term| self.leaders.contains_key(term))
@@ -162,27 +168,31 @@ impl Checkers {
             terms.values().flatten().map(|(_, candidacy)| candidacy.started_at).max()
         else {
             let servers = name_servers(scope.servers);
-            return Some(format!(
-                "{servers} sent no RequestVote, so no election started. Look at the election timer"
+            return Some(Explanation::new(
+                format!("{servers} sent no RequestVote, so no election started"),
+                Part::ElectionTimer,
             ));
         };
         let elections = terms.into_iter().map(|(term, candidates)| Election { term, candidates });
         let elections = Elections(elections.collect());
         let cause = self.explain_failed_step(&elections, scope.servers).or_else(|| {
             (self.elapsed_since(last_started_at) > MAX_ELECTION_GAP).then(|| {
-                format!(
-                    "the last election had no winner, and no server has started a new election for \
-                     {:.1} s. Look at the election timer, which must also run while a server is a \
-                     candidate",
-                    self.elapsed_since(last_started_at).as_secs_f64()
+                Explanation::new(
+                    format!(
+                        "the last election had no winner, and no server has started a new election \
+                     for {:.1} s",
+                        self.elapsed_since(last_started_at).as_secs_f64()
+                    ),
+                    Part::ElectionTimer
+                        .advise("The timer must also run while a server is a candidate"),
                 )
             })
         });
         Some(cause.or_else(|| self.explain_timing_fault(&elections)).unwrap_or_else(|| {
-            match elections.0.len() {
+            Explanation::without_hint(match elections.0.len() {
                 1 => "one election was held, but no candidate won".to_owned(),
                 count => format!("{count} elections were held, but no candidate won"),
-            }
+            })
         }))
     }
 
@@ -192,7 +202,7 @@ impl Checkers {
         &self,
         elections: &Elections<'_>,
         servers: &[ServerId],
-    ) -> Option<String> {
+    ) -> Option<Explanation> {
         let is_over = |candidacy: &Candidate| {
             self.elapsed_since(candidacy.started_at) > CANDIDATE_GRACE_PERIOD
         };
@@ -203,10 +213,12 @@ impl Checkers {
                 has_won.then_some((server, election.term))
             })
         {
-            return Some(format!(
-                "in {some_elections}, a candidate received votes from a majority but did not \
-                 become the leader (most recently server {server} in term {term}). Look at how a \
-                 candidate counts the replies to RequestVote"
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, a candidate received votes from a majority but did not \
+                     become the leader (most recently server {server} in term {term})"
+                ),
+                Part::CountingVotes,
             ));
         }
         // Ignore refusals by other candidates of the same term. Such a candidate has already voted
@@ -219,20 +231,26 @@ impl Checkers {
                 Some((candidacy.refused_by.filter(is_no_candidate)?, server, election.term))
             })
         {
-            return Some(format!(
-                "in {some_elections}, a server refused its vote, although it had not voted in that \
-                 term and the candidate's log was up to date. Most recently, server {voter} \
-                 refused server {server} in term {term}. Look at the RequestVote handler, and \
-                 whether a new term clears votedFor"
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, a server refused its vote, although it had not voted in \
+                     that term and the candidate's log was up to date. Most recently, server \
+                     {voter} refused server {server} in term {term}"
+                ),
+                Hint::at([Part::Voting, Part::ChangingTerms])
+                    .advise("A new term must clear votedFor"),
             ));
         }
         if let Some((some_elections, voter)) =
             elections.find_frequent(2, |_, _, candidacy| candidacy.refused_by_older_term)
         {
-            return Some(format!(
-                "in {some_elections}, a server refused its vote and replied with a term lower than \
-                 the candidate's term (most recently server {voter}). Look at how the RequestVote \
-                 handler updates currentTerm when a request has a higher term (§5.1)"
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, a server refused its vote and replied with a term lower \
+                     than the candidate's term (most recently server {voter})"
+                ),
+                Hint::at([Part::Voting, Part::ChangingTerms])
+                    .advise("A request with a higher term must update currentTerm (§5.1)"),
             ));
         }
         let (some_elections, (server, voter)) =
@@ -248,37 +266,40 @@ impl Checkers {
                     .all(|(candidate, candidacy)| find_unasked(*candidate, candidacy).is_some());
                 Some((server, *find_unasked(server, candidacy).filter(|_| is_usual)?))
             })?;
-        Some(format!(
-            "in {some_elections}, the candidate did not send RequestVote to every server. Most \
-             recently, server {server} sent no request to server {voter}. Look at how a candidate \
-             sends RequestVote: the requests must go to all servers in parallel"
+        Some(Explanation::new(
+            format!(
+                "in {some_elections}, the candidate did not send RequestVote to every server. \
+                     Most recently, server {server} sent no request to server {voter}"
+            ),
+            Part::RequestingVotes.advise("The requests must go to all servers in parallel"),
         ))
     }
 
     /// Explains how the election timers prevent every candidate from winning. Returns `None` if
     /// there is no frequent timing problem.
-    fn explain_timing_fault(&self, elections: &Elections<'_>) -> Option<String> {
+    fn explain_timing_fault(&self, elections: &Elections<'_>) -> Option<Explanation> {
         if elections.0.len() < 2 {
             return None;
         }
         if let Some((some_elections, ())) = elections.find_frequent(2, |election, _, candidacy| {
             (candidacy.term_at_majority? > election.term).then_some(())
         }) {
-            return Some(format!(
-                "in {some_elections}, the votes of a majority arrived only after the candidate had \
-                 moved to a later term. Look at the length of the election timeout, and when the \
-                 election timer restarts"
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, the votes of a majority arrived only after the \
+                     candidate had moved to a later term"
+                ),
+                Part::ElectionTimer
+                    .advise("Check the length of the timeout, and when the timer restarts"),
             ));
         }
         let early_candidacy = elections.find_frequent(4, |_, server, candidacy| {
             Some((server, candidacy.short_wait_after_vote()?))
         });
         if let Some((some_elections, (server, waited))) = early_candidacy {
-            let example = describe_early_candidacy(server, waited);
-            return Some(format!(
-                "in {some_elections}, a voter started its own election too early. Most recently, \
-                 {example}"
-            ));
+            return Some(describe_early_candidacy(server, waited).prefixed(format!(
+                "in {some_elections}, a voter started its own election too early. Most recently, "
+            )));
         }
         let was_never_candidate = |voter: &ServerId| {
             elections
@@ -291,10 +312,13 @@ impl Checkers {
             candidacy.refused_by_newer_log.filter(was_never_candidate)
         });
         if let Some((some_elections, voter)) = newer_log_refusal {
-            return Some(format!(
-                "in {some_elections}, server {voter} refused a candidate whose log may be out of \
-                 date, but server {voter} never started an election itself. Look at the election \
-                 timer, which must not restart when a server refuses a vote"
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, server {voter} refused a candidate whose log may be out \
+                     of date, but server {voter} never started an election itself"
+                ),
+                Part::ElectionTimer
+                    .advise("The timer must not restart when a server refuses a vote"),
             ));
         }
         // Report a split vote only if a majority has voted. With fewer votes, no candidate could
@@ -304,10 +328,15 @@ impl Checkers {
                 let voters = self.servers.iter().filter(|state| state.votes.contains_key(term));
                 (candidates.len() > 1 && voters.count() >= self.majority()).then_some(())
             })?;
-        Some(format!(
-            "in {some_elections}, several servers were candidates in the same term and split the \
-             votes. Look at when the election timer restarts, and whether each restart chooses a \
-             new random timeout (§5.2)"
+        Some(Explanation::new(
+            format!(
+                "in {some_elections}, several servers were candidates in the same term and \
+                     split the votes"
+            ),
+            Part::ElectionTimer.advise(
+                "Check when the timer restarts, and whether each restart chooses a new random \
+                     timeout (§5.2)",
+            ),
         ))
     }
 

@@ -5,6 +5,8 @@
 //! replies prove nothing: a follower may refuse for any reason, and many implementations accept a
 //! heartbeat without checking their log.
 
+use protocol::hint::{Explanation, Part};
+
 use crate::{AppendEntriesReply, LogIndex, ServerId, Term};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, LeadersAreFollowed, LogMatching, StaleTermsAreRefused,
@@ -295,11 +297,16 @@ impl Checkers {
     /// although the server was known to have the request's `prev` entry. Returns `None` if there is
     /// no such server.
     pub fn refused_leader(&self, term: Term) -> Option<String> {
+        self.explain_refused_leader(term).map(String::from)
+    }
+
+    pub(crate) fn explain_refused_leader(&self, term: Term) -> Option<Explanation> {
         self.leaders.range(term..).rev().find_map(|(term, leader)| {
             let refusers =
                 leader.sent_to.iter().enumerate().filter(|(_, sent)| sent.refused_without_cause);
             let mut refusals = refusers.filter_map(|(id, _)| self.describe_non_follower(id, *term));
-            refusals.next().map(|refusal| format!("{refusal} (§5.2)"))
+            let facts = format!("{} (§5.2)", refusals.next()?);
+            Some(Explanation::new(facts, Part::StoringEntries))
         })
     }
 

@@ -3,7 +3,7 @@
 //! Only these observations can prove that a server has lost an entry: a vote that it grants, a vote
 //! request that it sends, its log as leader, and its exposed internal state.
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::Part;
 use raft_trace::Property::AcknowledgedEntriesStay;
 
 use crate::traffic::Position;
@@ -128,10 +128,6 @@ impl Checkers {
         let state = &self.servers[server];
         let since = match state.held_log.describe_truncation(held.index) {
             Some(cut) => format!(". {cut}"),
-            None if self.may_ignore_own_snapshot(server, last) => format!(
-                "{LOOK_AT}how the server finds the index and the term of its last entry. If a \
-                 snapshot has replaced the whole log, they are those of the snapshot"
-            ),
             None => {
                 ". The server received no conflicting entry after the acknowledgement".to_owned()
             }
@@ -142,10 +138,14 @@ impl Checkers {
             state.restart_suffix(),
             last.as_end()
         );
-        Err(Violation::new(AcknowledgedEntriesStay, message)
-            .servers([server])
-            .terms([held.term, term])
-            .index(held.index))
+        let mut violation = Violation::new(AcknowledgedEntriesStay, message);
+        violation.hint = self.may_ignore_own_snapshot(server, last).then(|| {
+            Part::RequestingVotes.advise(
+                "If a snapshot has replaced the whole log, the index and the term of the last \
+                 entry are those of the snapshot",
+            )
+        });
+        Err(violation.servers([server]).terms([held.term, term]).index(held.index))
     }
 
     /// Returns whether `server` may have reported an empty log because all its entries are in a

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use protocol::hint::{Explanation, Hint, Part};
+
 use crate::elections::describe_early_candidacy;
 use crate::server::{Candidate, Leader, TimerRestart};
 use crate::stall::{Scope, Stall};
@@ -18,10 +20,16 @@ const STABLE_LEADER_TIME: Duration = Duration::from_secs(2);
 /// by chance.
 const MIN_OCCURRENCES: usize = 3;
 
-const LOOK_AT_HEARTBEATS: &str =
-    ". Look at the loop that sends heartbeats, and whether anything blocks that loop";
-const LOOK_AT_ELECTION_TIMER: &str = ". Look at the election timer: each AppendEntries must \
-    restart the timer, and the timeout must last several heartbeat intervals";
+fn silent_leader_hint() -> Hint {
+    Part::SendingEntries.advise("Check whether anything blocks that loop")
+}
+
+fn early_election_hint() -> Hint {
+    Part::ElectionTimer.advise(
+        "Each AppendEntries must restart the timer, and the timeout must last several heartbeat \
+         intervals",
+    )
+}
 
 /// The election that deposed a leader.
 struct Challenge<'a> {
@@ -37,28 +45,22 @@ impl Leader {
         let keeps_sending = |since: &Duration| self.last_sent_at() > *since + MAX_HEARTBEAT_GAP;
         let (since, problem) = if let Some(since) = self.denies_leading_since.filter(keeps_sending)
         {
-            (
-                since,
-                "reports that it is not the leader. Look at the function that returns the server's \
-                 term and role"
-                .into(),
-            )
+            (since, Explanation::new("reports that it is not the leader", Part::ReportingState))
         } else {
             let (count, since) = self.declined_commands.filter(|(count, since)| {
                 *count as usize >= MIN_OCCURRENCES
                     && keeps_sending(since)
                     && self.log.observed_at <= *since
             })?;
-            let problem = format!(
-                "returned no log index for the last {count} commands. Look at the function that \
-                 starts agreement on a command"
+            let problem = Explanation::new(
+                format!("returned no log index for the last {count} commands"),
+                Part::AcceptingCommands,
             );
             (since, problem)
         };
         let server = self.server;
-        let cause =
-            format!("server {server} sends heartbeats as the leader of term {term}, but {problem}");
-        Some(Stall { since, cause })
+        let prefix = format!("server {server} sends heartbeats as the leader of term {term}, but ");
+        Some(Stall::new(since, problem.prefixed(prefix)))
     }
 }
 
@@ -127,29 +129,35 @@ impl Checkers {
         });
         let waits: Vec<Duration> = waits.collect();
         let reason = if is_most(silences.len()) {
-            format!(
-                "In {} cases, the leader had sent no AppendEntries to the next candidate for at \
-                 least {:.2} s. Look at the loop that sends heartbeats",
-                silences.len(),
-                silences.iter().min()?.as_secs_f64()
+            Explanation::new(
+                format!(
+                    "In {} cases, the leader had sent no AppendEntries to the next candidate for \
+                     at least {:.2} s",
+                    silences.len(),
+                    silences.iter().min()?.as_secs_f64()
+                ),
+                Part::SendingEntries,
             )
         } else if is_most(waits.len()) {
-            format!(
-                "In {} cases, a follower started an election within {} ms after replying to the \
-                 leader{LOOK_AT_ELECTION_TIMER}",
-                waits.len(),
-                waits.iter().max()?.as_millis() + 1
+            Explanation::new(
+                format!(
+                    "In {} cases, a follower started an election within {} ms after replying to \
+                     the leader",
+                    waits.len(),
+                    waits.iter().max()?.as_millis() + 1
+                ),
+                early_election_hint(),
             )
         } else if is_most(self_challenges) {
-            format!(
-                "In {self_challenges} cases, the leader itself started the next election. Look at \
-                 the election timer, which must not fire while a server is the leader"
+            Explanation::new(
+                format!("In {self_challenges} cases, the leader itself started the next election"),
+                Part::ElectionTimer.advise("The timer must not fire while a server is the leader"),
             )
         } else {
             return None;
         };
-        let cause = format!("{} leaders were deposed by new elections. {reason}", challenges.len());
-        Some(Stall { since: challenges.first()?.candidacy.started_at, cause })
+        let prefix = format!("{} leaders were deposed by new elections. ", challenges.len());
+        Some(Stall::new(challenges.first()?.candidacy.started_at, reason.prefixed(prefix)))
     }
 
     /// Describes the current leader if it has received a later term in a reply but keeps leading.
@@ -160,10 +168,11 @@ impl Checkers {
         let (later, from, received_at) = self.servers[server].later_term_reply?;
         let grace_end = received_at + REACTION_GRACE_PERIOD;
         (later > term && self.leaders.get(&term)?.last_sent_at() > grace_end).then(|| {
-            format!(
+            let facts = format!(
                 "server {server} still acts as the leader of term {term}, although it received a \
                  reply with the higher term {later} from server {from} (§5.1)"
-            )
+            );
+            Explanation::new(facts, Part::ChangingTerms).into()
         })
     }
 
@@ -171,10 +180,14 @@ impl Checkers {
     /// started an election after the previous leader, server 2, had sent it no AppendEntries for
     /// 0.62 s".
     pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
+        self.explain_candidacy(server).map(String::from)
+    }
+
+    fn explain_candidacy(&self, server: ServerId) -> Option<Explanation> {
         let (winner, term) = self.latest_winner()?;
         let previous_election = self.candidates.range(..(term, 0)).next_back();
         let previous_term = previous_election.map_or(0, |((term, _), _)| *term);
-        if let Some(reason) = self.refused_leader(previous_term) {
+        if let Some(reason) = self.explain_refused_leader(previous_term) {
             return Some(reason);
         }
         let candidacy = self.candidates.get(&(term, server)).filter(|_| winner == server)?;
@@ -185,18 +198,22 @@ impl Checkers {
         if let Some((TimerRestart::Append, waited)) = candidacy.timer_wait
             && waited <= MAX_HEARTBEAT_GAP
         {
-            return Some(format!(
-                "server {server} started an election only {} ms after it answered an AppendEntries \
-                 from the previous leader, server {leader}{LOOK_AT_ELECTION_TIMER}",
-                waited.as_millis()
+            return Some(Explanation::new(
+                format!(
+                    "server {server} started an election only {} ms after it answered an \
+                     AppendEntries from the previous leader, server {leader}",
+                    waited.as_millis()
+                ),
+                early_election_hint(),
             ));
         }
-        let hint = if candidacy.was_neglected { LOOK_AT_HEARTBEATS } else { "" };
-        Some(format!(
+        let mut explanation = Explanation::without_hint(format!(
             "server {server} started an election after the previous leader, server {leader}, had \
-             sent it no AppendEntries for {:.2} s{hint}",
+             sent it no AppendEntries for {:.2} s",
             silence.as_secs_f64()
-        ))
+        ));
+        explanation.hint = candidacy.was_neglected.then(silent_leader_hint);
+        Some(explanation)
     }
 
     /// Returns whether the current leader has sent `follower` no AppendEntries for too long. The
@@ -223,11 +240,10 @@ impl Checkers {
     pub fn silence_of_leader(&self, term: Term) -> Option<String> {
         let silence = self.elapsed_since(self.leaders.get(&term)?.last_sent_at());
         (silence > MAX_HEARTBEAT_GAP).then(|| {
-            format!(
-                "the leader of term {term} has sent no AppendEntries for {:.1} \
-                 s{LOOK_AT_HEARTBEATS}",
-                silence.as_secs_f64()
-            )
+            let seconds = silence.as_secs_f64();
+            let facts =
+                format!("the leader of term {term} has sent no AppendEntries for {seconds:.1} s");
+            Explanation::new(facts, silent_leader_hint()).into()
         })
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{CourseRule, LogIndex, ServerId, Term};
+use protocol::hint::Part;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionSafety, LeaderAppendOnly, LeaderCompleteness, LogMatching,
 };
@@ -12,7 +13,6 @@ use super::history::EventKind;
 use super::server::{Leader, StorageProof};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
-use protocol::clue::LOOK_AT;
 use protocol::cluster::name_servers;
 
 impl Checkers {
@@ -130,12 +130,12 @@ impl Checkers {
         let result = self.record_leader(server, term);
         result.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
-                let message = format!(
-                    "{actual}, but reported that it is the leader of term {term}. The server reads \
-                     its role and its term at different moments. Read both values in one critical \
-                     section"
-                );
-                Violation { message, ..violation }
+                let message =
+                    format!("{actual}, but reported that it is the leader of term {term}");
+                Violation { message, ..violation }.hint(
+                    Part::ReportingState
+                        .advise("Read the role and the term in one critical section"),
+                )
             }
             None => violation,
         })
@@ -298,11 +298,12 @@ impl Checkers {
         }
         let message = format!(
             "{}. Server {server} accepted a command in term {term}, but never requested votes for \
-             that term{LOOK_AT}the method that accepts a command. It must check the role, read the \
-             term and append the entry without releasing the lock",
+             that term",
             violation.message
         );
-        Violation { message, ..violation }
+        Violation { message, ..violation }.hint(Part::AcceptingCommands.advise(
+            "It must check the role, read the term and append the entry without releasing the lock",
+        ))
     }
 
     /// Checks that a leader does not overwrite an entry when it puts a new command at `position`.

@@ -1,7 +1,8 @@
 //! Detects violations that involve a restart. Such a violation suggests a bug in how a server
 //! persists its state.
 
-use protocol::clue::{Clue, LOOK_AT};
+use protocol::clue::Clue;
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, LeaderAppendOnly,
     LeaderCompleteness, LogMatching, OneVoteATerm, StaleTermsAreRefused, StateMachineSafety,
@@ -9,8 +10,6 @@ use raft_trace::Property::{
 };
 
 use crate::{Checkers, ServerId, Term, Violation};
-
-const PERSISTENCE_HINT: &str = "the code that persists and restores the term, the vote and the log";
 
 impl Checkers {
     /// Records that `server` restarts with empty storage. Returns a debugging hint if the server
@@ -20,36 +19,25 @@ impl Checkers {
     pub fn restores_nothing(&mut self, server: ServerId) -> Option<Clue> {
         (self.servers[server].terms.binding > 0).then(|| {
             self.unsaved_servers.insert(server);
-            Clue::new(describe_never_saved(server), PERSISTENCE_HINT)
+            Clue::with_hint(describe_never_saved(server), &Part::Saving.into())
         })
     }
 
-    /// Returns a hint to append to the message of `violation`, if a server has never persisted its
-    /// state.
-    pub(crate) fn never_saved_hint(&self, violation: &Violation) -> Option<String> {
+    /// Describes a server that has never persisted its state, preferably a server of `violation`.
+    pub(crate) fn describe_unsaved_server(&self, violation: &Violation) -> Option<String> {
         let mut servers = violation.servers.iter().chain(&self.unsaved_servers);
-        let server = servers.find(|server| self.unsaved_servers.contains(server))?;
-        Some(format!(". Note that {}{LOOK_AT}{PERSISTENCE_HINT}", describe_never_saved(*server)))
+        servers
+            .find(|server| self.unsaved_servers.contains(server))
+            .copied()
+            .map(describe_never_saved)
     }
 
-    /// Returns a hint to append to the message of `violation`, if a restart may have caused the
-    /// violation. The restart may also be a coincidence, so the hint points both to the persistence
-    /// code and to the code that normally ensures the violated property.
-    pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
+    /// Returns the hint for `violation` if a restart may have caused the violation. The restart may
+    /// also be a coincidence, so the hint also names the code that normally ensures the property.
+    pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<Hint> {
         let server = self.find_restarted_server(violation)?;
-        let other_place = match violation.property {
-            AcknowledgedEntriesStay => "all code that removes log entries",
-            ElectionRestriction | LeaderCompleteness => {
-                "how the RequestVote handler compares logs and finds the last entry"
-            }
-            OneVoteATerm => "all code that grants or clears the vote",
-            TermsNeverGoBack => "all code that sets the current term",
-            property => property.kept_by(),
-        };
-        Some(format!(
-            "{LOOK_AT}{other_place}. Also check how the state is persisted and restored, because \
-             server {server} restarted between the conflicting events"
-        ))
+        let hint = Hint::at(violation.property.parts()).or_at([Part::Saving]);
+        Some(hint.advise(format!("Server {server} restarted between the conflicting events")))
     }
 
     /// Returns the server that restarted between the two conflicting events of `violation`, if any.

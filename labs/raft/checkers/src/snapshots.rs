@@ -9,8 +9,9 @@
 //! servers install a snapshot only after they have replied. No commit depends on the reply, because
 //! the entries of a snapshot are already committed.
 
+use protocol::hint::{Hint, Part};
+
 use crate::{LogIndex, ServerId, range};
-use protocol::clue::LOOK_AT;
 use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
@@ -107,10 +108,12 @@ impl Checkers {
             Some(term) => {
                 let message = format!(
                     "{claim}, but a majority stores an entry of term {term} at that index \
-                     (§7){LOOK_AT}where a snapshot's last included term comes from, both when a \
-                     server takes a snapshot and when a leader sends one"
+                     (§7)"
                 );
-                Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
+                let hint = Hint::at([Part::TakingSnapshots, Part::SendingSnapshots])
+                    .advise("Check where the snapshot's last included term comes from");
+                let violation = Violation::new(LogMatching, message).hint(hint);
+                violation.terms([last.term, term]).index(last.index)
             }
             None => self.uncommitted_violation(claim, last.index),
         };

@@ -1,10 +1,12 @@
 //! Detects whether a cluster has stopped making progress. This is for tests that do not report what
 //! they were waiting for.
 //!
-//! Most diagnoses have two parts. The first part describes the observed messages. The second part
-//! starts with "Look at", and points to the code that is responsible for the missing step.
+//! A diagnosis describes the observed messages. Its hint names the code that is responsible for the
+//! missing step.
 
 use std::time::Duration;
+
+use protocol::hint::{Explanation, Hint, Part};
 
 use crate::server::Leader;
 use crate::{Checkers, LogIndex, ServerId, Term};
@@ -25,6 +27,14 @@ pub struct Stall {
     /// One or two sentences that say which step of the protocol did not happen, and which code to
     /// look at.
     pub cause: String,
+    /// The typed form of `cause`.
+    pub(crate) explanation: Explanation,
+}
+
+impl Stall {
+    pub(crate) fn new(since: Duration, explanation: Explanation) -> Self {
+        Self { since, cause: explanation.to_string(), explanation }
+    }
 }
 
 /// The servers, terms and time range that a diagnosis examines.
@@ -75,9 +85,9 @@ impl Checkers {
         let (waiting_since, index, since) = connected.iter().filter_map(pending_wait).min()?;
         let is_waiting = |server: &ServerId| self.is_behind(*server, index);
         let waiting: Vec<ServerId> = connected.iter().copied().filter(is_waiting).collect();
-        let cause = self.stuck_after_snapshot(&waiting);
+        let cause = self.explain_stuck_snapshot(&waiting);
         let cause = cause.or_else(|| self.explain_missing_step(term, leader, index, &waiting))?;
-        (self.elapsed_since(waiting_since) >= MAX_PROGRESS_DELAY).then_some(Stall { since, cause })
+        (self.elapsed_since(waiting_since) >= MAX_PROGRESS_DELAY).then(|| Stall::new(since, cause))
     }
 
     /// Returns a stall if the servers of `scope` have had no leader for a long time, and the
@@ -93,15 +103,13 @@ impl Checkers {
         let since = self.leaders.values().filter_map(led_until).fold(scope.since, Duration::max);
         let reason = self.explain_failed_elections(Scope { since, ..scope })?;
         let cause = match self.leaders.last_key_value() {
-            Some((term, leader)) => {
-                format!(
-                    "server {} was the leader of term {term}. After that, {reason}",
-                    leader.server
-                )
-            }
+            Some((term, leader)) => reason.prefixed(format!(
+                "server {} was the leader of term {term}. After that, ",
+                leader.server
+            )),
             None => reason,
         };
-        (self.elapsed_since(since) >= MAX_LEADERLESS_TIME).then_some(Stall { since, cause })
+        (self.elapsed_since(since) >= MAX_LEADERLESS_TIME).then(|| Stall::new(since, cause))
     }
 
     /// Returns whether `server` is known not to have applied `index`.
@@ -111,15 +119,24 @@ impl Checkers {
 
     /// Describes one of `servers` that has received requests but has not answered any for a long
     /// time. Returns `None` if there is no such server.
-    pub(crate) fn explain_hanging_handler(&self, servers: &[ServerId]) -> Option<String> {
+    pub(crate) fn explain_hanging_handler(&self, servers: &[ServerId]) -> Option<Explanation> {
         servers.iter().find_map(|server| {
             let (method, since) = self.servers[*server].unanswered_request?;
+            let handler = match method {
+                "RequestVote" => Part::Voting,
+                "InstallSnapshot" => Part::InstallingSnapshots,
+                _ => Part::StoringEntries,
+            };
             (self.elapsed_since(since) > MAX_PROGRESS_DELAY).then(|| {
-                format!(
-                    "the {method} handler of server {server} has not returned for {:.1} s. Look at \
-                     where the handler blocks, for example on a lock that another thread holds \
-                     during an RPC",
-                    self.elapsed_since(since).as_secs_f64()
+                Explanation::new(
+                    format!(
+                        "the {method} handler of server {server} has not returned for {:.1} s",
+                        self.elapsed_since(since).as_secs_f64()
+                    ),
+                    Hint::from(Part::Locking).or_at([handler]).advise(
+                        "The handler blocks, for example on a lock that another thread holds \
+                         during an RPC",
+                    ),
                 )
             })
         })

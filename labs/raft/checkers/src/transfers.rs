@@ -7,7 +7,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Explanation, Hint, Part};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, ElectionRestriction, LeaderAppendOnly, LogMatching,
     MatchIndex, NoGaps, StateMachineSafety,
@@ -60,7 +60,7 @@ impl Checkers {
     /// Describes a snapshot that the latest leader has sent to the follower `to` and then
     /// abandoned. This means that the leader got no reply, and has not resent the snapshot for a
     /// long time. Returns `None` unless the follower also keeps refusing the leader's requests.
-    fn explain_abandoned_snapshot(&self, to: ServerId) -> Option<String> {
+    fn explain_abandoned_snapshot(&self, to: ServerId) -> Option<Explanation> {
         let (_, leader) = self.leaders.last_key_value()?;
         let (last, sent_at) = leader.sent_to[to].last_snapshot?;
         let waited = self.history.now.saturating_sub(sent_at);
@@ -69,11 +69,14 @@ impl Checkers {
         let is_answered = has_arrived && leader.received_acks[to] >= last.index;
         let is_stuck = leader.sent_to[to].refusal_count >= STUCK_ATTEMPTS;
         (!is_answered && waited > RESEND_DEADLINE && is_stuck).then(|| {
-            format!(
-                "server {} sent server {to} an InstallSnapshot up to {last}, but received no \
-                 reply. The leader has not resent the snapshot for {:.1} s (§7)",
-                leader.server,
-                waited.as_secs_f64()
+            Explanation::new(
+                format!(
+                    "server {} sent server {to} an InstallSnapshot up to {last}, but received no \
+                     reply. The leader has not resent the snapshot for {:.1} s (§7)",
+                    leader.server,
+                    waited.as_secs_f64()
+                ),
+                Part::SendingSnapshots,
             )
         })
     }
@@ -123,19 +126,19 @@ impl Checkers {
         }
     }
 
-    /// Returns a hint to append to the message of `violation`, if a snapshot may have caused the
+    /// Returns the hint for `violation` if a snapshot may have caused the
     /// violation. `is_suspect` is true if `describe_suspect_snapshot` has already found an
     /// InstallSnapshot request that may be the cause.
-    pub(crate) fn snapshot_hint(&self, violation: &Violation, is_suspect: bool) -> Option<String> {
+    pub(crate) fn snapshot_hint(&self, violation: &Violation, is_suspect: bool) -> Option<Hint> {
         let first_server = violation.servers.first().and_then(|server| self.servers.get(*server));
         let may_have_cut_log = violation.property == AcknowledgedEntriesStay
             && first_server.is_some_and(|state| state.held_log.snapshot_index.is_some());
-        let place = match violation.property {
-            CommitRule | MatchIndex => "how the leader handles the reply to InstallSnapshot",
-            _ => "how the InstallSnapshot handler changes and persists the server's state",
+        let part = match violation.property {
+            CommitRule | MatchIndex => Part::SendingSnapshots,
+            _ => Part::InstallingSnapshots,
         };
-        (is_suspect || may_have_cut_log)
-            .then(|| format!("{LOOK_AT}{place}. Then check {}", violation.property.kept_by()))
+        let usual_parts = violation.property.parts();
+        (is_suspect || may_have_cut_log).then(|| Hint::from(part).or_at(usual_parts))
     }
 
     /// Describes the latest InstallSnapshot that one of the servers has received, if that request
@@ -168,6 +171,10 @@ impl Checkers {
     /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
     /// since the latest leader sent it a snapshot.
     pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<String> {
+        self.explain_stuck_snapshot(servers).map(String::from)
+    }
+
+    pub(crate) fn explain_stuck_snapshot(&self, servers: &[ServerId]) -> Option<Explanation> {
         if let Some(reason) =
             servers.iter().find_map(|server| self.explain_abandoned_snapshot(*server))
         {
@@ -190,43 +197,59 @@ impl Checkers {
         } = transfer;
         let problem = if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
             if prev_index <= leader.acked_logs[to].end.index {
-                format!(
-                    "Server {to} then lost the entry at index {prev_index}, which it had \
+                Explanation::new(
+                    format!(
+                        "Server {to} then lost the entry at index {prev_index}, which it had \
                      acknowledged. If a follower's log contains the snapshot's last entry, the \
                      follower must keep the later entries (Figure 13, rule 6)"
+                    ),
+                    Part::InstallingSnapshots,
                 )
             } else {
-                format!(
-                    "Server {} then sent the entries after index {prev_index}, although the \
+                Explanation::new(
+                    format!(
+                        "Server {} then sent the entries after index {prev_index}, although the \
                      snapshot ends before that index. Server {to} rejected {refusals} \
                      AppendEntries requests (§7)",
-                    install.leader
+                        install.leader
+                    ),
+                    Part::SendingSnapshots,
                 )
             }
         } else if install.chunk.is_some() {
-            format!(
-                "In {attempts} attempts, server {to} never installed a complete snapshot from \
-                 these chunks (Figure 13)"
+            Explanation::new(
+                format!(
+                    "In {attempts} attempts, server {to} never installed a complete snapshot from \
+                     these chunks (Figure 13)"
+                ),
+                Hint::at([Part::InstallingSnapshots, Part::SendingSnapshots]),
             )
         } else if refusals >= STUCK_ATTEMPTS && prev_index < self.servers[to].snapshot_index {
             // This is not a snapshot bug, because the server correctly ignores a snapshot that is
             // older than its own snapshot.
             return None;
         } else if refusals >= STUCK_ATTEMPTS && prev_index == install.last.index {
-            format!(
-                "Server {to} replied, but did not install the snapshot: it still rejects the \
-                 entries after the snapshot. Look at how the InstallSnapshot handler resets the \
-                 log, which must be discarded unless it contains the snapshot's last entry (Figure \
-                 13, rule 7)"
+            Explanation::new(
+                format!(
+                    "Server {to} replied, but did not install the snapshot: it still rejects the \
+                     entries after the snapshot"
+                ),
+                Part::InstallingSnapshots.advise(
+                    "The log must be discarded unless it contains the snapshot's last entry \
+                     (Figure 13, rule 7)",
+                ),
             )
         } else if attempts >= STUCK_ATTEMPTS {
-            format!(
-                "The leader sent a snapshot {attempts} times, but never continued with the entries \
-                 after the snapshot (§7)"
+            Explanation::new(
+                format!(
+                    "The leader sent a snapshot {attempts} times, but never continued with the \
+                     entries after the snapshot (§7)"
+                ),
+                Part::SendingSnapshots,
             )
         } else {
             return None;
         };
-        Some(format!("{transfer}. {problem}"))
+        Some(problem.prefixed(format!("{transfer}. ")))
     }
 }

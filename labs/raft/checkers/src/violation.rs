@@ -1,6 +1,7 @@
 //! Defines `Violation`, which describes a safety property that did not hold.
 
 use crate::{CourseRule, LogIndex, ServerId, Term};
+use protocol::hint::Hint;
 use raft_trace::Property;
 
 /// A violation of a safety property, with the servers, terms and log index that it involves.
@@ -22,6 +23,8 @@ pub struct Violation {
     /// The course rule that was broken. This field is for behaviour that breaks a course rule but
     /// does not violate Raft's safety.
     pub(crate) rule: Option<CourseRule>,
+    /// The probable cause, if the check that found the violation knows more than the property says.
+    pub(crate) hint: Option<Hint>,
 }
 
 impl Violation {
@@ -35,6 +38,7 @@ impl Violation {
             index: None,
             applied_before: None,
             rule: None,
+            hint: None,
         }
     }
 
@@ -58,6 +62,13 @@ impl Violation {
     #[must_use]
     pub fn of_rule(self, rule: CourseRule) -> Self {
         Self { rule: Some(rule), ..self }
+    }
+
+    /// Sets the probable cause of the violation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
+        Self { hint: Some(hint.into()), ..self }
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {

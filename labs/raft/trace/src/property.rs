@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use protocol::hint::Part;
+
 /// A safety property that must hold at every moment of every run.
 ///
 /// The first five properties are from Figure 3 of the Raft paper. The other properties are the
@@ -100,43 +102,34 @@ impl Property {
         Self::ALL.into_iter().find(|property| property.name() == name)
     }
 
-    /// Describes the parts of a Raft implementation that maintain this property. The text tells a
-    /// student where to start looking for the mistake.
+    /// Describes the part of a Raft implementation that most often violates this property. The text
+    /// tells a student where to start looking for the mistake.
     pub const fn kept_by(self) -> &'static str {
+        self.parts()[0].description()
+    }
+
+    /// Returns the parts of a Raft implementation that usually violate this property, with the most
+    /// likely part first.
+    #[doc(hidden)]
+    pub const fn parts(self) -> &'static [Part] {
+        use Part::{
+            AcceptingCommands, Applying, ChangingTerms, Committing, CountingVotes, Saving,
+            StoringEntries, TrackingFollowers, Voting,
+        };
         match self {
-            Self::ElectionSafety => {
-                "how votes are granted and counted, and when a leader reads its current term"
-            }
-            Self::OneVoteATerm => {
-                "the code that grants (in RequestVote), clears and persists the vote"
-            }
-            Self::ElectionRestriction | Self::LeaderCompleteness => {
-                "how the RequestVote handler compares logs, and whether each acknowledged entry is \
-                 stored and kept"
-            }
-            Self::LeaderAppendOnly => "the code in which a leader appends a command to its log",
-            Self::LogMatching => "how the AppendEntries handler checks and stores entries",
-            Self::AcknowledgedEntriesStay => {
-                "when the AppendEntries handler removes entries, and how the log is persisted and \
-                 restored"
-            }
-            Self::StateMachineSafety => {
-                "the code that stores, truncates, commits and applies log entries"
-            }
-            Self::CommitRule => {
-                "how a server advances its commit index, and how a leader updates matchIndex"
-            }
-            Self::MatchIndex => "how a leader handles a reply to AppendEntries",
-            Self::NoGaps => "the code that applies committed entries",
-            Self::TermsNeverGoBack => "the code that sets, persists and restores the current term",
-            Self::StaleTermsAreRefused | Self::LeadersAreFollowed => {
-                "how the RPC handler compares the request's term with the current term"
-            }
-            Self::NothingButMessages => {
-                "whether a server appends a command when it is not the leader, or stores received \
-                 entries at the wrong index. Then check whether the servers share global \
-                 variables or files"
-            }
+            Self::ElectionSafety => &[CountingVotes, Voting, Part::ReportingState],
+            Self::OneVoteATerm => &[Voting, ChangingTerms, Saving],
+            Self::ElectionRestriction | Self::LeaderCompleteness => &[Voting, StoringEntries],
+            Self::LeaderAppendOnly => &[AcceptingCommands],
+            Self::LogMatching => &[StoringEntries],
+            Self::AcknowledgedEntriesStay => &[StoringEntries, Saving],
+            Self::StateMachineSafety => &[StoringEntries, Committing, Applying],
+            Self::CommitRule => &[Committing, TrackingFollowers],
+            Self::MatchIndex => &[TrackingFollowers],
+            Self::NoGaps => &[Applying],
+            Self::TermsNeverGoBack => &[ChangingTerms, Saving],
+            Self::StaleTermsAreRefused | Self::LeadersAreFollowed => &[StoringEntries, Voting],
+            Self::NothingButMessages => &[AcceptingCommands, StoringEntries],
         }
     }
 

@@ -11,7 +11,7 @@ use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use labrt::waits::told;
 use labrt::world;
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Explanation, Part};
 use weather_api::{AggregatorHost, Solution, WeatherReport};
 
 use super::latency_probe::LatencyProbe;
@@ -233,28 +233,28 @@ impl<'a> Aggregation<'a> {
     fn explain_arrival_time(&self, time: Duration, is_late: bool) -> String {
         let slack = self.latency_probe.slack().max(Duration::from_millis(1));
         let follows_answer = |delay| self.stations.has_answer_at(time.saturating_sub(delay), slack);
-        let (fact, code) = if is_late && follows_answer(self.period) {
+        let (fact, advice) = if is_late && follows_answer(self.period) {
             (
                 "one period after a station's answer",
-                "the timer of a batch. Compute the deadline once for each batch, and do not start \
-                 a new timer after each answer",
+                "Compute the deadline once for each batch, and do not start a new timer after each \
+                 answer",
             )
         } else if follows_answer(Duration::ZERO) && !is_late {
             (
                 "together with a station's answer",
-                "what ends a batch. The aggregator must wait for the end of the period, even if \
-                 all stations have answered",
+                "The aggregator must wait for the end of the period, even if all stations have \
+                 answered",
             )
         } else if follows_answer(Duration::ZERO) {
             (
                 "together with a station's answer",
-                "what ends a batch. Only the period may end it. The aggregator must not wait for a \
-                 station, or for a lock that is held during `get_weather_data`",
+                "Only the period may end a batch. The aggregator must not wait for a station, or \
+                 for a lock that is held during `get_weather_data`",
             )
         } else {
             return String::new();
         };
-        format!(", {fact}{LOOK_AT}{code}")
+        Explanation::new(format!(", {fact}"), Part::EndingBatches.advise(advice)).into()
     }
 
     /// Checks that `report` belongs to the next batch, that every station was called for that

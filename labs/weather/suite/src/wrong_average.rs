@@ -1,7 +1,7 @@
 //! Explains a wrong average. The test computes what common mistakes would report for the same
 //! answers, and names a mistake only if its result equals the reported value.
 
-use protocol::clue::LOOK_AT;
+use protocol::hint::{Explanation, Part};
 
 /// Two averages count as equal if they differ by less than this value.
 const TOLERANCE: f64 = 1e-6;
@@ -55,21 +55,21 @@ impl BatchAnswers {
         // answers, because omitting one of them could give the reported value by chance.
         let lacks_one_answer = in_time.len() <= MAX_LISTED_ANSWERS
             && in_time.iter().any(|answer| is_reported((total - answer.value) / (count - 1.0)));
-        let (fact, code) = if !late.is_empty() && is_reported(average_with(late)) {
+        let (fact, hint) = if !late.is_empty() && is_reported(average_with(late)) {
             (
                 "also counts the late answers for earlier batches",
-                "the code that receives an answer. It must ignore the answer unless its `batch` is \
-                 the current batch",
+                Part::ReceivingAnswers
+                    .advise("Ignore an answer unless its `batch` is the current batch"),
             )
         } else if count > 0.0 && total > 0.0 && is_reported(total / *station_count as f64) {
             (
                 "is the sum divided by the number of all stations",
-                "the division. Divide by the number of answers that arrived in time",
+                Part::Averaging.advise("Divide by the number of answers that arrived in time"),
             )
         } else if !earlier.is_empty() && is_reported(average_with(earlier)) {
             (
                 "also counts the answers of all earlier batches",
-                "the start of a batch. It must reset both the sum and the count",
+                Part::StartingBatches.advise("Reset both the sum and the count there"),
             )
         } else if count > 0.0
             && total + sum(earlier) > total
@@ -77,7 +77,7 @@ impl BatchAnswers {
         {
             (
                 "has the temperatures of all earlier batches in its sum",
-                "the start of a batch. It must reset the sum",
+                Part::StartingBatches.advise("Reset the sum there"),
             )
         } else if !earlier.is_empty()
             && total > 0.0
@@ -85,18 +85,20 @@ impl BatchAnswers {
         {
             (
                 "has the answers of all earlier batches in its count",
-                "the start of a batch. It must reset the count",
+                Part::StartingBatches.advise("Reset the count there"),
             )
         } else if lacks_one_answer {
             (
                 "leaves out one answer that arrived in time",
-                "the code that receives an answer. Every answer for the current batch must be \
-                 added, even if two answers arrive at the same time",
+                Part::ReceivingAnswers.advise(
+                    "Every answer for the current batch must be added, even if two answers arrive \
+                     at the same time",
+                ),
             )
         } else {
             return None;
         };
-        Some(format!(". The reported value {fact}{LOOK_AT}{code}"))
+        Some(Explanation::new(format!(". The reported value {fact}"), hint).into())
     }
 
     /// Returns the lines that list the answers, for the failure's details.

@@ -19,13 +19,12 @@ pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Scree
     // unwrapped lines are easier to search.
     let format_line =
         |line: String| if screen.is_terminal() { screen.wrapped(&line) } else { line + "\n" };
-    text +=
-        &format_line(result.failure().map_or_else(
-            || "passed".to_owned(),
-            |failure| format!("failed: {}", failure.headline()),
-        ));
-    if let Some(code) = result.failure().and_then(reports::hint::for_violation) {
-        text += &format_line(format!("  look at: {code}"));
+    if let Some(failure) = result.failure() {
+        let explanation = reports::hint::explain(failure.violated(), &failure.headline());
+        text += &format_line(format!("failed: {}", explanation.facts));
+        text.extend(explanation.hint.map(|hint| format_line(format!("  look at: {hint}"))));
+    } else {
+        text += &format_line("passed".to_owned());
     }
     // Writing to a string cannot fail.
     if let Some(Failure { step, location, details, .. }) =

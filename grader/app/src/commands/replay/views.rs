@@ -5,7 +5,6 @@ use std::fs;
 use std::path::PathBuf;
 
 use protocol::Clock;
-use protocol::clue::LOOK_AT;
 use reports::timeline::Risk;
 use reports::{Timeline, Trace, Writer, html};
 use runner::{Program, RunResult};
@@ -195,13 +194,11 @@ fn render_html_page(
     // The first line of the failure text is skipped below, because `outcome` already contains it.
     let details = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
     let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));
-    let (outcome, hint) = match outcome.rsplit_once(LOOK_AT) {
-        Some((facts, code)) => (facts, Some(code)),
-        None => (&*outcome, result.failure().and_then(reports::hint::for_violation)),
-    };
-    let hint = hint.map(|code| format!("look at: {code}")).into_iter();
+    let explanation =
+        reports::hint::explain(result.failure().and_then(protocol::Failure::violated), &outcome);
+    let hint = explanation.hint.map(|hint| format!("look at: {hint}")).into_iter();
     let details: Vec<String> = hint.chain(details.skip(1).cloned()).chain(warnings).collect();
     let passed = result.passed();
-    let run = html::Run { title, outcome, passed, replay, story: &details };
+    let run = html::Run { title, outcome: &explanation.facts, passed, replay, story: &details };
     html::run(&run, &Timeline { risk, ..Timeline::of(trace) })
 }

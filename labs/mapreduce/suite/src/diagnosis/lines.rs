@@ -2,6 +2,8 @@
 
 use mapreduce_api::output_file;
 
+use protocol::hint::Part::{Application, FinishingTasks, GroupingPairs, TaskFiles};
+
 use super::{Diagnosis, Observations, PRIVATE_FILES_ADVICE};
 use crate::comparison::{Comparison, OutputLine, WrongKey, shorten};
 use crate::probe::Phase;
@@ -28,7 +30,10 @@ pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
         } else {
             ""
         };
-        Some(Diagnosis::new(format!("A line has the wrong format. {FORMAT_ADVICE}{colon_note}")))
+        Some(Diagnosis::new(
+            &[TaskFiles],
+            format!("A line has the wrong format. {FORMAT_ADVICE}{colon_note}"),
+        ))
     })
 }
 
@@ -45,7 +50,7 @@ pub(super) fn wrong_file(comparison: &Comparison) -> Option<Diagnosis> {
                      intermediate files and writes `mr-out-Y`";
         let (found, correct) = (output_file(line.task), output_file(expected.task));
         let evidence = format!("the key `{key}` is in `{found}`, but belongs in `{correct}`");
-        Some(Diagnosis::new(cause).with_evidence(evidence))
+        Some(Diagnosis::new(&[GroupingPairs], cause).with_evidence(evidence))
     })
 }
 
@@ -72,7 +77,7 @@ pub(super) fn dropped_key(observed: &Observations, comparison: &Comparison) -> O
          Check that the loop over the sorted pairs also handles the {position} group"
     );
     let evidence = format!("`{key}` is the {position} key of reduce task {task} in sorted order");
-    Some(Diagnosis::new(cause).with_evidence(evidence))
+    Some(Diagnosis::new(&[GroupingPairs], cause).with_evidence(evidence))
 }
 
 /// Finds an output file that does not exist.
@@ -82,8 +87,8 @@ pub(super) fn missing_file(observed: &Observations, comparison: &Comparison) -> 
     let cause = "An output file is missing. Check that reduce task Y writes `mr-out-Y` in the \
                  job's folder, with Y counted from 0, and that the job is done only after the \
                  file has this name";
-    let mut diagnosis =
-        Diagnosis::new(cause).with_evidence(format!("`{}` does not exist", output_file(task)));
+    let mut diagnosis = Diagnosis::new(&[TaskFiles, FinishingTasks], cause)
+        .with_evidence(format!("`{}` does not exist", output_file(task)));
     // Omit the intermediate files `mr-X-Y`, which would hide the files of interest.
     let is_intermediate = |name: &str| {
         name.strip_prefix("mr-").is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
@@ -107,7 +112,10 @@ pub(super) fn repeated_key(observed: &Observations, comparison: &Comparison) -> 
             .to_owned()
     };
     let calls = observed.calls_for(Phase::Reduce, key).map(|(index, _)| index).take(2);
-    let diagnosis = Diagnosis::new(format!("A key has several output lines. {advice}"));
+    let diagnosis = Diagnosis::new(
+        &[GroupingPairs, TaskFiles],
+        format!("A key has several output lines. {advice}"),
+    );
     Some(diagnosis.with_evidence(format!("`{key}` has {} lines", actual.len())).blaming(calls))
 }
 
@@ -120,7 +128,8 @@ pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Op
         let cause =
             format!("The output lines do not start with the expected keys. {FORMAT_ADVICE}");
         return Some(
-            Diagnosis::new(cause).with_evidence(format!("a line is `{}`", shorten(&line.text))),
+            Diagnosis::new(&[TaskFiles], cause)
+                .with_evidence(format!("a line is `{}`", shorten(&line.text))),
         );
     }
     let is_lost = |wrong: &&WrongKey| {
@@ -132,7 +141,7 @@ pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Op
                      Check that every pair reaches an intermediate file, that those files are \
                      flushed, and that a reduce task reads and groups all of their pairs";
         let evidence = format!("no worker called `reduce` for the key `{key}`");
-        return Some(Diagnosis::new(cause).with_evidence(evidence));
+        return Some(Diagnosis::new(&[GroupingPairs, TaskFiles], cause).with_evidence(evidence));
     };
     let advice = if observed.was_reassigned(Phase::Reduce, key) {
         format!("The reduce task ran on two workers. {PRIVATE_FILES_ADVICE}")
@@ -143,7 +152,7 @@ pub(super) fn lost_lines(observed: &Observations, comparison: &Comparison) -> Op
     };
     let cause = format!("A result of `reduce` did not reach the output file. {advice}");
     let evidence = format!("{} called `reduce` for the key `{key}`", observed.worker_name(call));
-    Some(Diagnosis::new(cause).with_evidence(evidence).blaming([index]))
+    Some(Diagnosis::new(&[TaskFiles], cause).with_evidence(evidence).blaming([index]))
 }
 
 /// Explains a wrong count in the output of the `credit` application. Students write that
@@ -152,6 +161,7 @@ pub(super) fn wrong_result(observed: &Observations, comparison: &Comparison) -> 
     let has_line = |wrong: &WrongKey| !wrong.actual.is_empty();
     (!observed.sees_calls() && comparison.wrong_keys.iter().any(has_line)).then(|| {
         Diagnosis::new(
+            &[Application],
             "If the test `wc` passes, check that your `credit` application counts exactly the \
              rows with the year 2023 and a score above 400",
         )

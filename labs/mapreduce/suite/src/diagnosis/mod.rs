@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use labrt::time::Duration;
+use protocol::hint::Part;
 
 use super::app::App;
 use super::comparison::Comparison;
@@ -56,6 +57,8 @@ pub(super) struct Diagnosis {
     /// Sentences that name the mistake and say what to check. They contain no keys or times, so
     /// that the report groups the runs with the same mistake.
     pub(super) cause: String,
+    /// The parts of the solution that can have this mistake.
+    pub(super) parts: &'static [Part],
     /// The observations that support the cause.
     pub(super) evidence: Vec<String>,
     /// The indices of the calls that show the mistake.
@@ -63,8 +66,8 @@ pub(super) struct Diagnosis {
 }
 
 impl Diagnosis {
-    pub(super) fn new(cause: impl Into<String>) -> Self {
-        Self { cause: cause.into(), ..Self::default() }
+    pub(super) fn new(parts: &'static [Part], cause: impl Into<String>) -> Self {
+        Self { cause: cause.into(), parts, ..Self::default() }
     }
 
     fn with_evidence(mut self, evidence: String) -> Self {

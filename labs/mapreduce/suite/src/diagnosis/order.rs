@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use labrt::time::Duration;
 
+use protocol::hint::Part::{AssigningTasks, FinishingTasks, TaskFiles};
+
 use super::{Diagnosis, Observations, file_name, lost_calls};
 use crate::comparison::Comparison;
 use crate::probe::Phase;
@@ -32,7 +34,9 @@ pub(super) fn early_reduce(observed: &Observations) -> Option<Diagnosis> {
              input gets a map task, and that reduce tasks are assigned only after all map tasks \
              have finished"
         );
-        return Some(Diagnosis::new(cause).with_evidence(evidence).blaming([index]));
+        return Some(
+            Diagnosis::new(&[AssigningTasks], cause).with_evidence(evidence).blaming([index]),
+        );
     }
     Some(explain_early_reduce(observed, fact, file, reduce.began, evidence).blaming([index]))
 }
@@ -63,11 +67,14 @@ pub(super) fn missing_file(observed: &Observations) -> Option<Diagnosis> {
         let cause = "The missing file is in the job's folder now. Either a reduce task started \
                      before the map task had written that file, or the worker looked in another \
                      folder";
-        return Some(Diagnosis::new(cause).with_evidence(format!("`{file}` exists now")));
+        return Some(
+            Diagnosis::new(&[AssigningTasks, TaskFiles], cause)
+                .with_evidence(format!("`{file}` exists now")),
+        );
     }
     let cause = "Check that tasks read, write and rename files under the same names, and that a \
                  reduce task starts only after all map tasks have written their files";
-    Some(Diagnosis::new(cause).with_evidence(files))
+    Some(Diagnosis::new(&[TaskFiles, AssigningTasks], cause).with_evidence(files))
 }
 
 /// Explains the exit of a process that could open an intermediate file, but could not parse it.
@@ -77,7 +84,7 @@ pub(super) fn unreadable_file(observed: &Observations) -> Option<Diagnosis> {
     let cause = "If this is an intermediate file, it may have been read before it was complete. \
                  Check that a map task flushes each file before it renames the file and reports to \
                  the coordinator, and that reduce tasks read the same format";
-    (!file.starts_with("mr-out")).then(|| Diagnosis::new(cause))
+    (!file.starts_with("mr-out")).then(|| Diagnosis::new(&[TaskFiles], cause))
 }
 
 /// Returns a file in the job's folder whose name occurs in the error message `text`.
@@ -123,10 +130,13 @@ pub(super) fn early_done(observed: &Observations, comparison: &Comparison) -> Op
             cause: format!("{fact}. Another task had finished twice. {}", repeat.cause),
             ..repeat
         },
-        None => Diagnosis::new(format!(
-            "{fact}. The job is done only when every reduce task has finished, not just been \
+        None => Diagnosis::new(
+            &[FinishingTasks],
+            format!(
+                "{fact}. The job is done only when every reduce task has finished, not just been \
              assigned"
-        )),
+            ),
+        ),
     };
     Some(diagnosis.with_evidence(evidence).blaming(lost_call))
 }
@@ -162,7 +172,7 @@ fn explain_early_reduce(
             cause: format!("{fact}, after another map task had finished twice. {}", repeat.cause),
             ..repeat
         },
-        None => Diagnosis::new(format!("{fact}. {EARLY_REDUCE_ADVICE}")),
+        None => Diagnosis::new(&[AssigningTasks], format!("{fact}. {EARLY_REDUCE_ADVICE}")),
     };
     let unfinished_call = observed.calls_for(Phase::Map, file).map(|(index, _)| index).next();
     diagnosis.with_evidence(evidence).blaming(unfinished_call)
@@ -178,7 +188,7 @@ fn finished_twice(observed: &Observations, phase: Phase, time: Duration) -> Opti
         let (first_index, first) = *first_calls.entry(&call.name).or_insert((index, call));
         (first.pid != call.pid).then(|| {
             let (one, other) = (observed.worker_name(first), observed.worker_name(call));
-            Diagnosis::new(COUNTED_TWICE_ADVICE)
+            Diagnosis::new(&[FinishingTasks], COUNTED_TWICE_ADVICE)
                 .with_evidence(format!("{one} and {other} had both finished `{}`", call.name))
                 .blaming([first_index, index])
         })

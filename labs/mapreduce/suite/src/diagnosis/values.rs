@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use protocol::hint::Part::{GroupingPairs, TaskFiles};
+
 use super::{Diagnosis, Observations, PRIVATE_FILES_ADVICE, file_name};
 use crate::comparison::{Comparison, shorten};
 use crate::probe::{Phase, WrongValues};
@@ -31,7 +33,9 @@ pub(super) fn wrong_values(observed: &Observations, comparison: &Comparison) -> 
             shorten(value),
             shorten(&emitted.first()?.value)
         );
-        return Some(Diagnosis::new(cause).with_evidence(evidence).blaming(reduce_call));
+        return Some(
+            Diagnosis::new(&[TaskFiles], cause).with_evidence(evidence).blaming(reduce_call),
+        );
     }
     let received = |emitted: &EmittedValues<'_>| {
         values.iter().filter(|value| **value == emitted.value).count()
@@ -65,7 +69,8 @@ pub(super) fn wrong_values(observed: &Observations, comparison: &Comparison) -> 
         received(culprit)
     );
     let map_calls = observed.calls_for(Phase::Map, file).map(|(index, _)| index).take(2);
-    let diagnosis = Diagnosis::new(format!("{fact}. {advice}")).with_evidence(evidence);
+    let diagnosis = Diagnosis::new(&[TaskFiles, GroupingPairs], format!("{fact}. {advice}"))
+        .with_evidence(evidence);
     Some(diagnosis.blaming(map_calls.chain(reduce_call)))
 }
 

@@ -5,6 +5,7 @@ use std::fs;
 
 use labkit::Failure;
 use labrt::time::Duration;
+use protocol::hint::{Explanation, Hint, Part};
 
 use super::TestJob;
 use crate::app::App;
@@ -55,7 +56,11 @@ impl TestJob<'_> {
         let comparison = self.compare_output(app).ok();
         let diagnosis = comparison
             .and_then(|comparison| diagnosis::find_cause_in_unfinished_job(&observed, &comparison));
-        self.build_failure(symptom, diagnosis.unwrap_or_else(|| Diagnosis::new(advice)), Vec::new())
+        self.build_failure(
+            symptom,
+            diagnosis.unwrap_or_else(|| Diagnosis::new(&[Part::TaskFiles], advice)),
+            Vec::new(),
+        )
     }
 
     /// Finds the calls for a file or key that no worker has finished processing. Marks the first
@@ -80,7 +85,7 @@ impl TestJob<'_> {
         diagnosis: Diagnosis,
         differences: Vec<String>,
     ) -> Failure {
-        let Diagnosis { cause, evidence: mut details, blamed_calls } = diagnosis;
+        let Diagnosis { cause, parts, evidence: mut details, blamed_calls } = diagnosis;
         self.activity.blame(blamed_calls);
         // If the output is wrong, a successful exit needs no mention.
         let shows_all = differences.is_empty();
@@ -91,7 +96,11 @@ impl TestJob<'_> {
         details.extend(differences);
         details.extend(self.processes().filter_map(describe).filter(|text| text != symptom));
         details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
-        let message = if cause.is_empty() { symptom.into() } else { format!("{symptom}. {cause}") };
+        let message = if cause.is_empty() {
+            symptom.into()
+        } else {
+            Explanation::new(format!("{symptom}. {cause}"), Hint::at(parts)).into()
+        };
         let folder = format!("{}/", self.folders.files.display());
         let strip_folder = |text: String| text.replace(&folder, "");
         let details = details.into_iter().map(strip_folder).collect();

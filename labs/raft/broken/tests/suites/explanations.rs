@@ -1,7 +1,11 @@
-//! Tests that the failure reports for the built-in bugs cite only events that really happened.
+//! Tests that the failure reports for the built-in bugs cite only events that really happened,
+//! and that their hints name the faulty part.
+
+use std::path::PathBuf;
 
 use broken_raft::{bugs, closed, submission};
 use citations::Verification;
+use citations::hints::{HintScore, faulty_parts};
 use contracts::Submission;
 use harness::{Work, here};
 use labkit::Failure;
@@ -10,24 +14,57 @@ use labrt::world::Config;
 use reports::Trace;
 use testkit::{Folder, campaign};
 
-use crate::run::{BugInfo, SuiteTest, find_test};
+use crate::run::{BugInfo, SuiteTest, cluster_tests, find_test};
+
+/// Runs a test once, and returns its failure. Writes the trace to the file `trace`, if given.
+fn failure_of(
+    submission: Submission,
+    (suite, test): SuiteTest,
+    seed: u64,
+    trace: Option<PathBuf>,
+) -> Option<Failure> {
+    let time_limit = Some(Duration::from_secs_f64(test.time_limit_s));
+    let config = Config { time_limit, trace, ..Config::sim(seed) };
+    here::run(Work::Test(suite, test), submission, config, |context| context).result.err()
+}
 
 /// Runs a test once. If the run fails with a report that needs a check, repeats the run with a
 /// trace and returns the failure and the trace.
 fn failure_with_trace(
     submission: impl Fn() -> Submission,
-    (suite, test): SuiteTest,
+    test: SuiteTest,
     seed: u64,
 ) -> Option<(Failure, Trace)> {
-    let run = |trace| {
-        let time_limit = Some(Duration::from_secs_f64(test.time_limit_s));
-        let config = Config { time_limit, trace, ..Config::sim(seed) };
-        here::run(Work::Test(suite, test), submission(), config, |context| context).result.err()
-    };
-    run(None).filter(citations::needs_check)?;
+    failure_of(submission(), test, seed, None).filter(citations::needs_check)?;
     let folder = Folder::open_in(&std::env::temp_dir());
     let file = folder.path("trace.jsonl");
-    Some((run(Some(file.clone()))?, Trace::read(&file).expect("a trace")))
+    let failure = failure_of(submission(), test, seed, Some(file.clone()))?;
+    Some((failure, Trace::read(&file).expect("a trace")))
+}
+
+/// Runs each bug in the tests that target it, and in random scenarios. With `LAB_FULL=1`, also runs
+/// each bug in every other test of a cluster.
+#[test]
+#[ignore = "slow"]
+fn every_hint_names_a_faulty_part_of_the_raft() {
+    let mut score = HintScore::default();
+    let drawn = find_test("raft-plus/drawn-scenarios");
+    for bug in bugs() {
+        let faulty = faulty_parts("raft", bug).expect("a bug.toml");
+        let targeted = BugInfo::load(bug).tests.into_iter().chain([drawn]);
+        let others = cluster_tests().filter(|_| campaign::is_full()).enumerate();
+        let runs = targeted.flat_map(|test| (0..4).map(move |seed| (seed, test)));
+        for (seed, test) in runs.chain(others.map(|(index, test)| (index + 4, test))) {
+            // The checkers see the internal state of the servers only for even seeds.
+            let make =
+                if seed % 2 == 0 || test.0.needs != Some("raft") { submission } else { closed };
+            if let Some(failure) = failure_of(make(bug), test, seed as u64, None) {
+                let name = format!("{bug} in {}/{}, seed {seed}", test.0.id, test.1.id);
+                score.check(&name, &faulty, &failure);
+            }
+        }
+    }
+    score.assert_right(500);
 }
 
 #[test]
