@@ -2,6 +2,7 @@
 //! network, and collects the data for the report.
 
 mod harness;
+mod letters;
 mod real_trace;
 
 use std::borrow::Cow;
@@ -141,6 +142,7 @@ struct State {
     tally: Tally,
     leads: BTreeSet<Lead>,
     step: Option<Cow<'static, str>>,
+    letters: letters::ServerLetters,
     round: Option<Round>,
     /// Whether the test has declared that a delay cannot make it fail.
     ignores_timing: bool,
@@ -151,7 +153,7 @@ impl State {
     /// Formats the current step and its round. The string is built on demand, because a test may
     /// run very many rounds.
     fn format_step(&self) -> Option<String> {
-        let step = self.step.as_ref()?;
+        let step = self.letters.explain(self.step.as_ref()?);
         Some(match self.round {
             Some(round) => format!("{step}{round}"),
             None => step.to_string(),
@@ -260,6 +262,7 @@ impl Context {
     /// reports this step. If `number` is beyond the last step, the step gets a generic name such as
     /// `step 7`.
     pub fn step(&self, number: usize) {
+        self.with_state(|state| state.letters.begin_step(number));
         match self.steps.get(number - 1) {
             Some(step) => self.at(*step),
             None => self.at(format!("step {number}")),
@@ -278,21 +281,31 @@ impl Context {
     /// ```
     pub fn at(&self, step: impl Into<Cow<'static, str>>) {
         let step = step.into();
-        let position = self.with_state(|state| {
+        let (position, explained) = self.with_state(|state| {
             state.step = Some(step.clone());
             let steps = &mut state.tally.steps;
-            steps.iter().position(|name| *name == step).unwrap_or_else(|| {
+            let position = steps.iter().position(|name| *name == step).unwrap_or_else(|| {
                 state.real_trace.record_new_step();
                 steps.push(step.clone());
                 steps.len() - 1
-            })
+            });
+            let has_letters = !state.letters.servers.is_empty();
+            (position, has_letters.then(|| state.letters.explain(&step).to_string()))
         });
         labrt::trace::emit(
             TraceEvent::Step,
             position as u32,
             0,
-            format_args!("{}", protocol::trace::Step(&step)),
+            format_args!("{}", protocol::trace::Step(explained.as_deref().unwrap_or(&step))),
         );
+    }
+
+    /// Declares that the texts of the steps call `servers` A, B, and so on. Failures and logs then
+    /// show the IDs of the servers next to each step. The letters apply until the test returns to
+    /// an earlier [`step`](Self::step).
+    #[doc(hidden)]
+    pub fn assign_letters(&self, servers: &[usize]) {
+        self.with_state(|state| state.letters.servers = servers.to_vec());
     }
 
     /// Begins repetition `number` (1-based) of a loop with `total` repetitions. Failures show the
@@ -569,6 +582,19 @@ mod tests {
         let tally = ctx.tally();
         assert_eq!(tally.step.as_deref(), Some("1. Agree"));
         assert_eq!(tally.steps, ["1. Agree", "2. Crash"]);
+    }
+
+    #[test]
+    fn failure_explains_the_server_letters_of_its_step_until_the_next_round() {
+        let ctx =
+            context().with_steps(&["1. Call the leader A", "2. Crash C, and delay A's reply"]);
+        let step = || ctx.failure("x").step.unwrap();
+        ctx.step(1);
+        ctx.assign_letters(&[2, 0, 1]);
+        ctx.step(2);
+        assert_eq!(step(), "2. Crash C, and delay A's reply (A = server 2, C = server 1)");
+        ctx.step(1);
+        assert_eq!(step(), "1. Call the leader A");
     }
 
     #[test]

@@ -72,6 +72,7 @@ fn restart_after_log_repair(
     }
     cluster.agree_on_connected()?;
     let a = cluster.one_leader()?;
+    cluster.ctx().assign_letters(&[a]);
 
     cluster.step(2);
     // Hold back the replies, so that leader A does not learn that the next commands are committed.
@@ -96,9 +97,10 @@ fn restart_after_log_repair(
         cluster.agree_on_connected()?;
     }
     let b = cluster.one_leader()?;
+    let c = cluster.third_server(a, b);
+    cluster.ctx().assign_letters(&[a, b, c]);
 
     cluster.step(5);
-    let c = cluster.third_server(a, b);
     cluster.crash(c);
     // Submit the entry before server A reconnects, so that it arrives together with the log repair.
     // An entry that arrived later would make A save its log again.

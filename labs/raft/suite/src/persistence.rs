@@ -119,6 +119,7 @@ pub fn recovery_with_lagging_followers(cluster: &Cluster) -> Result {
         agree(5)?;
         let leader = cluster.one_leader()?;
         let [b, c, d, e] = [1, 2, 3, 4].map(|offset| cluster.after(leader, offset));
+        cluster.ctx().assign_letters(&[leader, b, c, d, e]);
 
         cluster.step(2);
         cluster.disconnect_all([b, c]);
@@ -173,6 +174,7 @@ pub fn partitioned_leader_restarts(cluster: &Cluster) -> Result {
     cluster.agree(101, 3)?;
     let a = cluster.one_leader()?;
     let [b, c] = [1, 2].map(|offset| cluster.after(a, offset));
+    cluster.ctx().assign_letters(&[a, b, c]);
 
     cluster.step(2);
     cluster.disconnect(c);

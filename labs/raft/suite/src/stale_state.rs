@@ -110,7 +110,9 @@ fn reelect_former_leader(cluster: &Cluster) -> Result<bool> {
     cluster.step(1);
     cluster.agree_on_any(5)?;
     let a = cluster.one_leader()?;
-    let [b, c, d] = [1, 2, 3].map(|offset| cluster.after(a, offset));
+    let servers = [0, 1, 2, 3, 4].map(|offset| cluster.after(a, offset));
+    cluster.ctx().assign_letters(&servers);
+    let [_, b, c, d, _] = servers;
 
     cluster.step(2);
     cluster.partition(&[vec![a, b]]);

@@ -40,6 +40,7 @@ pub fn figure8(cluster: &Cluster) -> Result {
         cluster.step(1);
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
+        cluster.ctx().assign_letters(&[a]);
         if round > ROUNDS {
             cluster.ctx().at(
                 "Restart leader A while its log contains many entries that no other server has",
@@ -53,6 +54,7 @@ pub fn figure8(cluster: &Cluster) -> Result {
 
         cluster.step(3);
         let b = cluster.one_leader()?;
+        cluster.ctx().assign_letters(&[a, b, cluster.third_server(a, b)]);
         cluster.disconnect(b);
         cluster.submit(b, &random_command());
 
@@ -123,6 +125,7 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
         cluster.step(3);
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
+        cluster.ctx().assign_letters(&[a]);
 
         cluster.step(4);
         let term = cluster.term_of(a);
@@ -137,6 +140,7 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
         // Poll often for the new leader, so that A is disconnected only briefly. Leader A may stop
         // sending entries to servers that have not replied for a long time.
         let b = cluster.leader_after(term)?;
+        cluster.ctx().assign_letters(&[a, b, cluster.third_server(a, b)]);
         cluster.agree_on_any(2)?;
 
         cluster.step(5);
