@@ -15,9 +15,11 @@ use std::process::{Command, ExitCode};
 use browser::tools::BrowserTools;
 use browser::{Appearance, Page};
 use protocol::Failure;
+use protocol::trace::TraceEvent;
 use reports::html::timelines::Timelines;
 use reports::html::{self, Run};
 use reports::model::{ComparedRun, Seed};
+use reports::trace::model::End;
 use reports::{Report, Timeline, Trace};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -37,6 +39,8 @@ fn main() -> ExitCode {
         ("a_timeline_is_zoomed_panned_and_filtered", a_timeline_is_zoomed_panned_and_filtered),
         ("a_timeline_is_used_with_keys_alone", a_timeline_is_used_with_keys_alone),
         ("an_arrow_is_labelled_with_its_message", an_arrow_is_labelled_with_its_message),
+        ("timeline_opens_at_the_cited_time", timeline_opens_at_the_cited_time),
+        ("timeline_starts_with_the_cited_calls", timeline_starts_with_the_cited_calls),
         ("logs_are_those_at_the_cursor", logs_are_those_at_the_cursor),
         ("a_failure_is_compared_with_other_runs", a_failure_is_compared_with_other_runs),
         ("a_huge_run_stays_usable", a_huge_run_stays_usable),
@@ -299,6 +303,40 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     page.assert_no_problems("timeline-filtered");
 }
 
+fn timeline_opens_at_the_cited_time(tools: &BrowserTools) {
+    let mut timeline = Timeline::of(&traces::sample_trace(3));
+    (timeline.end_us, timeline.stalled_us) = (101_000_000, Some(500_000));
+    for (failure, cursor_us) in [("no leader", 500_000), ("a vote was lost at 1.25 s", 1_250_000)] {
+        timeline.failure = Some(vec![failure.to_owned()]);
+        let page = open_html(tools, &html::run(&FAILED_RUN, &timeline), Appearance::LAPTOP);
+        assert_eq!(page.call_timeline("cursor()"), cursor_us);
+        assert!(page.text(".tl-story").contains("progress stops at 0.500 s"));
+        page.click("[data-do='end']");
+        assert_eq!(page.call_timeline("cursor()"), timeline.end_us);
+    }
+}
+
+fn timeline_starts_with_the_cited_calls(tools: &BrowserTools) {
+    let mut writer = traces::TraceWriter::default();
+    for call in 0..60_u64 {
+        let text = format!("deposit(account {})", call % 20);
+        writer.wait(1).line(&format!("thread {call}"), TraceEvent::Call, 0, call, &text);
+    }
+    let mut trace = writer.to_trace();
+    let failure = Some(vec!["account 1 has a balance of 5".to_owned()]);
+    trace.end = Some(End { at_ns: 0, failure });
+    let page = open_html(tools, &html::run(&FAILED_RUN, &Timeline::of(&trace)), Appearance::LAPTOP);
+    assert_eq!(page.call_timeline("visible()"), 3);
+    assert!(page.text(".tl-story").ends_with("only the calls that contain “account 1”."));
+    page.assert_no_problems("cited-calls");
+    page.click(".tl-calls");
+    page.until("all calls are shown", |page| {
+        page.eval("return document.querySelector('.tl-calls')?.textContent") == "Show fewer calls"
+    });
+    page.click("[data-do='whole']");
+    assert_eq!(page.call_timeline("visible()"), 60);
+}
+
 /// Checks that an arrow's label contains only the message. The trace has an undelivered request,
 /// whose description has an extra prefix and a colon before the message.
 fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
@@ -522,7 +560,7 @@ fn one_run(tools: &BrowserTools) {
     );
     assert_eq!(page.text("h1"), "part2/x, seed 7");
     assert_eq!(page.text(".headline"), "✗ check failed: servers 0 and 2 disagree");
-    assert_eq!(page.text(".led"), "step: 2. Agree");
+    assert_eq!(page.text(".where dd"), "2. Agree");
     page.wait_for_timeline(".timeline");
     page.assert_no_problems("one-run");
 }

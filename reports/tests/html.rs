@@ -51,7 +51,10 @@ fn selector(css: &str) -> Selector {
 fn element_structure(html: &str) -> Vec<String> {
     let page = Html::parse_document(html);
     let everything = selector("*");
-    let elements = page.select(&everything);
+    // Backticks in any text create a `code` element without attributes, which is harmless.
+    let elements = page.select(&everything).filter(|element| {
+        element.value().name() != "code" || element.value().attrs().next().is_some()
+    });
     let names = elements.map(|element| {
         let attributes: Vec<&str> = element.value().attrs().map(|(name, _)| name).collect();
         format!("{} {}", element.value().name(), attributes.join(" "))
@@ -62,6 +65,29 @@ fn element_structure(html: &str) -> Vec<String> {
 #[test]
 fn html_report_text_matches_the_snapshot() {
     assert_snapshot!(visible_text(&render(&unsafe_and_slow_report())));
+}
+
+#[test]
+fn html_report_shows_the_failure_before_the_seed_and_the_notes() {
+    let mut report = flaky_report();
+    report.notes.push("a note on the sandbox".to_owned());
+    let text = visible_text(&render(&report));
+    let (before, after) = text.split_once("Details of the failure").unwrap();
+    for fact in [&*report.started.to_string(), "a note on the sandbox"] {
+        assert!(!before.contains(fact) && after.contains(fact), "{fact} in {text}");
+    }
+}
+
+#[test]
+fn html_report_shows_text_between_backticks_as_escaped_code() {
+    let mut report = flaky_report();
+    let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
+    let failure = tests.flat_map(|test| &mut test.failures).next().unwrap();
+    failure.message = "`Vec<u8>` is empty".to_owned();
+    failure.details = vec!["`<b>` waits".to_owned(), "one ` stays".to_owned()];
+    let page = render(&report);
+    assert!(page.contains("<code>Vec&lt;u8&gt;</code> is empty"));
+    assert!(page.contains("<code>&lt;b&gt;</code> waits\none ` stays"));
 }
 
 #[test]
@@ -103,8 +129,8 @@ fn html_report_limits_the_number_of_expanded_and_linked_failures() {
     let page = render(&report);
     assert_eq!(attribute_values(&page, "details.test", "id").len(), 40);
     assert_eq!(attribute_values(&page, "details.test[open]", "id").len(), 10);
-    assert_eq!(attribute_values(&page, "nav li a", "href").len(), 12);
-    assert!(visible_text(&page).contains("28 more"));
+    assert_eq!(attribute_values(&page, "nav li a", "href").len(), 5);
+    assert!(visible_text(&page).contains("35 more"));
 }
 
 #[test]
@@ -296,11 +322,8 @@ fn html_report_embeds_each_timeline_or_explains_the_read_error() {
         Some(ComparedRun { seed: Seed(7), timeline: Some(passed) });
     let page = html::render(&report, &Timelines::read(&report));
     assert_eq!(page.matches("data-payload=").count(), 3);
-    assert!(
-        visible_text(&page).contains(&format!(
-            "The timeline is not shown: the timeline `{gone}` cannot be read: "
-        ))
-    );
+    let notice = format!("The timeline is not shown: the timeline <code>{gone}</code> cannot be");
+    assert!(page.replace("&#x2f;", "/").contains(&notice));
 }
 
 #[test]

@@ -68,6 +68,7 @@ fn terminal_html_markdown_and_gradescope_explain_the_score_identically() {
     let lines = story(&report);
     let options = Options { width: 200, color: false };
     let page = html::render(&report, &Timelines::default()).replace("&#x2f;", "/");
+    let page = page.replace("<code>", "`").replace("</code>", "`");
     let scheme = Scheme::default();
     let results = gradescope::render(
         &report,

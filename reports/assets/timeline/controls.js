@@ -1,6 +1,6 @@
 // The controls of a timeline. For tests and tools they have data-do (in, out, left, right, whole,
-// failure, previous, next), data-compare, data-topic, data-server, data-level, data-log-topic,
-// data-lost, data-find.
+// failure, end, previous, next), data-compare, data-topic, data-server, data-level,
+// data-log-topic, data-lost, data-find.
 const el = (tag, properties = {}, ...children) => {
   const element = Object.assign(document.createElement(tag), properties);
   element.append(...children);
@@ -20,6 +20,7 @@ const timelineBar = (line) =>
     "div",
     { className: "tl-bar" },
     control("failure", line.raw.failure === null ? "Go to end" : "Go to failure", "Shortcut: f"),
+    line.stall === undefined ? "" : control("end", "Go to end", "Show the last events of the run"),
     control("whole", "Whole run", "Shortcut: 0"),
     control("out", "−", "Zoom out (-)"),
     control("in", "+", "Zoom in (+)"),
@@ -123,7 +124,8 @@ const timelineKey = () =>
         "In a client's row, each bar is one operation, from its call to its return. The red bars " +
         "are the operations that together show the violation. A dashed bar is an operation whose " +
         "outcome is unknown. In a test without a cluster, the rows show the calls of threads or " +
-        "processes. If there are many threads, they share rows.",
+        "processes. If there are many threads, they share rows, and the last row marks their " +
+        "events.",
     }),
     el("p", {
       textContent:

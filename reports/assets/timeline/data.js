@@ -116,6 +116,8 @@ class Timeline {
     }));
     this.start = raw.start_us;
     this.end = raw.end_us;
+    // The time at which the run stopped making progress, if that is why the run failed.
+    this.stall = raw.is_sequence ? undefined : raw.stalled_us;
     this.at = new Float64Array(count);
     this.until = new Float64Array(count);
     let now = raw.start_us;
@@ -159,6 +161,17 @@ class Timeline {
   when(us, digits = 6) {
     if (this.raw.is_in_lines) return `line ${Math.round(us / 1000)}`;
     return `${(this.real(us) / 1e6).toFixed(digits)} s`;
+  }
+
+  // Returns the times that the failure cites, in ascending order. A time is cited as `at 1.25 s`,
+  // or at the start of a line of the failure's history.
+  citedTimes() {
+    if (this.raw.is_sequence) return [];
+    const matches = (this.raw.failure ?? []).join("\n").matchAll(/(?:^ *|\bat )(\d+\.\d+) s\b/gm);
+    // The text rounds times, so a cited time may be slightly after the end of the run.
+    const times = [...matches].map(([, seconds]) => Math.round(seconds * 1e6))
+      .filter((us) => this.start <= us && us <= this.end + 1000);
+    return times.map((us) => Math.min(us, this.end)).sort((a, b) => a - b);
   }
 
   isLost(i) { return this.fate[i] >= Fate.lost && this.fate[i] <= Fate.tooLate; }

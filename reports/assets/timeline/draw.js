@@ -408,14 +408,16 @@ class Painter {
     ctx.strokeStyle = ink("soft");
     ctx.fillStyle = ink("ink");
     ctx.lineWidth = 1;
+    // Leave room for the label of the run's end.
+    const right = place.width - (line.end <= this.view.to ? 60 : 0);
     for (const [step, i] of line.steps.entries()) {
       const x = this.x(line.at[i]);
       if (x > place.width) break;
-      const next = step + 1 < line.steps.length ? this.x(line.at[line.steps[step + 1]]) : Infinity;
+      const next = line.at[line.steps[step + 1]] ?? line.end;
       const from = Math.max(x, GUTTER);
-      const room = Math.min(place.width, next) - from - 8;
+      const room = Math.min(right, this.x(next)) - from - 8;
       const hasWords = room >= STEP_GAP;
-      if (hasWords) this.label(line.words(i), from + 4, BAND / 2, room);
+      if (hasWords) this.label(line.words(i).replaceAll("`", ""), from + 4, BAND / 2, room);
       if (x < GUTTER) continue;
       ctx.setLineDash(hasWords ? [1, 3] : []);
       ctx.beginPath();
@@ -427,19 +429,26 @@ class Painter {
   }
 
   ending() {
-    const { ctx, line, place } = this;
-    const x = this.x(line.end);
-    if (x < GUTTER || x > place.width) return;
+    const { line, place } = this;
     const failed = line.raw.failure !== null;
+    this.milestone(line.end, failed ? "✗ failure" : "end", failed, BAND / 2);
+    const bottom = place.top + place.lanes - 6;
+    if (line.stall !== undefined) this.milestone(line.stall, "✗ progress stops", true, bottom);
+  }
+
+  // Draws a labelled line across all rows at the time `us`.
+  milestone(us, word, failed, y) {
+    const { ctx, place } = this;
+    const x = this.x(us);
+    if (x < GUTTER || x > place.width) return;
     ctx.strokeStyle = ctx.fillStyle = ink(failed ? "fail" : "soft");
     ctx.lineWidth = failed ? 3 : 1;
     ctx.beginPath();
     ctx.moveTo(x, BAND);
     ctx.lineTo(x, place.top + place.lanes);
     ctx.stroke();
-    const word = failed ? "✗ failure" : "end";
     const width = ctx.measureText(word).width;
-    this.label(word, Math.min(x + 5, place.width - width - 4), BAND / 2, width);
+    this.label(word, Math.min(x + 5, place.width - width - 4), y, width);
   }
 
   axis() {

@@ -22,8 +22,8 @@ class EventList {
     if (!this.box.open) return;
     const rows = [];
     if (line.raw.failure !== null && line.end <= view.to) {
-      const textContent = `${seconds(line.real(line.end))}  ✗ ${line.raw.failure[0]}`;
-      rows.push(el("li", { className: "tl-fails", textContent }));
+      const text = `${seconds(line.real(line.end))}  ✗ ${line.raw.failure[0]}`;
+      rows.push(el("li", { className: "tl-fails" }, ...prose(text)));
     }
     const first = line.firstAt(view.from);
     for (let i = line.firstAt(view.to + 1e-9) - 1; i >= first && rows.length < MOST; i -= 1)
@@ -33,7 +33,7 @@ class EventList {
 
   row(i) {
     const { when, what } = eventWords(this.line, i);
-    const button = el("button", { type: "button", textContent: `${when}  ${what}` });
+    const button = el("button", { type: "button" }, ...prose(`${when}  ${what}`));
     button.dataset.event = i;
     if (i === this.line.selected) button.setAttribute("aria-current", "true");
     return el("li", {}, button);

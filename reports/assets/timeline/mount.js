@@ -3,10 +3,13 @@
 //
 // For tests and tools, the element gets a property `timeline`: window() and show(from_us, to_us),
 // visible(), select(i), selected(), cursor(), logs(), draws(), settled().
-const mountTimeline = async (box, base64, name = "this run", others = []) => {
+const mountTimeline = async (box, base64, name = "this run", others = [], isBrief = true) => {
   box.textContent = "Drawing the timeline …";
   const filter = newFilter();
-  const line = new Timeline(await unpack(base64), filter);
+  const stored = await unpack(base64);
+  const subjects = failureSubjects(stored);
+  const load = (raw) => new Timeline(arrangeCalls(raw, subjects, isBrief), filter);
+  const line = load(stored);
   const view = new View(line);
 
   // Drawing, once a frame at most. A cursor that moves leaves the pictures as they are.
@@ -40,7 +43,7 @@ const mountTimeline = async (box, base64, name = "this run", others = []) => {
   let asked = null;
   const compare = async (other) => {
     asked = other;
-    const line = other === null ? null : new Timeline(await unpack(other.payload), filter);
+    const line = other === null ? null : load(await unpack(other.payload));
     if (asked !== other) return;
     panels.splice(1).forEach((panel) => panel.remove());
     if (line !== null) add(line, other.name, `${other.name}, seed ${other.seed}: ${story(line)}`);
@@ -50,6 +53,16 @@ const mountTimeline = async (box, base64, name = "this run", others = []) => {
   };
 
   const bar = timelineBar(line);
+  const { selection } = line.raw;
+  if (!isBrief || selection?.shown < selection?.total) {
+    const textContent = isBrief ? "Show all calls" : "Show fewer calls";
+    const toggle = el("button", { type: "button", className: "tl-calls", textContent });
+    toggle.addEventListener("click", async () => {
+      await mountTimeline(box, base64, name, others, !isBrief);
+      box.querySelector(".tl-calls").focus();
+    });
+    bar.append(toggle);
+  }
   bar.append(timelineComparison(others, compare));
   bar.addEventListener("click", (event) => {
     const name = event.target.closest("button")?.dataset.do;

@@ -19,7 +19,9 @@ const paintOperations = (painter) => {
     const text = it.to_us === null ? `${it.text}?` : it.text;
     if (it.is_blamed) {
       const room = ctx.measureText(text).width + 2;
-      const from = Math.max(GUTTER, Math.min(x + 4, place.width - room));
+      // In a shared row, the space before a blamed call is free for a label that exceeds the bar.
+      const wanted = sharesRows(line.raw) && room > width ? x - room - 4 : x + 4;
+      const from = Math.max(GUTTER, Math.min(wanted, place.width - room));
       blamed.push({ text, x: from, y, room: place.width - from, color: ctx.fillStyle });
     } else painter.label(text, x + 4, y, width - 6);
   }

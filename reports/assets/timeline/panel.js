@@ -48,6 +48,7 @@ const movesOf = (line, view, select) => {
     right: () => view.pan(part(0.25)),
     whole: () => view.whole(),
     failure: () => view.toFailure(),
+    end: () => view.leadUpTo(line.end),
     next: () => select(line.next(chosen() ?? line.firstAt(view.cursor) - 1, 1)),
     previous: () => select(line.next(chosen() ?? line.firstAt(view.cursor), -1)),
   };
@@ -125,7 +126,7 @@ class Panel {
       : "Point at an event to see its details.";
     const { when, what } = operation
       ?? (i === null ? { when: line.when(view.cursor), what: hint } : eventWords(line, i));
-    this.detail.replaceChildren(el("b", { textContent: when }), ` ${what}`);
+    this.detail.replaceChildren(el("b", { textContent: when }), ...prose(` ${what}`));
   }
 
   select(i) {

@@ -1,4 +1,8 @@
 // The window through which runs are seen, and the cursor in it: where they are, how they move.
+
+// Maximum length of the time range that is chosen to show a failure, unless operations are cited.
+const LONGEST_US = 2e6;
+
 class View {
   constructor(line) {
     this.line = line;
@@ -34,41 +38,55 @@ class View {
     this.set(this.start, this.last);
   }
 
-  // The last part of the run: so much that there is something to see, and not so much that nothing
-  // can be told apart.
+  // Shows the evidence for the failure: the operations or the times that the failure cites, or else
+  // the moment at which progress stopped, or else the end of the run.
   toFailure() {
     const { line } = this;
-    const blamed = line.operations.filter((it) => it.is_blamed);
+    const cited = line.operations.filter((it) => it.is_blamed || it.is_related);
     // A history fails where its answers contradict each other, long before it is checked.
-    const focus = blamed.length > 0 || line.count > 0 ? blamed : line.operations.slice(-20);
+    const focus = cited.length > 0 || line.count > 0 ? cited : line.operations.slice(-20);
     if (focus.length > 0) {
+      // A thread's call that never returns lasts until the end. A client's call may just be lost.
+      const endOf = (it) => (line.raw.has_actors ? it.until : it.to_us ?? it.from_us);
       const from = Math.min(...focus.map((it) => it.from_us));
-      const to = Math.max(...focus.map((it) => it.to_us ?? it.from_us));
+      const to = Math.max(...focus.map(endOf));
       const margin = Math.max(2000, (to - from) * 0.15);
-      this.set(from - margin, to + margin);
+      this.set(Math.max(from - margin, this.start), Math.min(to + margin, this.last));
       this.point(to);
       return;
     }
-    const [ENOUGH, LONGEST] = [line.raw.is_sequence ? 16 : 30, 2e6];
-    const { stalled_us: stalled, is_sequence: isSequence } = line.raw;
-    if (stalled !== undefined && !isSequence) {
-      this.toStall(stalled, ENOUGH, LONGEST);
+    const times = line.citedTimes();
+    if (times.length === 0 && line.stall !== undefined) {
+      this.toStall(line.stall);
       return;
     }
     // A course's own test goes on after a violation, and the report may be about a later failure.
     const isViolation = (text) => text.startsWith("safety violated");
     const isAboutViolation = line.raw.failure === null || isViolation(line.raw.failure[0] ?? "");
     const violation = line.steps.find((step) => isAboutViolation && isViolation(line.words(step)));
-    const end = violation === undefined ? line.end : line.at[violation];
-    let [i, seen] = [violation ?? line.count, 0];
-    while (i > 0 && seen < ENOUGH && end - line.at[i - 1] < LONGEST) {
+    // A violation ends the run at once, unless the trace has a step for the violation.
+    const isFatal = line.raw.failure !== null && isAboutViolation;
+    const end = line.at[violation] ?? (isFatal ? line.end : times.at(-1) ?? line.end);
+    this.leadUpTo(end, times.find((us) => us <= end && end - us <= LONGEST_US) ?? end);
+  }
+
+  // Shows the events before `end`: enough to see something, and at least those since `since`.
+  leadUpTo(end, since = end) {
+    const { line } = this;
+    let [i, seen] = [line.firstAt(end + 1e-9), 0];
+    while (i > 0 && seen < this.enough && end - line.at[i - 1] < LONGEST_US) {
       i -= 1;
       seen += line.seen[i];
     }
     const from = i < line.count ? line.at[i] : line.start;
-    const width = Math.max(1000, end - from);
+    const width = Math.max(1000, end - from, (end - since) * 1.05);
     this.set(end - width, end + width * 0.06);
     this.point(end);
+  }
+
+  // The number of events that make a useful picture.
+  get enough() {
+    return this.line.raw.is_sequence ? 16 : 30;
   }
 
   // The moment at which the failure became likely, and some of the run on either side.
@@ -78,13 +96,13 @@ class View {
     this.point(to);
   }
 
-  // The moment at which progress stopped, and `enough` events after it or the `longest` time.
-  toStall(moment, enough, longest) {
-    const { line } = this;
+  // The moment at which progress stopped, and some events after that moment.
+  toStall(moment) {
+    const { line, enough } = this;
     let [i, seen] = [0, 0];
     for (; i < line.count && seen < enough; i += 1) seen += line.at[i] < moment ? 0 : line.seen[i];
-    const reach = seen < enough ? longest : line.at[i - 1] - moment;
-    const width = Math.min(longest, Math.max(longest / 4, reach));
+    const reach = seen < enough ? LONGEST_US : line.at[i - 1] - moment;
+    const width = Math.min(LONGEST_US, Math.max(LONGEST_US / 4, reach));
     this.set(moment - width * 0.25, moment + width);
     this.point(moment);
   }

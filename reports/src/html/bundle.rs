@@ -27,6 +27,7 @@ pub(super) const RUN_ASSETS: Assets = Assets {
         include_str!("../../assets/copy.js"),
         include_str!("../../assets/items.js"),
         include_str!("../../assets/timeline/data.js"),
+        include_str!("../../assets/timeline/calls.js"),
         include_str!("../../assets/timeline/words.js"),
         include_str!("../../assets/timeline/draw.js"),
         include_str!("../../assets/timeline/operations.js"),

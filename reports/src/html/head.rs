@@ -48,8 +48,9 @@ pub(super) struct FailedTest {
 }
 
 impl FailedTests {
-    /// Maximum number of links to failed tests, so that the list stays quick to read.
-    const MAX_LINKS: usize = 12;
+    /// Maximum number of links to failed tests, so that the first failure fits on the screen below
+    /// the list.
+    const MAX_LINKS: usize = 5;
 
     pub(super) fn from_tests(tests: impl Iterator<Item = FailedTest>) -> Self {
         let mut tests: Vec<FailedTest> = tests.collect();

@@ -13,6 +13,7 @@
 //! | [`class`] | the instructors' overview page for a class |
 //! | [`student`] | the page for one submission of a class, with its student and its points |
 //! | `head` | the header and footer of a page |
+//! | `session` | the facts and remarks about a whole session |
 //! | `rate` | draws a rate and its confidence interval as a bar |
 //! | `strip` | draws the runs of a test as a row of bars |
 //! | `runs` | the measurements of individual runs, for charts and for hovering over a bar |
@@ -28,6 +29,7 @@ pub mod class;
 mod head;
 mod rate;
 mod runs;
+mod session;
 mod strip;
 pub mod student;
 pub mod timelines;
@@ -69,6 +71,9 @@ const TEMPLATES: [(&str, &str); 12] = [
     ("ungraded.html", include_str!("../../templates/ungraded.html")),
 ];
 
+/// The labels of the lines of a [`Run::story`] that say where the run failed.
+const CONTEXT_LABELS: [&str; 3] = ["look at", "step", "at"];
+
 /// The information about a single run that is shown on the run's HTML page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run<'a> {
@@ -91,7 +96,9 @@ struct RunPage<'a> {
     outcome: String,
     passed: bool,
     replay: String,
-    story: String,
+    /// The labelled lines at the start of the story, such as the step, as `(label, text)`.
+    context: Vec<(&'a str, &'a str)>,
+    details: &'a [String],
     payload: &'a str,
     bundle: Bundle,
 }
@@ -123,12 +130,17 @@ fn render_report_page(page: ReportView<'_>, report: &Report) -> String {
 /// Renders an HTML page with the timeline and the outcome of a single run.
 pub fn run(run: &Run<'_>, timeline: &Timeline) -> String {
     let payload = Payload::of(timeline);
+    let story = view::sanitize_lines(run.story, view::MAX_DETAIL_LINES);
+    let labelled_lines = story.iter().map_while(|line| line.split_once(": "));
+    let context: Vec<_> =
+        labelled_lines.take_while(|(label, _)| CONTEXT_LABELS.contains(label)).collect();
     let page = RunPage {
         title: sanitize_line(run.title),
         outcome: sanitize_line(run.outcome),
         passed: run.passed,
         replay: crate::terminal::text::plain(run.replay),
-        story: view::sanitize_lines(run.story, view::MAX_DETAIL_LINES).join("\n"),
+        details: &story[context.len()..],
+        context,
         payload: payload.as_str(),
         bundle: Bundle::from_assets(&bundle::RUN_ASSETS),
     };

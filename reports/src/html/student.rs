@@ -42,6 +42,10 @@ struct UngradedPage {
 }
 
 impl Heading {
+    fn mentions(&self, text: &str) -> bool {
+        self.reasons.iter().any(|reason| reason.contains(text))
+    }
+
     /// Writes the student, the points and the explanations of the points into the page header
     /// `head`. `summary` follows the points in the headline. `adjusted` is the course's adjustment
     /// of the points, which the header should mention only once.
@@ -61,7 +65,7 @@ impl Heading {
                 }
                 _ => remark.text(),
             };
-            self.reasons.iter().any(|reason| reason.contains(text))
+            self.mentions(text)
         };
         head.remarks.extend(report_remarks.into_iter().filter(|remark| !is_duplicate(remark)));
     }
@@ -86,7 +90,7 @@ pub fn graded_with_version(
     let adjusted = report.score.as_ref().and_then(|score| score.adjusted.as_ref());
     heading.apply_to_header(&mut page.head, &verdicts, adjusted);
     page.version = version.map(sanitize_line);
-    page.closing_facts = std::mem::take(&mut page.head.facts);
+    page.notes.retain(|note| !heading.mentions(note.text()));
     render_report_page(page, report)
 }
 

@@ -7,23 +7,21 @@ use protocol::{Clock, FailureKind};
 
 use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
+use super::session;
 use super::strip::{RunStrip, SLOW_THRESHOLD};
 use super::timelines::{NoTimeline, Timelines};
 use crate::groups::OUTPUT_LINES;
 use crate::model::{
-    Evidence, FailureGroup, IterationReport, PropertyReport, Reason, Report, SuiteReport,
-    TestReport, Warning,
+    Evidence, FailureGroup, PropertyReport, Reason, Report, SuiteReport, TestReport, Warning,
 };
 use crate::plain_text::sanitize_line;
-use crate::sandbox::Sandbox;
-use crate::terminal::iterations::describe_iteration_time;
 use crate::terminal::text::plain;
-use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs, run_statistics};
+use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs};
 use crate::unbuilt::Unbuilt;
-use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
+use crate::units::{Scaled, bytes, count, duration, percent, plural};
 use crate::unobserved::reason_text;
 use crate::verdict::TestVerdict;
-use crate::{replay, score, views};
+use crate::{replay, views};
 
 /// Maximum number of lines of a failure's details that are shown. The limit is needed because a
 /// report that another program wrote may contain any number of lines.
@@ -39,8 +37,11 @@ pub(super) struct ReportView<'a> {
     pub(super) head: Header,
     /// For a submission of a class, a line that says which upload or commit was graded.
     pub(super) version: Option<String>,
-    /// Facts about the session that are shown at the end of the page instead of in the header.
-    pub(super) closing_facts: Vec<(&'static str, String)>,
+    /// Facts about the session, such as the seed. They are shown at the end of the page.
+    facts: Vec<(&'static str, String)>,
+    /// Notes on how the tests were run. They are shown after the failures, or in the header if
+    /// there are no failures.
+    pub(super) notes: Vec<Remark>,
     /// The labs that do not build. The page lists these labs first.
     unbuilt: Vec<UnbuiltLab>,
     /// The tests that need the reader's attention, such as failed or flaky tests (see
@@ -136,7 +137,9 @@ struct FailureView<'a> {
     location: Option<String>,
     /// The heading above the failure's `details`.
     heading: &'static str,
-    details: String,
+    details: Vec<String>,
+    /// Whether `details` quotes source code, so that its backticks must be shown as they are.
+    quotes_source: bool,
     output: String,
     seeds: Vec<String>,
     log: Option<String>,
@@ -189,11 +192,12 @@ impl<'a> ReportView<'a> {
                     unbuilt_links.chain(failed.iter().map(failed_test_link)),
                 ),
                 counts: report.totals.verdicts().map(verdict_count).collect(),
-                facts: header_facts(report),
-                remarks: header_remarks(report),
+                facts: session::score_fact(report).into_iter().collect(),
+                remarks: session::verdict_remarks(report),
             },
             version: None,
-            closing_facts: Vec::new(),
+            facts: session::facts(report),
+            notes: session::notes(report),
             unbuilt,
             failed,
             suites,
@@ -278,72 +282,6 @@ fn verdict_badge(test_verdict: TestVerdict) -> Badge {
 fn verdict_count((tests, test_verdict, word): (u64, TestVerdict, &'static str)) -> VerdictCount {
     let verdict = Badge { word, ..verdict_badge(test_verdict) };
     VerdictCount { text: format!("{} {}", count(tests), verdict.word), verdict }
-}
-
-fn header_facts(report: &Report) -> Vec<(&'static str, String)> {
-    let present_suites = report.suites.iter().filter(|suite| !suite.is_absent());
-    let clocks =
-        clocks(present_suites.map(|suite| suite.clock.unwrap_or(report.clock)), report.clock);
-    let points = score::story(report).into_iter().next().map(|points| ("score", points));
-    let mut facts: Vec<_> = points.into_iter().collect();
-    facts.extend([("seed", report.seed.to_string()), ("clock", clocks.to_owned())]);
-    facts.extend(report.policy.map(|policy| ("policy", policy.to_string())));
-    facts.push(("started", report.started.to_string()));
-    facts.push(("runs", run_statistics(report)));
-    facts.extend(report.submission.path.as_ref().map(|path| ("submission", sanitize_line(path))));
-    facts.extend(report.logs.as_ref().map(|logs| ("logs", sanitize_line(logs))));
-    facts
-}
-
-fn header_remarks(report: &Report) -> Vec<Remark> {
-    let mut remarks = Vec::new();
-    let mut add = |is_bad, text: String| remarks.push(Remark::new(is_bad, &text));
-    if report.interrupted {
-        add(true, "Stopped early: some planned runs were not completed.".to_owned());
-    }
-    for group in &report.iterations {
-        if let Some(text) = time_limit_remark(group, report.clock) {
-            add(group.over > 0, text);
-        }
-    }
-    if let Some(sandbox) = &report.sandbox {
-        // A remark below already reports that the servers shared a process.
-        let isolation = sandbox.isolation.filter(|_| sandbox.shared_process().is_none());
-        add(!sandbox.is_whole(), Sandbox { isolation, ..sandbox.clone() }.words());
-    }
-    for explanation in score::story(report).into_iter().skip(1) {
-        add(false, explanation);
-    }
-    let warned_tests = report.tests().filter(|test| !test.warnings.is_empty()).count();
-    if warned_tests > 0 {
-        add(
-            false,
-            format!(
-                "{} produced warnings. Warnings do not change a test's verdict.",
-                plural(warned_tests as u64, "test")
-            ),
-        );
-    }
-    report.remarks().for_each(|remark| add(false, remark));
-    remarks
-}
-
-fn time_limit_remark(group: &IterationReport, clock: Clock) -> Option<String> {
-    let limit = duration(group.limit_s);
-    if group.over == 0 {
-        group.iteration_s?;
-        return Some(format!(
-            "{}: {}. The time limit is {limit}",
-            group.name,
-            describe_iteration_time(group, clock)
-        ));
-    }
-    let iterations = plural(group.ended.max(group.over), "iteration");
-    let (name, over, suites) = (&group.name, count(group.over), group.suites.join(", "));
-    Some(format!(
-        "{name}: running all tests of {suites} once took longer than the limit of {limit} in \
-         {over} of {iterations}"
-    ))
 }
 
 fn suite_view<'a>(
@@ -594,7 +532,8 @@ fn failure_view<'a>(
         } else {
             "Details of the failure"
         },
-        details: details.join("\n"),
+        details,
+        quotes_source: group.kind == FailureKind::Style,
         output: sanitize_lines(&group.output, OUTPUT_LINES).join("\n"),
         seeds: group.seeds.iter().map(ToString::to_string).collect(),
         log: group.log.as_deref().map(sanitize_line),

@@ -9,8 +9,8 @@ use crate::trace::model::{Event, EventKind, Operation};
 /// Maximum number of actors (threads or processes) for which the timeline draws a separate lane for
 /// each actor. With more actors, the actors share lanes.
 const MAX_NAMED_LANES: usize = 16;
-/// Maximum number of shared lanes. Further simultaneous calls are drawn over each other in the last
-/// lane.
+/// Maximum number of shared lanes. Further simultaneous calls are stored in the last lane. The
+/// page's script (`calls.js`) arranges the calls again, so that they do not overlap.
 const MAX_SHARED_LANES: usize = 24;
 
 /// In a run that is shorter than this number of nanoseconds, all calls count as instantaneous.
