@@ -3,6 +3,8 @@
 
 // Maximum number of shared rows in the overview of the calls, and when all calls are shown.
 const [BRIEF_ROWS, MAX_ROWS] = [12, 200];
+// Maximum number of calls in shared rows, because arranging the calls takes quadratic time.
+const MAX_SHOWN_CALLS = 20_000;
 // Maximum number of related calls that the initial time range covers.
 const MAX_RELATED_CALLS = 24;
 
@@ -93,7 +95,7 @@ const arrangeCalls = (raw, subjects, isBrief) => {
     call.is_related = true;
   if (!sharesRows(raw)) return { ...raw, operations: calls };
 
-  const shown = intoRows(wanted, isBrief ? BRIEF_ROWS : MAX_ROWS).flat();
+  const shown = intoRows(wanted.slice(0, MAX_SHOWN_CALLS), isBrief ? BRIEF_ROWS : MAX_ROWS).flat();
   const inOrder = shown.toSorted((a, b) => b.is_blamed - a.is_blamed || a.from_us - b.from_us);
   const rows = intoRows(inOrder, Infinity);
   const { kind, text, texts } = raw.events;
