@@ -8,11 +8,28 @@ use protocol::FailureKind;
 
 use crate::counts::{SuiteCounts, TestCounts};
 use crate::model::{Report, TestReport};
-use crate::remarks::listed;
+use crate::remarks::{Subject, listed};
 use crate::score::{Scheme, Score};
 use crate::units::plural;
 
+/// The rule for deductions, as reports state it.
+const RULE: &str =
+    "a safety violation in a test without points costs as much as one other test of its suite";
+
 impl Scheme {
+    /// Adds a note about deductions if the scored `report` contains only tests without points. Its
+    /// score is then always "0 of 0 points", although a violation costs points in a graded run.
+    pub(crate) fn note_hidden_cost(&self, report: &mut Report) {
+        let note = format!("{RULE}. To see this cost in the points, run the whole suite");
+        let has_no_points = report.tests().all(|test| test.points == 0)
+            && report.score.as_ref().is_some_and(|marks| marks.score.of <= 0.0);
+        let deducts =
+            !self.skips_deductions && report.tests().any(|test| test.deducts_for_violations);
+        if has_no_points && deducts && !report.notes.contains(&note) {
+            report.add_note(&note, Subject::Session);
+        }
+    }
+
     /// Returns whether `test` has a safety violation that must cost points.
     pub(crate) fn charges_for_violation(&self, test: &TestCounts) -> bool {
         test.has_costly_violation && !self.skips_deductions
@@ -109,9 +126,6 @@ impl Report {
     pub(crate) fn predicted_deductions(&self) -> Option<String> {
         let tests = self.tests().filter(|test| test.predicts_deduction());
         let tests = listed(&tests.map(|test| test.id.as_str()).collect::<Vec<_>>())?;
-        Some(format!(
-            "a safety violation in a test without points costs as much as one other test of its \
-             suite. This applies to: {tests}"
-        ))
+        Some(format!("{RULE}. This applies to: {tests}"))
     }
 }

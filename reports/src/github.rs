@@ -29,8 +29,7 @@ pub fn summary(report: &Report) -> String {
 /// repository.
 pub fn annotations(report: &Report, root: &Path) -> String {
     let tests_with = |verdicts: &'static [TestVerdict]| -> Vec<(&SuiteReport, &TestReport)> {
-        let tests = report.suites.iter();
-        let tests = tests.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
+        let tests = report.tests_in_failure_order().into_iter();
         tests.filter(|(_, test)| verdicts.contains(&test.verdict)).collect()
     };
     let failed = tests_with(&[TestVerdict::Fail]);

@@ -166,8 +166,8 @@ impl Groups {
     /// Returns the groups in report order. Also returns a table that maps each group's index in
     /// `by_arrival` to its position in the report.
     ///
-    /// The most frequent groups come first. Among equally frequent groups, the groups with detail
-    /// lines come first.
+    /// Safety violations come first, and then the most frequent groups. Among equally frequent
+    /// groups, the groups with detail lines come first.
     pub fn listed(&self) -> (Vec<FailureGroup>, Vec<usize>) {
         self.listed_with(|_| false)
     }
@@ -196,7 +196,8 @@ impl Groups {
         order.sort_by_key(|&index| {
             let group = &self.by_arrival[index];
             let lacks_details = group.representative.details.is_empty();
-            (Reverse(group.runs), lacks_details, group.iteration, &group.key)
+            let is_violation = group.representative.is_violation();
+            (Reverse((is_violation, group.runs)), lacks_details, group.iteration, &group.key)
         });
         let position = |index: usize| order.iter().position(|listed| *listed == index);
         let positions = self.by_arrival.iter().enumerate().map(|(index, group)| {
@@ -268,6 +269,12 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
 }
 
 impl FailureGroup {
+    /// Returns whether this failure is a safety violation. Reports list violations first, because a
+    /// violation proves a specific mistake, and a timeout is often only a consequence.
+    pub(crate) fn is_violation(&self) -> bool {
+        self.kind == FailureKind::Safety
+    }
+
     /// Creates a group for a single failure. `replay` is the command line that repeats the failure.
     /// The fields that come from a run, such as the seeds and the output, are left empty.
     pub(crate) fn from_failure(failure: Failure, replay: String) -> Self {

@@ -57,12 +57,12 @@ impl Rate {
     }
 
     /// Formats the rate and its interval briefly, such as `under 5.8 %`, `6 % (1.3–17 %)` or
-    /// `over 94 %`.
+    /// `100 %`. If all runs failed, the interval is omitted.
     pub fn brief(self) -> String {
         if self.point <= 0.0 {
             format!("under {}", percent(self.high))
         } else if self.high >= 1.0 {
-            format!("over {}", percent(self.low))
+            percent(self.point)
         } else {
             format!("{} ({})", percent(self.point), self.format_range())
         }
@@ -71,7 +71,7 @@ impl Rate {
     /// Formats the rate for use in a sentence after the number of failed runs, such as
     /// `6 %, 95 % interval 1.3–17 %`.
     pub fn words(self) -> String {
-        if self.point <= 0.0 || self.high >= 1.0 {
+        if self.point <= 0.0 {
             format!("failure rate {} with 95 % confidence", self.brief())
         } else {
             format!("{}, 95 % interval {}", percent(self.point), self.format_range())
@@ -171,9 +171,9 @@ mod tests {
         let rate = |failed, runs| Rate::of(failed, runs).unwrap();
         assert_eq!(rate(0, 50).brief(), "under 5.8 %");
         assert_eq!(rate(3, 50).brief(), "6 % (1.3–17 %)");
-        assert_eq!(rate(50, 50).brief(), "over 94 %");
+        assert_eq!(rate(50, 50).brief(), "100 %");
         assert_eq!(rate(3, 50).words(), "6 %, 95 % interval 1.3–17 %");
-        assert_eq!(rate(50, 50).words(), "failure rate over 94 % with 95 % confidence");
+        assert_eq!(rate(50, 50).words(), "100 %, 95 % interval 94–100 %");
     }
 
     #[test]

@@ -51,10 +51,8 @@ pub fn render(report: &Report, max_bytes: usize) -> String {
             page += &section;
         }
     }
-    let is_shown =
-        |test: &&TestReport| test.verdict != TestVerdict::NotImplemented && !test.is_unbuilt();
-    for suite in &report.suites {
-        for test in suite.tests.iter().filter(is_shown) {
+    for (suite, test) in report.tests_in_failure_order() {
+        if test.verdict != TestVerdict::NotImplemented && !test.is_unbuilt() {
             for (i, failure) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
                 let section = self::render_failure(suite, test, failure, i + 1);
                 if page.len() + section.len() + FOOTER_BYTES > max_bytes {

@@ -1,9 +1,10 @@
 //! Builds the notes and warnings that a report shows about the whole session.
 
-use protocol::harmless;
+use protocol::{Isolation, harmless};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Report, TestReport};
+use crate::verdict::TestVerdict;
 use crate::{legacy, plain_text};
 
 /// A note in a report, together with its subject.
@@ -87,11 +88,25 @@ pub fn listed(names: &[&str]) -> Option<String> {
 impl Report {
     /// Returns all notes and warnings about the session, one line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
-        let isolation_note = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
         let notes = self.predicted_deductions().into_iter().chain(self.notes.iter().cloned());
         let notes = notes.chain(self.disputes());
         let notes = notes.chain(self.disturbed()).chain(self.paced());
-        notes.chain(self.given_up()).chain(self.unobserved()).chain(isolation_note)
+        notes.chain(self.given_up()).chain(self.unobserved()).chain(self.isolation_note())
+    }
+
+    /// Returns a remark if the servers shared a process in any run that tested the submission.
+    pub(crate) fn isolation_note(&self) -> Option<String> {
+        let sandbox = self.sandbox.as_ref()?;
+        let isolated_runs = u64::from(sandbox.isolation == Some(Isolation::Auto));
+        let has_shared_run = |test: &TestReport| {
+            test.runs > isolated_runs
+                && test.verdict != TestVerdict::NotImplemented
+                && !test.is_unbuilt()
+        };
+        let mut suites = self.suites.iter().filter(|suite| suite.has_runs());
+        sandbox
+            .shared_process()
+            .filter(|_| suites.any(|suite| suite.tests.iter().any(has_shared_run)))
     }
 
     /// Returns the [remarks](Self::remarks) as lines of plain text, each prefixed with `note: ` or

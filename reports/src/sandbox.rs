@@ -66,6 +66,13 @@ impl Sandbox {
             .map_or(confined.clone(), |mode| format!("{confined}; the tests ran {}", mode.words()))
     }
 
+    /// Like [`words`](Self::words), but omits that servers shared a process. A report says that in
+    /// a separate remark.
+    pub(crate) fn summary(&self) -> String {
+        let isolation = self.isolation.filter(|mode| *mode == Isolation::Full);
+        Self { isolation, ..self.clone() }.words()
+    }
+
     /// Returns a remark if servers shared a process in some runs, which would allow a submission to
     /// forge a pass. Returns `None` if the isolation was full or is not recorded.
     pub fn shared_process(&self) -> Option<String> {

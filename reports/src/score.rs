@@ -181,6 +181,7 @@ impl Scheme {
         let score = self.score(&counts).rounded();
         let flaky = self.flaky;
         report.score = Some(Marks { score, flaky, partial: false, adjusted: None });
+        self.note_hidden_cost(report);
     }
 
     /// Returns messages that explain why passed tests did not earn their full points, and why tests

@@ -83,7 +83,7 @@ impl TestReport {
         self.failure_rate = Rate::of(self.failed, self.runs);
     }
 
-    /// Returns a key for the test's most frequent failure, or `None` if the test has no failures.
+    /// Returns a key for the test's first listed failure, or `None` if the test has no failures.
     /// Two tests have the same key if these failures differ only in the numbers in their messages.
     pub fn failure_key(&self) -> Option<String> {
         let failure = self.failures.first()?;

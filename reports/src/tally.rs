@@ -30,6 +30,9 @@ use crate::sandbox::Sandbox;
 use crate::source_check::SourceCheck;
 use crate::verdict::{Counts, TestVerdict};
 
+/// Minimum number of passing runs that must have a violation before the violation counts as common.
+const MIN_COMMON_VIOLATIONS: u64 = 3;
+
 /// The metadata of a grading session, which is known before its first run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Session {
@@ -245,7 +248,9 @@ impl Aggregate {
             suite.tests.iter().filter_map(|other| self.tests.get(&other.id)).collect()
         };
         let violations = tallies.iter().filter_map(|tally| tally.passed_violations.get(property));
-        2 * violations.sum::<u64>() > tallies.iter().map(|tally| tally.passed_runs()).sum()
+        let violations: u64 = violations.sum();
+        violations >= MIN_COMMON_VIOLATIONS
+            && 2 * violations > tallies.iter().map(|tally| tally.passed_runs()).sum()
     }
 
     fn totals(&self, suites: &[SuiteReport], wall: Duration, clock: Clock) -> Totals {

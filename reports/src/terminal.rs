@@ -14,6 +14,7 @@ pub mod summary;
 pub(crate) mod tables;
 pub(crate) mod text;
 pub(crate) mod unwritten;
+mod warnings;
 
 use protocol::Clock;
 
@@ -62,7 +63,7 @@ pub fn render(report: &Report, options: Options) -> String {
     }
     unwritten::print_unimplemented(&mut page, report);
     findings::print_failures(&mut page, report);
-    findings::print_warnings(&mut page, report);
+    warnings::print_warnings(&mut page, report);
     page.blank_line();
     for remark in report.labelled_remarks() {
         page.wrapped(0, &remark);
@@ -248,7 +249,11 @@ fn absent_suites_section(page: &mut Page, report: &Report) {
 fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
     if report.interrupted {
         let done = report.totals.runs + report.totals.errors;
-        let message = match report.tests().map(TestReport::not_made).sum::<u64>() {
+        // Unlike `not_made`, also count the runs of a test that reached unimplemented code, so that
+        // the total equals the number of runs that the session announced.
+        let missing_runs = |test: &TestReport| test.planned.saturating_sub(test.runs + test.errors);
+        let tests = report.tests().filter(|test| !test.is_absent());
+        let message = match tests.map(missing_runs).sum::<u64>() {
             0 => format!("stopped early after {}", plural(done, "run")),
             missing => {
                 let planned = plural(done.saturating_add(missing), "run");
@@ -278,7 +283,7 @@ fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
 /// and highlighted otherwise.
 fn sandbox_section(page: &mut Page, sandbox: &Sandbox) {
     let style = if sandbox.is_whole() { TextStyle::Dim } else { TextStyle::Doubtful };
-    page.styled(style, &sandbox.words());
+    page.styled(style, &sandbox.summary());
 }
 
 /// Returns the tests that execute runs. Source checks are skipped, because they have no failure

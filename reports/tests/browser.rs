@@ -720,7 +720,7 @@ fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
         page.eval("return document.querySelector('.matrix .cell .sr-only').textContent");
     assert_eq!(
         spoken_text,
-        "part2 detected the bug in 50 of 50 iterations, over 94 % (this suite should detect the \
+        "part2 detected the bug in 50 of 50 iterations, 100 % (this suite should detect the \
          bug)"
     );
     // The filter applies to both the rows of the matrix and the detailed entries.

@@ -87,3 +87,17 @@ fn report_without_scores_warns_about_the_point_deduction() {
     assert!(render(true).contains("costs as much as one other test"), "{}", render(true));
     assert!(!render(false).contains("costs"), "{}", render(false));
 }
+
+#[test]
+fn score_of_only_tests_without_points_says_that_a_violation_costs_points() {
+    for (skips_deductions, expected_notes) in [(false, 1), (true, 0)] {
+        let mut report = report_with(&violation(), &[], true);
+        report.suites[0].tests.retain(|test| test.points == 0);
+        let scheme = Scheme { skips_deductions, ..Scheme::default() };
+        scheme.mark(&mut report);
+        scheme.mark(&mut report);
+        assert_eq!(story(&report)[0], "0 of 0 points");
+        let notes = report.remarks().filter(|note| note.contains("costs as much as"));
+        assert_eq!(notes.count(), expected_notes);
+    }
+}

@@ -111,3 +111,59 @@ proptest! {
         }
     }
 }
+
+/// Returns a failure of a run that exceeded its time limit.
+fn timeout() -> Failure {
+    Failure::new(FailureKind::TimeLimit, "the test did not finish")
+}
+
+#[test]
+fn safety_violation_is_listed_before_more_frequent_and_earlier_timeouts() {
+    let timeouts = (0..2).flat_map(|test| (0..3).map(move |run| failed_run(test, run, timeout())));
+    let violation = failed_run(1, 3, safety_violation("log matching", 3));
+    let report = build_report(vec![part2_suite(2)], 4, timeouts.chain([violation]), false);
+    assert_eq!(report.suites[0].tests[1].failures[0].kind, FailureKind::Safety);
+    assert_eq!(report.replayable().next().unwrap().1.kind, FailureKind::Safety);
+    let markdown = reports::markdown::render(&report, usize::MAX);
+    for text in [summary::render(&report, WINDOW, 5), render(&report, WINDOW), markdown] {
+        let position = |part| text.find(part).expect(part);
+        assert!(position("both led term") < position("did not finish"), "{text}");
+    }
+}
+
+#[test]
+fn warnings_of_the_same_kind_are_printed_once_with_the_number_of_tests() {
+    let runs = ["votes twice", "forgets its vote", "votes again"].iter().enumerate();
+    let runs = runs.map(|(test, fact)| {
+        let mut run = passed_run(test, 0);
+        let warning = format!("departure (one vote a term): server {test} {fact}");
+        run.record.as_mut().unwrap().warnings = vec![warning];
+        run
+    });
+    let report = build_report(vec![part2_suite(3)], 1, runs, false);
+    let text = summary::render(&report, Options { width: 300, ..WINDOW }, 1);
+    assert_eq!(text.matches("departure").count(), 1, "{text}");
+    assert!(text.contains("in 3 runs") && text.contains("2 other tests"), "{text}");
+}
+
+#[test]
+fn note_about_a_shared_process_is_shown_only_if_a_run_shared_a_process() {
+    use protocol::Isolation;
+    let has_note = |isolation, runs| {
+        let runs = (0..runs).map(|iteration| passed_run(0, iteration));
+        let mut report = build_report(vec![part2_suite(1)], 2, runs, false);
+        let sandbox = crate::fixtures::sandbox("auto", [None; 3]);
+        report.sandbox = Some(reports::Sandbox { isolation: Some(isolation), ..sandbox });
+        render(&report, WINDOW).contains("in one process")
+    };
+    assert!(has_note(Isolation::None, 1) && has_note(Isolation::Auto, 2));
+    assert!(!has_note(Isolation::None, 0) && !has_note(Isolation::Auto, 1));
+}
+
+#[test]
+fn stopped_session_counts_the_planned_runs_of_an_unimplemented_test() {
+    let todo = Failure::new(FailureKind::NotImplemented, "not yet implemented");
+    let report = build_report(vec![part2_suite(3)], 50, [failed_run(0, 0, todo)], true);
+    let text = render_screen(&report, true);
+    assert!(text.contains("stopped early: 1 of 150 runs done"), "{text}");
+}

@@ -303,3 +303,19 @@ fn recording_a_source_code_check_as_a_test_run_panics() {
     let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2_suite(1) };
     Aggregate::new(vec![suite], 1).record(&passed_run(0, 0));
 }
+
+#[test]
+fn violation_in_a_single_passing_run_does_not_count_as_common() {
+    let first_failure_kind = |passed_runs: u64| {
+        let mut failed = failed_run(0, 0, safety_violation("log matching", 0));
+        failed.record.as_mut().unwrap().final_failure = Some(Box::new(panic_failure()));
+        let passed = (1..=passed_runs).map(|iteration| {
+            let mut run = with_property(passed_run(0, iteration), "log matching", 1, None);
+            run.record.as_mut().unwrap().watched[0].violated = true;
+            run
+        });
+        single_test_report(passed.chain([failed])).suites[0].tests[0].failures[0].kind
+    };
+    assert_eq!(first_failure_kind(1), FailureKind::Safety);
+    assert_eq!(first_failure_kind(3), FailureKind::Panic);
+}

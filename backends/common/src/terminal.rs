@@ -116,10 +116,6 @@ pub enum Screen {
     Stderr,
 }
 
-/// Width of a standard 80x24 terminal window.
-const STANDARD_COLUMNS: usize = 80;
-const STANDARD_ROWS: usize = 24;
-
 /// Output width in columns if the stream is not a terminal.
 pub const WIDTH: usize = 120;
 
@@ -165,8 +161,7 @@ impl Screen {
     }
 
     /// Like [`render`](Self::render), but uses `layout` and leaves `other_rows` rows of the screen
-    /// for other output. If the session stopped at its first failure and the stream is not a
-    /// terminal, the text is limited to an 80x24 screen.
+    /// for other output.
     pub fn render_in(
         self,
         report: &Report,
@@ -177,14 +172,10 @@ impl Screen {
         if detail == Detail::All {
             return reports::terminal::render(report, self.options());
         }
-        let (mut options, mut rows) = (self.options(), self.rows());
-        if layout.fail_fast && rows.is_none() && report.totals.failed_runs > 0 {
-            (options.width, rows) = (STANDARD_COLUMNS, Some(STANDARD_ROWS));
-        }
         // Leave one more row for the shell prompt.
-        layout.rows = rows.map(|rows| rows.saturating_sub(other_rows + 1));
+        layout.rows = self.rows().map(|rows| rows.saturating_sub(other_rows + 1));
         layout.is_quiet = detail == Detail::Failures;
-        summary::fitted(report, options, &layout)
+        summary::fitted(report, self.options(), &layout)
     }
 
     /// Returns the height of the terminal in rows, or `None` if the stream is not a terminal.

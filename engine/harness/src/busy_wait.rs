@@ -8,8 +8,16 @@ use protocol::{Failure, FailureKind};
 /// Advice that is appended to each message about a busy-waiting thread.
 const ADVICE: &str = "Add a sleep to the loop, or wait on a condition variable or a channel";
 
+/// Returns the runtime's `notes`, preceded by a warning for each busy-waiting thread. A loop gets no
+/// warning if a note already explains the same source location, for example with a closed channel.
+pub(crate) fn add_warnings(busy_threads: &[Busy], notes: Vec<String>) -> Vec<String> {
+    let is_explained = |busy: &Busy| notes.iter().any(|note| note.contains(&busy.at));
+    let unexplained = busy_threads.iter().filter(|busy| !is_explained(busy));
+    [unexplained.map(format_warning).collect(), notes].concat()
+}
+
 /// Formats the warning for a busy-waiting thread.
-pub(crate) fn format_warning(busy: &Busy) -> String {
+fn format_warning(busy: &Busy) -> String {
     format!("busy wait: {} (at {}). {ADVICE}", describe_thread(busy), busy.at)
 }
 

@@ -484,16 +484,27 @@ impl Context {
     #[must_use = "creating a `Failure` does not fail the test. Return the `Failure`, or pass it to \
                   `Context::fail`"]
     pub fn overdue(&self, message: impl Into<String>) -> Failure {
-        let threads_by_node = match &self.node_threads {
-            Some(node_threads) => node_threads(),
-            None => vec![server_threads(waits::here())],
-        };
+        let threads_by_node = self.threads_by_node();
         let now = labrt::world::elapsed();
         if waits::has_culprit(&threads_by_node, now) {
             dismiss_clues();
         }
         let (message, details) = explained(message.into(), &threads_by_node, now);
         Failure { details, ..self.failure(message) }
+    }
+
+    /// Adds the message of [`overdue`](Self::overdue) as a warning. The run goes on, so a clue can
+    /// still explain a later failure.
+    #[doc(hidden)]
+    pub fn warn_overdue(&self, message: String) {
+        self.warn(explained(message, &self.threads_by_node(), labrt::world::elapsed()).0);
+    }
+
+    fn threads_by_node(&self) -> Vec<Vec<waits::Thread>> {
+        match &self.node_threads {
+            Some(node_threads) => node_threads(),
+            None => vec![server_threads(waits::here())],
+        }
     }
 
     /// Ends the run immediately with `failure`. Any thread may call this method, so use it in code

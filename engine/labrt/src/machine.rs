@@ -53,6 +53,15 @@ pub fn crash(server: &str) {
     }
 }
 
+/// Marks the current thread as crashed, like [`crash`]. A test calls this function before it blocks
+/// a thread of a crashed or stopped server forever.
+#[doc(hidden)]
+pub fn crash_current_thread() {
+    if let Runtime::Sim(sim) = context::runtime() {
+        sim.crash_current_thread();
+    }
+}
+
 /// Makes the clock of `server` run `percent` percent faster than the global clock, or slower if
 /// `percent` is negative. The clock does not jump. Sleeps and timeouts that are already in progress
 /// follow the new rate.

@@ -14,6 +14,7 @@ use protocol::hint::Explanation;
 pub use protocol::node::{Held, Thread, Wait};
 
 use crate::context::{self, Runtime};
+use crate::os::source_paths;
 use crate::sim::task::WaitFor;
 
 /// Maximum number of causes that are described. For the remaining causes, only the number of
@@ -167,7 +168,8 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 ///     explained("no leader".into(), &[vec![holder, other]], Duration::from_secs(7));
 /// assert_eq!(
 ///     message,
-///     "no leader. Likely cause: ticker holds a lock while it waits for the reply to an RPC"
+///     "no leader. Likely cause: ticker holds a lock while it waits for the reply to an RPC \
+///      (the thread took the lock at src/server.rs:10:5)"
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
@@ -189,8 +191,8 @@ pub fn has_culprit(worlds: &[Vec<Thread>], now: Duration) -> bool {
 fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
     let holders = worlds.iter().flat_map(|world| {
         world.iter().filter_map(|thread| match lock_role(thread, world) {
-            LockRole::Holder(_, waiter_count) => {
-                Some((thread, thread.wait.as_ref()?, waiter_count))
+            LockRole::Holder(held, waiter_count) => {
+                Some((thread, thread.wait.as_ref()?, held, waiter_count))
             }
             _ => None,
         })
@@ -201,13 +203,17 @@ fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Opt
     };
     let is_on_other_server =
         |thread: &Thread| thread.name.split('/').next() != message.split(':').next();
-    let (thread, wait, _) = holders.filter(|(_, wait, _)| is_long_wait(wait)).min_by_key(
-        |(thread, wait, waiter_count)| {
+    let (thread, wait, held, _) = holders.filter(|(_, wait, ..)| is_long_wait(wait)).min_by_key(
+        |(thread, wait, _, waiter_count)| {
             (is_on_other_server(thread), std::cmp::Reverse(*waiter_count), wait.since)
         },
     )?;
     let name = if thread.name.is_empty() { "a thread" } else { &thread.name };
-    Some(format!("{name} {WAITS_WITH_LOCK} {}", wait.what))
+    let location = match thread.at.as_ref().filter(|at| source_paths::is_submission_code(at)) {
+        Some(at) => format!(" at {at}"),
+        None => format!(" (the thread took the lock at {})", held.at),
+    };
+    Some(format!("{name} {WAITS_WITH_LOCK} {}{location}", wait.what))
 }
 
 /// The role of a thread in the contention for locks.

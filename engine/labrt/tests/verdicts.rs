@@ -263,6 +263,38 @@ fn deadlock_report_lists_every_blocked_thread() {
 }
 
 #[test]
+fn select_that_spins_on_a_closed_channel_is_explained_by_that_channel() {
+    let (verdict, notes) = expect_verdict_with(Config::sim(1), VerdictKind::BusyWait, || {
+        let (_, closed) = labrt::channel::unbounded::<()>();
+        let (_sender, open) = labrt::channel::unbounded::<()>();
+        loop {
+            labrt::select! { recv(open) -> _ => {} recv(closed) -> _ => {} } // closed select
+            thread::yield_now();
+        }
+    });
+    assert_location(&verdict, &line_of!("closed select"));
+    assert_mentions(&verdict, &["keeps receiving from a closed channel", &notes[0]]);
+    assert!(!verdict.message.contains("Add a sleep"), "{verdict:?}");
+}
+
+#[test]
+fn lock_of_a_thread_that_the_test_has_blocked_causes_no_warning() {
+    let outcome = world::run(Config::sim(1), || {
+        let lock = Arc::new(Mutex::new(()));
+        for _ in 0..2 {
+            let lock = Arc::clone(&lock);
+            thread::spawn(move || {
+                let _guard = lock.lock();
+                machine::crash_current_thread();
+                thread::sleep(Duration::from_hours(1));
+            });
+        }
+        thread::sleep(Duration::from_mins(1));
+    });
+    assert_eq!(outcome.stats.notes, [""; 0]);
+}
+
+#[test]
 fn polling_without_sleeping_is_reported_as_a_busy_wait() {
     let done = Arc::new(AtomicBool::new(false));
     let lock = Arc::new(Mutex::new(false));
@@ -473,11 +505,16 @@ fn long_waits_for_a_lock_are_reported() {
         for (name, lock, seconds) in [("short", &lock, 8), ("long", &forever, 3600)] {
             let lock = Arc::clone(lock);
             Builder::new().name(name).spawn(move || {
-                let _guard = lock.lock();
+                let _guard = lock.lock(); // long hold
                 thread::sleep(Duration::from_secs(seconds));
             });
         }
         thread::sleep(Duration::from_secs(1));
+        // These threads also delay each other, but they are not the cause of the long waits.
+        for _ in 0..3 {
+            let lock = Arc::clone(&lock);
+            thread::spawn(move || drop(lock.lock()));
+        }
         let waiter = Builder::new().name("waiter").spawn(move || drop(lock.lock()));
         Builder::new().name("stuck").spawn(move || drop(forever.lock()));
         waiter.join().unwrap();
@@ -486,7 +523,8 @@ fn long_waits_for_a_lock_are_reported() {
     let has = |start: &str, part: &str| {
         notes.iter().any(|note| note.starts_with(start) && note.contains(part))
     };
-    assert!(has("waiter waited 7.", "The last thread that held the lock was short"), "{notes:#?}");
+    assert_eq!(notes.len(), 2, "{notes:#?}");
+    assert!(has("a thread held the lock", &line_of!("long hold")), "{notes:#?}");
     assert!(has("long has waited ", "(1 thread is waiting for that lock)"), "{notes:#?}");
 }
 
@@ -522,7 +560,7 @@ fn lock_wait_time_excludes_time_while_the_server_is_paused() {
     assert_eq!(run_lock_wait_with_fault(2, for_a_minute).0, [""; 0]);
     assert_eq!(run_lock_wait_with_fault(2, || machine::pause("server 0")).0, [""; 0]);
     let (notes, _) = run_lock_wait_with_fault(70, for_a_minute);
-    assert!(notes[0].starts_with("server 0/waiter waited 9.5 s for a lock"), "{notes:#?}");
+    assert!(notes[0].contains("waited at least 5 s for this lock"), "{notes:#?}");
 }
 
 #[test]

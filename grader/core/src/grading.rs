@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
+use protocol::{Clock, Isolation, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
 use reports::score::Flaky;
 use reports::{Aggregate, Report, SourceCheck, part};
@@ -251,6 +251,23 @@ impl<'a> Grading<'a> {
             notes.push(Note::new(text, Subject::Session));
         }
         let other_notes = notes.iter().filter(|note| !subjects.contains(note));
+        let mut sandbox = metadata::harness_sandbox_info(self.harness, environment.clock);
+        // Record the isolation that the runs really get. Tests that start processes, and tests on
+        // the real clock, can be isolated although the user did not request it.
+        let suites =
+            self.suites.iter().filter(|suite| suite.implemented && suite.kind != SuiteKind::Reads);
+        sandbox.isolation = sandbox.isolation.map(|requested| {
+            let is_isolated = |suite: &SuiteInfo| {
+                suite.processes
+                    || requested.of_run(false, suite.clock(environment.clock)) == Isolation::Full
+            };
+            let mut suites = suites.peekable();
+            if suites.peek().is_some() && suites.all(is_isolated) {
+                Isolation::Full
+            } else {
+                requested
+            }
+        });
         reports::Session {
             tool: metadata::tool_info(),
             seed: self.plan.seed,
@@ -259,7 +276,7 @@ impl<'a> Grading<'a> {
             submission: metadata::submission_info(self.source, self.harness, base),
             started: Timestamp::now(),
             logs: Some(logs.folder().to_owned()),
-            sandbox: Some(metadata::harness_sandbox_info(self.harness, environment.clock)),
+            sandbox: Some(sandbox),
             subjects: subjects.iter().chain(other_notes).cloned().collect(),
             notes: notes.into_iter().map(|note| note.text).collect(),
         }

@@ -191,9 +191,9 @@ is the average time until the bug is detected.
 bank/elsewhere: caught, but not by the tests meant for it
   It does what is wrong
   Rule violated: Thou shalt not
-  bank: detected the bug in over 22 % of 2 iterations. Detecting the bug with 99 % probability takes 1 iteration
+  bank: detected the bug in 100 % of 2 iterations. Detecting the bug with 99 % probability takes 1 iteration
   bank/two: detected the bug in under 78 % of 2 iterations
-    bank/one detected the bug in over 22 % of its runs: it checks
+    bank/one detected the bug in 100 % of its runs: it checks
 
 bank/hidden: missed
   It does what is wrong

@@ -103,7 +103,7 @@ pub struct TestDetection {
     pub test: String,
     /// How reliably the test's runs caught the bug. `None` if no run produced a verdict.
     pub detection: Option<Detection>,
-    /// One-line message of the test's most frequent failure. `None` if no run failed.
+    /// One-line message of the test's first listed failure. `None` if no run failed.
     pub message: Option<String>,
 }
 

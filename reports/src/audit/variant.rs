@@ -62,9 +62,9 @@ pub struct Alarm {
     /// Number of the test's runs that failed.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub failed: u64,
-    /// One-line message of the test's most frequent failure.
+    /// One-line message of the test's first listed failure.
     pub message: String,
-    /// Seed of the earliest run that had the test's most frequent failure.
+    /// Seed of the earliest run that had the test's first listed failure.
     pub seed: Option<crate::Seed>,
 }
 

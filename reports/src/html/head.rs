@@ -43,7 +43,7 @@ pub(super) struct FailedTest {
     /// Full ID of the test, which is also the ID of the test's HTML element.
     pub(super) id: String,
     pub(super) verdict: Badge,
-    /// The title of the test's most frequent failure.
+    /// The title of the test's first listed failure.
     pub(super) why: Option<String>,
 }
 

@@ -117,7 +117,8 @@ pub struct TestReport {
     /// Seed of the first run that produced a warning.
     #[serde(default)]
     pub warned_seed: Option<Seed>,
-    /// The distinct failures of the test, most frequent first.
+    /// The distinct failures of the test. Safety violations come first, and then the most frequent
+    /// failures.
     #[cfg_attr(test, schemars(length(max = crate::groups::GROUP_CAP)))]
     pub failures: Vec<FailureGroup>,
     /// Number of failed runs that are not listed in `failures`, because there were too many

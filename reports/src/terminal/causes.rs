@@ -36,40 +36,40 @@ pub(super) struct FailureCause<'a> {
     has_trace: bool,
 }
 
-/// Groups the failures of `report` by cause, in the order of the report's tests. Skips the tests
+/// Groups the failures of `report` by cause, with the safety violations first. Skips the tests
 /// that are not implemented or whose lab does not build.
 pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
     let mut causes: Vec<(Option<Key>, FailureCause<'_>)> = Vec::new();
-    for suite in &report.suites {
-        for test in
-            suite.tests.iter().filter(|test| !hit_unimplemented_code(test) && !test.is_unbuilt())
-        {
-            let has_trace = views::has_trace(report, suite, test);
-            let new_cause = |failure, runs| FailureCause {
-                test,
-                failure,
-                runs,
-                other_test_ids: Vec::new(),
-                has_trace,
-            };
-            if test.failures.is_empty() && test.is_disputed() {
-                causes.push((None, new_cause(None, 0)));
-            }
-            // Do not merge the failures of a source code check, or of a test whose verdict has a
-            // caveat (such as a rerun on the real clock). The user must read each of these
-            // failures.
-            let is_unmergeable = !suite.has_runs() || !findings::caveats(test).is_empty();
-            for failure in test.failures.iter().take(MAX_CAUSES_PER_TEST) {
-                let key = (!is_unmergeable).then(|| Key::across_tests(&failure.as_failure()));
-                match causes.iter_mut().find(|(other_key, _)| key.is_some() && *other_key == key) {
-                    Some((_, cause)) if cause.test.id == test.id => cause.runs += failure.runs,
-                    Some((_, cause)) if cause.other_test_ids.last() == Some(&&*test.id) => {}
-                    Some((_, cause)) => cause.other_test_ids.push(&test.id),
-                    None => causes.push((key, new_cause(Some(failure), failure.runs))),
-                }
+    for (suite, test) in report.tests_in_failure_order() {
+        if hit_unimplemented_code(test) || test.is_unbuilt() {
+            continue;
+        }
+        let has_trace = views::has_trace(report, suite, test);
+        let new_cause = |failure, runs| FailureCause {
+            test,
+            failure,
+            runs,
+            other_test_ids: Vec::new(),
+            has_trace,
+        };
+        if test.failures.is_empty() && test.is_disputed() {
+            causes.push((None, new_cause(None, 0)));
+        }
+        // Do not merge the failures of a source code check, or of a test whose verdict has a
+        // caveat (such as a rerun on the real clock). The user must read each of these
+        // failures.
+        let is_unmergeable = !suite.has_runs() || !findings::caveats(test).is_empty();
+        for failure in test.failures.iter().take(MAX_CAUSES_PER_TEST) {
+            let key = (!is_unmergeable).then(|| Key::across_tests(&failure.as_failure()));
+            match causes.iter_mut().find(|(other_key, _)| key.is_some() && *other_key == key) {
+                Some((_, cause)) if cause.test.id == test.id => cause.runs += failure.runs,
+                Some((_, cause)) if cause.other_test_ids.last() == Some(&&*test.id) => {}
+                Some((_, cause)) => cause.other_test_ids.push(&test.id),
+                None => causes.push((key, new_cause(Some(failure), failure.runs))),
             }
         }
     }
+    causes.sort_by_key(|(_, cause)| !cause.failure.is_some_and(FailureGroup::is_violation));
     causes.into_iter().map(|(_, cause)| cause).collect()
 }
 

@@ -8,10 +8,10 @@ use protocol::hint::Explanation;
 use super::Page;
 use super::brevity::Brevity;
 use super::tables::verdict_style;
-use super::text::{TextStyle, plain, wrap, wrap_at_most};
+use super::text::{TextStyle, plain, wrap};
 use super::unwritten::hit_unimplemented_code;
-use crate::groups::{OUTPUT_LINES, shape};
-use crate::model::{FailureGroup, Report, TestReport, Warning};
+use crate::groups::OUTPUT_LINES;
+use crate::model::{FailureGroup, Report, TestReport};
 use crate::units::{count, plural};
 
 /// Maximum number of distinct failures shown for one test. The JSON report lists the others.
@@ -40,7 +40,9 @@ pub(super) fn print_failures(page: &mut Page, report: &Report) {
             && !hit_unimplemented_code(test)
             && !test.is_unbuilt()
     };
-    for test in report.tests().filter(has_failures) {
+    for test in
+        report.tests_in_failure_order().into_iter().map(|(_, test)| test).filter(has_failures)
+    {
         page.blank_line();
         print_heading(page, test);
         for (i, failure) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
@@ -113,9 +115,11 @@ fn print_heading(page: &mut Page, test: &TestReport) {
     if let Some(rate) = test.measured_rate().filter(|_| test.failed > 0) {
         let frequency = match (test.failed, test.runs) {
             (failed, runs) if failed == runs => format!("all {} runs", count(runs)),
-            (failed, runs) => format!("{} of {} runs", count(failed), count(runs)),
+            (failed, runs) => {
+                format!("{} of {} runs ({})", count(failed), count(runs), rate.words())
+            }
         };
-        page.wrapped(2, &format!("failed in {frequency} ({})", rate.words()));
+        page.wrapped(2, &format!("failed in {frequency}"));
     }
     for caveat in caveats(test) {
         page.wrapped(2, &caveat);
@@ -293,76 +297,5 @@ impl Page {
         {
             self.labelled(indent, LABEL_WIDTH, ("", TextStyle::Dim), note);
         }
-    }
-}
-
-/// Returns the distinct warnings of `report`, each with its number of runs and the tests that
-/// produced it. Warnings from failed tests come first, because they may explain the failure.
-fn distinct_warnings(report: &Report) -> Vec<(&Warning, u64, Vec<&TestReport>)> {
-    let mut warnings: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
-    for test in report.tests() {
-        for warning @ Warning { message, runs, replay } in &test.warnings {
-            // Ignore the numbers when comparing warnings about violated properties. One mistake
-            // causes such a warning in many tests, with different numbers in each test.
-            let is_same = |other: &Warning| match replay {
-                Some(_) => shape(&other.message) == shape(message),
-                None => other.message == *message,
-            };
-            match warnings.iter_mut().find(|(other, ..)| is_same(other)) {
-                Some((_, sum, tests)) => {
-                    *sum += runs;
-                    tests.push(test);
-                }
-                None => warnings.push((warning, *runs, vec![test])),
-            }
-        }
-    }
-    warnings.sort_by_key(|(.., tests)| tests.iter().all(|test| test.failed == 0));
-    warnings
-}
-
-/// Prints the first `max_warnings` warnings in at most two lines each, followed by the number of
-/// remaining warnings.
-pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warnings: usize) {
-    let warnings = distinct_warnings(report);
-    for (warning, ..) in warnings.iter().take(max_warnings) {
-        for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 2) {
-            page.line(&line);
-        }
-    }
-    if warnings.len() > max_warnings {
-        let noun = if max_warnings > 0 { "more warning" } else { "warning" };
-        page.line(&format!("and {}", plural((warnings.len() - max_warnings) as u64, noun)));
-    }
-}
-
-/// Prints each distinct warning once, with the tests that produced it.
-pub(super) fn print_warnings(page: &mut Page, report: &Report) {
-    let warnings = distinct_warnings(report);
-    if warnings.is_empty() {
-        return;
-    }
-    page.blank_line();
-    page.styled(TextStyle::Doubtful, "warnings:");
-    for (Warning { message, replay, .. }, runs, tests) in warnings {
-        let runs = plural(runs, "run");
-        page.wrapped(2, &format!("{message} (in {runs} of {})", format_test_names(&tests)));
-        page.replay_command(2, replay.as_deref());
-    }
-}
-
-/// Formats the tests that produced a warning, for example `part2/re-election, for example with
-/// seed 7, and 2 other tests`.
-fn format_test_names(tests: &[&TestReport]) -> String {
-    let Some((first, others)) = tests.split_first() else { return String::new() };
-    // Show `warned_seed` only if the test has exactly one warning, because otherwise that seed may
-    // belong to a different warning. A warning with a replay command already shows its seed.
-    let seed = first
-        .warned_seed
-        .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
-    let seed = seed.map(|seed| format!(", for example with seed {seed}")).unwrap_or_default();
-    match others.len() as u64 {
-        0 => format!("{}{seed}", first.id),
-        others => format!("{}{seed}, and {}", first.id, plural(others, "other test")),
     }
 }

@@ -11,12 +11,11 @@ use super::causes::{self, FailureCause};
 use super::text::{self, TextStyle};
 use super::{
     Options, Page, absent_suites_section, closing_section, findings, iterations, tables,
-    tests_with_runs, unwritten,
+    tests_with_runs, unwritten, warnings,
 };
 use super::{slow_suite_warning, verdicts_line};
 use crate::model::{Report, TestReport};
 use crate::remarks::Subject;
-use crate::sandbox::Sandbox;
 use crate::units::{percent, plural};
 use crate::verdict::TestVerdict;
 
@@ -134,8 +133,8 @@ impl<'a> Summary<'a> {
             return page.line(&verdicts_line(page.painter(), report));
         }
         match layout.rows.filter(|_| self.has_failures) {
-            Some(_) => findings::print_brief_warnings(page, report, brevity.warnings),
-            None => findings::print_warnings(page, report),
+            Some(_) => warnings::print_brief_warnings(page, report, brevity.warnings),
+            None => warnings::print_warnings(page, report),
         }
         page.blank_line();
         let mut notes = self.notes();
@@ -163,7 +162,7 @@ impl<'a> Summary<'a> {
     /// run.
     fn notes(&self) -> Vec<(TextStyle, String)> {
         let report = self.report;
-        let isolation = report.sandbox.as_ref().and_then(Sandbox::shared_process);
+        let isolation = report.isolation_note();
         let was_not_run =
             |id: &String| report.tests().any(|test| test.id == *id && test.is_not_run());
         let is_useful = |note: &String| match report.note_subject(note) {
@@ -180,7 +179,7 @@ impl<'a> Summary<'a> {
         let is_users_own_code = path.is_some() && path == self.layout.folder;
         let sandbox = report.sandbox.as_ref().filter(|sandbox| !sandbox.is_whole());
         let sandbox = sandbox.filter(|_| !(self.has_stopped && is_users_own_code));
-        notes.chain(sandbox.map(|sandbox| (TextStyle::Doubtful, sandbox.words()))).collect()
+        notes.chain(sandbox.map(|sandbox| (TextStyle::Doubtful, sandbox.summary()))).collect()
     }
 
     /// Prints the suites in which every test passed, for example `passed: part1 (2 tests), …`. If
@@ -219,7 +218,11 @@ impl<'a> Summary<'a> {
             // A higher count would not help if the session could not finish its runs.
             None if report.interrupted => return,
             // Fifty runs on the real clock would take very long.
-            None if report.suites.iter().any(|suite| suite.clock == Some(Clock::Real)) => {
+            None if report
+                .suites
+                .iter()
+                .any(|suite| suite.clock.unwrap_or(report.clock) == Clock::Real) =>
+            {
                 "a rare bug may need more runs to appear. Use `--count` to repeat each test"
                     .to_owned()
             }

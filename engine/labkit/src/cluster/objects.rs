@@ -278,6 +278,7 @@ struct CrashAwareEnd<S: Servers> {
 impl<S: Servers> CrashAwareEnd<S> {
     fn end_if_alive(&self) -> &ClientEnd {
         if !self.cluster.upgrade().is_some_and(|inner| Cluster(inner).is_alive(self.incarnation)) {
+            labrt::machine::crash_current_thread();
             Slot::<()>::new().wait();
         }
         &self.end

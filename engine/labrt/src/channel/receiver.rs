@@ -123,7 +123,11 @@ impl<T> Receiver<T> {
     /// Receives a message if one is available. Unlike `try_recv`, this is not a scheduling point.
     pub(super) fn poll(&self, sim: &Sim) -> Result<T, TryRecvError> {
         match &self.source {
-            Source::Queue(queue) => queue.try_receive(queue.sim()),
+            Source::Queue(queue) => queue.try_receive(queue.sim()).inspect_err(|error| {
+                if error.is_disconnected() {
+                    sim.record_closed_receive();
+                }
+            }),
             Source::Timer(timer) => timer.poll(sim).ok_or(TryRecvError::Empty),
             _ => Err(TryRecvError::Empty),
         }

@@ -9,9 +9,10 @@
 
 use std::panic::Location;
 
-use super::findings::busy_wait_failure;
+use super::Sim;
+use super::findings::{busy_wait_failure, describe_closed_channel};
 use super::state::SimCore;
-use super::task::{Slot, WaitFor, WakeReason};
+use super::task::{Slot, Task, WaitFor, WakeReason};
 use crate::os::source_paths;
 use crate::world::{Busy, EndReason};
 
@@ -74,17 +75,37 @@ impl SimCore {
             _ => location,
         };
         task.busy_location = Some(earliest);
+        let closed_at = closed_channel_location(task);
         if task.busy_steps == BUSY_WARNING_STEPS + LOCATION_SAMPLE_STEPS {
-            let location_text = source_paths::format_call_site(earliest)
+            let location_text = source_paths::format_call_site(closed_at.unwrap_or(earliest))
                 .unwrap_or_else(|| "std::thread::yield_now".to_owned());
             let thread = task.name.as_deref().unwrap_or_default().to_owned();
             if !self.busy_threads.iter().any(|reported| reported.thread == thread) {
                 self.busy_threads.push(Busy { thread, at: location_text });
             }
+            if let Some(closed_at) = closed_at {
+                self.add_note(describe_closed_channel(closed_at));
+            }
         } else if task.busy_steps > MAX_BUSY_STEPS {
             let label = task.label();
-            self.ending
-                .get_or_insert_with(|| EndReason::Verdict(busy_wait_failure(&label, location)));
+            let failure = || busy_wait_failure(&label, location, closed_at);
+            self.ending.get_or_insert_with(|| EndReason::Verdict(failure()));
         }
     }
+}
+
+impl Sim {
+    /// Records that the running thread has tried to receive from a closed channel.
+    pub(crate) fn record_closed_receive(&self) {
+        let core = &mut *self.core.borrow_mut();
+        let task = core.tasks.get_mut(core.current_slot);
+        task.closed_receive = Some((task.busy_steps, task.location));
+    }
+}
+
+/// Returns the location at which the loop of a busy-waiting thread receives from a closed channel.
+/// Returns `None` if the thread's latest steps include no such receive.
+fn closed_channel_location(task: &Task) -> Option<&'static Location<'static>> {
+    let (step, location) = task.closed_receive?;
+    (task.busy_steps.abs_diff(step) < LOCATION_SAMPLE_STEPS).then_some(location)
 }

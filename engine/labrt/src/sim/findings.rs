@@ -45,15 +45,17 @@ impl SimCore {
     pub(super) fn threads(&self, group: Option<&Group>) -> Vec<Thread> {
         let waits_for_crashed = |task: &Task| {
             let Status::Blocked(WaitFor::Lock(lock)) = task.status else { return false };
-            let holds = self.locks.get(lock).holds().iter();
-            !task.is_crashed
-                && holds
-                    .filter_map(|hold| self.tasks.get_if_alive(hold.task))
-                    .any(|holder| holder.is_crashed)
+            !task.is_crashed && self.has_crashed_holder(lock)
         };
         let include_crashed = group.is_some() || self.live_tasks(None).any(waits_for_crashed);
         let tasks = self.live_tasks(group).filter(|task| include_crashed || !task.is_crashed);
         tasks.map(|task| deadlock::thread_snapshot(task, self)).collect()
+    }
+
+    /// Returns whether a thread of a crashed server holds `lock`.
+    fn has_crashed_holder(&self, lock: u32) -> bool {
+        let holds = self.locks.get(lock).holds().iter();
+        holds.filter_map(|hold| self.tasks.get_if_alive(hold.task)).any(|holder| holder.is_crashed)
     }
 
     /// Returns the live tasks in order of creation. If `group` is given, only its members are
@@ -161,18 +163,17 @@ impl SimCore {
     }
 
     /// Adds a note if the thread in `slot`, which is about to be woken, has waited very long for a
-    /// lock.
-    pub(super) fn note_long_wait(&mut self, slot: Slot) {
+    /// lock. The thread that held the lock for the longest time took the lock at `taken_at`.
+    ///
+    /// The note does not name the waiting thread, so that one mistake causes only one note.
+    pub(super) fn note_long_wait(&mut self, slot: Slot, taken_at: Option<&Location<'_>>) {
         let task = self.tasks.get(slot);
-        let waited_ns = self.now - task.wait_start;
-        if waited_ns >= LONG_WAIT_NS && !task.is_crashed {
-            let holder = self.tasks.get(self.current_slot).label();
+        let is_long = self.now - task.wait_start >= LONG_WAIT_NS && !task.is_crashed;
+        if let Some(taken_at) = taken_at.filter(|_| is_long) {
             self.add_note(format!(
-                "{} waited {:.1} s for a lock at {}. The last thread that held the lock was \
-                 {holder}",
-                task.label(),
-                waited_ns as f64 / 1e9,
-                task.location
+                "a thread held the lock that it took at {taken_at}, while another thread waited at \
+                 least {} s for this lock. Release the lock before the thread sleeps or blocks",
+                LONG_WAIT_NS / 1_000_000_000
             ));
         }
     }
@@ -188,7 +189,10 @@ impl SimCore {
             .filter(|task| !task.is_crashed && server.is_none_or(|server| task.belongs_to(server)))
             .filter(|task| self.now - task.wait_start >= LONG_WAIT_NS)
             .filter_map(|task| match task.status {
-                Status::Blocked(WaitFor::Lock(lock)) => Some(lock),
+                // Skip a lock of a crashed thread, because the test may have blocked that thread.
+                Status::Blocked(WaitFor::Lock(lock)) if !self.has_crashed_holder(lock) => {
+                    Some(lock)
+                }
                 _ => None,
             })
             .collect();
@@ -218,16 +222,31 @@ fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailur
     RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(blocked_task.location)
 }
 
+/// Describes a busy-waiting loop that receives from a closed channel at `location`.
+pub(super) fn describe_closed_channel(location: &Location<'_>) -> String {
+    format!(
+        "a loop keeps receiving from a closed channel at {location}. All senders were dropped, so \
+         the receive returns an error immediately. After this error, leave the loop or stop \
+         receiving from that channel"
+    )
+}
+
 /// Returns the failure for a running thread that has taken too many steps without blocking.
+/// `closed_at` is the location at which the thread keeps receiving from a closed channel, if any.
 #[cold]
 pub(super) fn busy_wait_failure(
     label: &str,
     location: &'static Location<'static>,
+    closed_at: Option<&'static Location<'static>>,
 ) -> RuntimeFailure {
-    let message = format!(
-        "{label} has run {MAX_BUSY_STEPS} scheduler steps without ever waiting. Add a sleep to the \
-         thread's loop, or wait on a condition variable or a channel"
-    );
+    let fact = format!("{label} has run {MAX_BUSY_STEPS} scheduler steps without ever waiting");
+    let message = match closed_at {
+        Some(closed_at) => format!("{fact}, because {}", describe_closed_channel(closed_at)),
+        None => format!(
+            "{fact}. Add a sleep to the thread's loop, or wait on a condition variable or a channel"
+        ),
+    };
+    let location = closed_at.unwrap_or(location);
     let verdict =
         RuntimeFailure::new(VerdictKind::BusyWait, message).with_backtrace(&Frames::capture());
     if source_paths::format_call_site(location).is_some() {

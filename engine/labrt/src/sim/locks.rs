@@ -26,6 +26,8 @@ pub(crate) struct LockHold {
     pub(crate) task: TaskRef,
     /// The source location at which the lock was taken.
     pub(crate) taken_at: &'static Location<'static>,
+    /// The time at which the lock was taken, in simulated nanoseconds.
+    pub(crate) since: u64,
 }
 
 /// The state of a mutex or a read-write lock.
@@ -38,6 +40,8 @@ pub(crate) struct Lock {
     has_waiting_reader: bool,
     /// Whether a waiting thread needs exclusive (write) access.
     has_waiting_writer: bool,
+    /// The duration and the source location of the longest hold that the waiters have waited for.
+    longest_hold: Option<(u64, &'static Location<'static>)>,
 }
 
 impl Lock {
@@ -63,12 +67,24 @@ impl Lock {
         !self.holds.is_empty() && !self.is_exclusive && self.has_waiting_writer
     }
 
-    /// Releases the lock once for `task`. A thread can hold a read lock several times.
+    /// Releases the lock once for `task`, at the time `now`. A thread can hold a read lock several
+    /// times.
     #[inline]
-    pub(crate) fn release(&mut self, task: TaskRef) {
-        if let Some(index) = self.holds.iter().position(|hold| hold.task == task) {
-            self.holds.swap_remove(index);
+    pub(crate) fn release(&mut self, task: TaskRef, now: u64) {
+        let Some(index) = self.holds.iter().position(|hold| hold.task == task) else { return };
+        let LockHold { taken_at, since, .. } = self.holds.swap_remove(index);
+        let held_ns = now.saturating_sub(since);
+        if self.waiters.is_empty() {
+            self.longest_hold = None;
+        } else if self.longest_hold.is_none_or(|(longest_ns, _)| held_ns > longest_ns) {
+            self.longest_hold = Some((held_ns, taken_at));
         }
+    }
+
+    /// Returns where the lock was taken for the longest hold that the waiters have waited for. The
+    /// latest holder is often not at fault, because it has only waited in the same queue.
+    pub(crate) fn longest_hold_location(&self) -> Option<&'static Location<'static>> {
+        self.longest_hold.map(|(_, taken_at)| taken_at)
     }
 
     /// Removes and returns the waiters that may retry the lock. Returns no waiters while the lock
@@ -167,7 +183,7 @@ mod tests {
     use super::*;
 
     fn hold(slot: u32) -> LockHold {
-        LockHold { task: TaskRef { slot, ordinal: slot }, taken_at: Location::caller() }
+        LockHold { task: TaskRef { slot, ordinal: slot }, taken_at: Location::caller(), since: 0 }
     }
 
     fn waiter(slot: u32) -> Waiter {
@@ -180,9 +196,9 @@ mod tests {
         assert!(lock.try_take(Access::Shared, hold(1)));
         assert!(lock.try_take(Access::Shared, hold(2)));
         assert!(!lock.try_take(Access::Exclusive, hold(3)));
-        lock.release(hold(1).task);
+        lock.release(hold(1).task, 0);
         assert!(!lock.try_take(Access::Exclusive, hold(3)));
-        lock.release(hold(2).task);
+        lock.release(hold(2).task, 0);
         assert!(lock.try_take(Access::Exclusive, hold(3)));
         assert!(!lock.try_take(Access::Shared, hold(1)));
     }
@@ -194,7 +210,7 @@ mod tests {
         lock.enqueue(waiter(2), Access::Exclusive, false);
         assert!(!lock.try_take(Access::Shared, hold(3)));
         lock.enqueue(waiter(3), Access::Shared, false);
-        lock.release(hold(1).task);
+        lock.release(hold(1).task, 0);
         assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(2), waiter(3)]);
         assert!(lock.try_take(Access::Shared, hold(3)), "who comes first");
         assert!(lock.try_take(Access::Shared, hold(1)));

@@ -158,6 +158,11 @@ impl Sim {
         }
     }
 
+    pub(crate) fn crash_current_thread(&self) {
+        let core = &mut *self.core.borrow_mut();
+        core.tasks.get_mut(core.current_slot).is_crashed = true;
+    }
+
     pub(crate) fn set_drift(&self, server: &str, percent: i32) {
         let core = &mut *self.core.borrow_mut();
         let machine = core.find_or_add_machine(server);

@@ -145,6 +145,9 @@ pub(crate) struct Task {
     /// steps are compared once the thread has taken `BUSY_WARNING_STEPS` steps. The location that
     /// comes first in the source code is kept.
     pub(crate) busy_location: Option<&'static Location<'static>>,
+    /// The value of `busy_steps` and the source location at the thread's latest receive from a
+    /// closed channel.
+    pub(crate) closed_receive: Option<(u32, &'static Location<'static>)>,
     /// Number of locks that the thread holds.
     pub(crate) held_lock_count: u32,
     /// The high-level call, such as an RPC, that the thread is executing. It is set by
@@ -243,6 +246,7 @@ impl Tasks {
             sleep_backtrace: None,
             busy_steps: 0,
             busy_location: None,
+            closed_receive: None,
             held_lock_count: 0,
             call: None,
             name,

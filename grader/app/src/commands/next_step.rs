@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::Path;
 
-use protocol::{Catalogue, FailureKind, SuiteInfo, SuiteKind};
+use protocol::{Catalogue, Clock, FailureKind, SuiteInfo, SuiteKind};
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
 use reports::replay;
 
@@ -12,6 +12,8 @@ use crate::lab::{RAFT, RAFT_INTERNALS};
 
 /// Number of runs per test that is enough to reveal most intermittent bugs.
 const RECOMMENDED_RUNS: u64 = 50;
+/// Recommended number of runs per test on the real clock, on which each run takes seconds.
+const RECOMMENDED_REAL_RUNS: u64 = 3;
 
 /// Returns a line that suggests the next step after `report`, or an empty string if there is no
 /// suggestion. `count` is the number of runs per test. `suites` lists all available suites.
@@ -26,9 +28,8 @@ pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> Stri
             format!("next: implement the missing code at {location}, then run this command again\n")
         });
     }
-    let suites_run =
-        report.suites.iter().map(|suite| (&*suite.id, has_incorrect_behavior(suite))).collect();
-    let next = choose_advice(&report.totals, count, suites, &suites_run);
+    let suites_run = report.suites.iter().map(|suite| (&*suite.id, has_violation(suite))).collect();
+    let next = choose_advice(&report.totals, count, report.clock, suites, &suites_run);
     next.map_or_else(String::new, |advice| format!("next: {advice}\n"))
 }
 
@@ -59,27 +60,36 @@ pub(super) fn suggest_go_exploration(
     })
 }
 
-/// Returns whether any test of `suite` failed a check or violated safety or liveness. Panics and
-/// hangs do not count.
-fn has_incorrect_behavior(suite: &SuiteReport) -> bool {
-    use FailureKind::{Check, Liveness, Safety};
+/// Returns whether a test of `suite` found a safety violation. The unit suite has no threads and no
+/// timers, so it rarely finds the cause of another failure, such as a timeout.
+fn has_violation(suite: &SuiteReport) -> bool {
     let mut failures = suite.tests.iter().flat_map(|test| &test.failures);
-    failures.any(|failure| matches!(failure.kind, Check | Liveness | Safety))
+    failures.any(|failure| failure.kind == FailureKind::Safety)
 }
 
 /// Chooses the text of the suggestion, or returns `None` if there is nothing to suggest.
-/// `suites_run` maps the ID of each suite that ran to the result of [`has_incorrect_behavior`].
+/// `suites_run` maps the ID of each suite that ran to the result of [`has_violation`].
 fn choose_advice(
     totals: &Totals,
     count: u64,
+    clock: Clock,
     suites: &[SuiteInfo],
     suites_run: &BTreeMap<&str, bool>,
 ) -> Option<String> {
+    let executed = suites.iter().filter(|suite| {
+        suite.implemented && suite.kind == SuiteKind::Runs && suites_run.contains_key(&*suite.id)
+    });
     // Exclude Go labs, whose suites do not set `needs`. Go labs get their suggestion from
     // `suggest_go_exploration`.
-    let is_exploration =
-        |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.needs.is_some();
-    let can_explore = || suites.iter().any(|suite| is_exploration(suite) && suite.implemented);
+    let explores_tested_lab = |suite: &SuiteInfo| {
+        let has_same_lab = |other: &SuiteInfo| other.needs.is_some() && other.needs == suite.needs;
+        suite.kind == SuiteKind::Explores && executed.clone().any(has_same_lab)
+    };
+    let runs_for = |suite: &SuiteInfo| match suite.clock(clock) {
+        Clock::Sim => RECOMMENDED_RUNS,
+        Clock::Real => RECOMMENDED_REAL_RUNS,
+    };
+    let recommended_runs = executed.clone().map(runs_for).min().unwrap_or(0);
     let advice = if totals.failed_runs > 0 {
         if let Some(id) = unit_suite_to_suggest(suites, suites_run) {
             return Some(format!(
@@ -91,9 +101,12 @@ fn choose_advice(
          tests"
     } else if totals.pass == 0 || totals.not_implemented + totals.undetermined > 0 {
         return None;
-    } else if count < RECOMMENDED_RUNS {
-        "repeat this command with `--count 50`, because some bugs appear in only a few runs"
-    } else if can_explore() {
+    } else if count < recommended_runs {
+        &format!(
+            "repeat this command with `--count {recommended_runs}`, because some bugs appear in \
+             only a few runs"
+        )
+    } else if suites.iter().any(explores_tested_lab) {
         "run `grader explore --for 60s` to test your code with random faults that the tests do not \
          cover"
     } else {
@@ -103,7 +116,7 @@ fn choose_advice(
 }
 
 /// Returns the ID of the unit suite, which tests Raft's rules one at a time. The suite is suggested
-/// only if a Raft cluster behaved incorrectly. The submission must also implement the suite, and
+/// only if a Raft cluster violated safety. The submission must also implement the suite, and
 /// the suite must not have run in this session.
 fn unit_suite_to_suggest<'a>(
     suites: &'a [SuiteInfo],
@@ -144,10 +157,12 @@ mod tests {
             suite("part1", SuiteKind::Runs, RAFT),
             suite("p2unit", SuiteKind::Runs, RAFT_INTERNALS),
             suite("explore", SuiteKind::Explores, RAFT),
+            suite("bank", SuiteKind::Runs, "bank"),
+            SuiteInfo { clock: Some(Clock::Real), ..suite("jobs", SuiteKind::Runs, "jobs") },
         ];
         let next = |totals: Totals, count, suite_results: &[(&str, bool)]| {
             let suites_run = suite_results.iter().copied().collect();
-            choose_advice(&totals, count, &suites, &suites_run).unwrap_or_default()
+            choose_advice(&totals, count, Clock::Sim, &suites, &suites_run).unwrap_or_default()
         };
         let passed = Totals { tests: 2, pass: 2, ..Totals::default() };
         let failed = Totals { failed_runs: 1, ..passed };
@@ -156,7 +171,10 @@ mod tests {
         assert!(next(failed, 50, &[("explore", true)]).contains("p2unit"));
         assert!(next(passed, 1, &[("part1", false)]).contains("--count 50"));
         assert!(next(passed, 50, &[("part1", false)]).contains("grader explore"));
-        assert_eq!(choose_advice(&passed, 50, &suites[..2], &BTreeMap::new()), None);
+        assert!(next(failed, 50, &[("part1", false)]).contains("rerun-failed"));
+        assert_eq!(next(passed, 50, &[("bank", false)]), "");
+        assert!(next(passed, 1, &[("jobs", false)]).contains("`--count 3`"));
+        assert_eq!(next(passed, 3, &[("jobs", false)]), "");
         assert_eq!(next(Totals { not_implemented: 1, ..passed }, 1, &[]), "");
     }
 }

@@ -28,8 +28,10 @@ const REPLACEMENTS: &[(&[&str], &str)] = &[
 ];
 
 /// Returns the error message for a dependency on `package`, which is not in the `allowed` list.
-pub(super) fn rejection_message(package: &str, allowed: &[&str]) -> String {
+/// The message recommends `labrt` only if the submission already depends on that crate.
+pub(super) fn rejection_message(package: &str, allowed: &[&str], uses_labrt: bool) -> String {
     let replacement = REPLACEMENTS.iter().find(|(crates, _)| crates.contains(&package));
+    let replacement = replacement.filter(|(_, text)| uses_labrt || !text.contains("labrt"));
     let remedy = if let Some((_, alternative)) = replacement {
         format!(". Run `cargo remove {package}`. As a replacement, use {alternative}")
     } else {
@@ -101,6 +103,12 @@ fn is_compatible(mut requirement: VersionReq, version: &Version) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn rejected_dependency_gets_a_replacement_from_labrt_only_in_a_lab_that_uses_labrt() {
+        assert!(rejection_message("tokio", &["csv"], true).contains("labrt::thread"));
+        assert!(rejection_message("tokio", &["csv"], false).ends_with("allowed crates are: csv"));
+    }
 
     #[test]
     fn dependency_check_accepts_any_semver_compatible_version() {

@@ -273,12 +273,16 @@ impl Prebuilt {
         Ok(format!("{:016x}", xxh3_64(&hashes)))
     }
 
-    /// Returns the prebuilt library that satisfies `dependency`.
+    /// Returns the prebuilt library that satisfies `dependency`, which is listed in `manifest`.
     ///
     /// # Errors
     /// Fails if the package is not allowed, is only available in another version, or lacks a
     /// requested feature.
-    pub fn resolve_dependency(&self, dependency: &Dependency) -> Result<&Library, Refusal> {
+    pub fn resolve_dependency(
+        &self,
+        dependency: &Dependency,
+        manifest: &Manifest,
+    ) -> Result<&Library, Refusal> {
         let Dependency { package, line, .. } = dependency;
         let refuse = |why| Refusal { file: Manifest::FILE.into(), line: Some(*line), why };
         let Some(library) = self.libraries.get(package) else {
@@ -293,7 +297,8 @@ impl Prebuilt {
                     "the grader does not know a lab with the API crate `{package}`. {remedy}"
                 )));
             }
-            return Err(refuse(allowed::rejection_message(package, &names)));
+            let uses_labrt = manifest.dependencies.iter().any(|other| other.package == "labrt");
+            return Err(refuse(allowed::rejection_message(package, &names, uses_labrt)));
         };
         if !TOOLKIT_PACKAGES.contains(&package.as_str()) && !self.course_apis.contains(package) {
             allowed::check(dependency, &library.version, &library.features).map_err(refuse)?;

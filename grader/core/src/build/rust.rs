@@ -320,7 +320,7 @@ pub(super) fn resolve_dependencies(
 ) -> Result<Vec<(String, PathBuf)>, Vec<Refusal>> {
     let (mut dependencies, mut refusals) = (Vec::new(), Vec::new());
     for dependency in &sources.manifest.dependencies {
-        match prebuilt.resolve_dependency(dependency) {
+        match prebuilt.resolve_dependency(dependency, &sources.manifest) {
             Ok(library) => dependencies.push((dependency.name.clone(), library.file.clone())),
             Err(refusal) => refusals.push(refusal),
         }

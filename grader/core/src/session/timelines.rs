@@ -24,7 +24,7 @@ use super::logs::run_file_stem;
 use super::queue::Job;
 use crate::trace::TraceFile;
 
-/// Maximum number of failure timelines for one test. The most frequent failures are chosen.
+/// Maximum number of failure timelines for one test. The first listed failures are chosen.
 const MAX_TIMELINES_PER_TEST: usize = 2;
 /// Maximum number of failure timelines for a whole session.
 const MAX_TIMELINES_PER_SESSION: usize = 12;
@@ -32,7 +32,7 @@ const MAX_TIMELINES_PER_SESSION: usize = 12;
 /// Saves timelines for the failures of `report` in `folder`, and records their paths in the report.
 ///
 /// A test with a failure timeline also gets two timelines for comparison: one of a passed run, and
-/// one of a second run with the test's most frequent failure. Runs that hang get no timeline. An
+/// one of a second run with the test's first listed failure. Runs that hang get no timeline. An
 /// error becomes a note in the report. `cancel` stops the work early.
 pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
     let start = Instant::now();

@@ -85,6 +85,11 @@ impl PackageSpec<'_> {
         files
     }
 
+    /// Returns whether the package depends on the crate `name`.
+    fn uses_crate(&self, name: &str) -> bool {
+        self.labs.with_bases().flat_map(|lab| &lab.starter.crates).any(|used| used == name)
+    }
+
     /// Returns the ID of the suite that students should work on first.
     pub fn first_suite(&self) -> &'static str {
         self.suites().first().copied().unwrap_or_default()
@@ -118,9 +123,10 @@ impl PackageSpec<'_> {
                 ".gitignore",
                 self.render(include_str!("../../../templates/common/gitignore")),
             ),
-            File::new("clippy.toml", include_str!("../../../templates/common/clippy.toml")),
             File::new("src/lib.rs", self.render(include_str!("../../../templates/common/lib.rs"))),
         ];
+        let lints = include_str!("../../../templates/common/clippy.toml");
+        files.extend(self.uses_crate("labrt").then(|| File::new("clippy.toml", lints)));
         let suites = self.render(include_str!("../../../templates/common/suites.rs"));
         files.extend(self.has_tests.then(|| File::new("tests/suites.rs", suites)));
         let own_tests = include_str!("../../../templates/common/own-tests.toml");
@@ -183,6 +189,8 @@ impl PackageSpec<'_> {
             suites => self.suites(),
             own_suite => own_suite.map(|lab_crate| &*lab_crate.name),
             own_library => own_suite.map(|lab_crate| lab_crate.name.replace('-', "_")),
+            has_labrt => self.uses_crate("labrt"),
+            has_labrpc => self.uses_crate("labrpc"),
             has_raft => self.has_raft(),
             has_mapreduce => self.has_mapreduce(),
             has_tests => self.has_tests,
@@ -195,8 +203,6 @@ impl PackageSpec<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use toml::Table;
 
     use super::*;
@@ -239,12 +245,26 @@ mod tests {
     }
 
     #[test]
-    fn generated_clippy_toml_equals_the_workspace_clippy_toml() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clippy.toml");
-        let toolkit: Table =
-            std::fs::read_to_string(root).expect("a file").parse().expect("settings");
-        let package: Table =
-            file_text(&starter_files("raft"), "clippy.toml").parse().expect("settings");
-        assert_eq!(package, toolkit);
+    fn starter_mentions_only_the_toolkit_crates_that_it_depends_on() {
+        for labs in LABS {
+            let files = starter_files(labs);
+            let manifest = file_text(&files, "Cargo.toml");
+            for name in ["labrt", "labrpc"].into_iter().filter(|name| !manifest.contains(name)) {
+                for file in &files {
+                    let text = String::from_utf8_lossy(&file.contents);
+                    assert!(!text.contains(name), "{labs}: {} mentions {name}", file.path);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn generated_clippy_toml_bans_std_threads_and_channels_but_allows_hash_maps() {
+        let text = file_text(&starter_files("weather"), "clippy.toml");
+        text.parse::<Table>().expect("settings");
+        for path in ["thread::spawn", "thread::scope", "Builder::spawn", "mpsc::channel", "Mutex"] {
+            assert!(text.contains(&format!("::{path}\"")), "{path}");
+        }
+        assert!(!text.contains("HashMap"));
     }
 }

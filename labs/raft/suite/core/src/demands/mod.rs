@@ -437,9 +437,7 @@ impl Finding {
     fn report(self, ctx: &Context) {
         let Self { severity, kind, property, message } = self;
         match severity {
-            Severity::Warning if kind == FailureKind::Liveness => {
-                ctx.warn(ctx.overdue(message).message);
-            }
+            Severity::Warning if kind == FailureKind::Liveness => ctx.warn_overdue(message),
             Severity::Warning => ctx.warn(message),
             Severity::Failure => {
                 let failure = match kind {
