@@ -230,7 +230,7 @@ impl<'a> Grading<'a> {
                 .unwrap_or(session_note)
         };
         let mut notes: Vec<Note> = notes.iter().map(to_note).collect();
-        notes.extend(self.suites.iter().filter_map(|suite| self.clock_mismatch_note(suite)));
+        notes.extend(self.clock_mismatch_note());
         let simulated =
             self.suites.iter().filter(|suite| suite.clock(environment.clock) == Clock::Sim);
         let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
@@ -252,22 +252,7 @@ impl<'a> Grading<'a> {
         }
         let other_notes = notes.iter().filter(|note| !subjects.contains(note));
         let mut sandbox = metadata::harness_sandbox_info(self.harness, environment.clock);
-        // Record the isolation that the runs really get. Tests that start processes, and tests on
-        // the real clock, can be isolated although the user did not request it.
-        let suites =
-            self.suites.iter().filter(|suite| suite.implemented && suite.kind != SuiteKind::Reads);
-        sandbox.isolation = sandbox.isolation.map(|requested| {
-            let is_isolated = |suite: &SuiteInfo| {
-                suite.processes
-                    || requested.of_run(false, suite.clock(environment.clock)) == Isolation::Full
-            };
-            let mut suites = suites.peekable();
-            if suites.peek().is_some() && suites.all(is_isolated) {
-                Isolation::Full
-            } else {
-                requested
-            }
-        });
+        sandbox.isolation = self.effective_isolation();
         reports::Session {
             tool: metadata::tool_info(),
             seed: self.plan.seed,
@@ -282,13 +267,32 @@ impl<'a> Grading<'a> {
         }
     }
 
-    /// Returns a note for the report if `suite` runs on a different clock than the user requested.
-    fn clock_mismatch_note(&self, suite: &SuiteInfo) -> Option<Note> {
-        let requested_clock = self.plan.environment.clock;
-        let clock = suite.clock(requested_clock);
-        let text = format!("the suite `{}` always runs on the {} clock", suite.id, clock.name());
-        let subject = Subject::Suites(vec![suite.id.clone()]);
-        (clock != requested_clock && suite.implemented).then(|| Note::new(&text, subject))
+    /// Returns a note that lists the suites that run on a different clock than the user requested.
+    fn clock_mismatch_note(&self) -> Option<Note> {
+        let requested = self.plan.environment.clock;
+        let differs = |suite: &&SuiteInfo| suite.implemented && suite.clock(requested) != requested;
+        let suites = self.suites.iter().filter(differs);
+        let clock = suites.clone().next()?.clock(requested).name();
+        let ids: Vec<String> = suites.map(|suite| suite.id.clone()).collect();
+        let text = match &ids[..] {
+            [id] => format!("the suite `{id}` always runs on the {clock} clock"),
+            _ => format!("the suites `{}` always run on the {clock} clock", ids.join("`, `")),
+        };
+        Some(Note::new(&text, Subject::Suites(ids)))
+    }
+
+    /// Returns the isolation that the runs really get. Tests that start processes, and tests on the
+    /// real clock, can be isolated although the user did not request full isolation.
+    fn effective_isolation(&self) -> Option<Isolation> {
+        let requested = self.harness.isolation?;
+        let is_isolated = |suite: &SuiteInfo| {
+            let clock = suite.clock(self.plan.environment.clock);
+            suite.processes || requested.of_run(false, clock) == Isolation::Full
+        };
+        let has_runs = |suite: &&SuiteInfo| suite.implemented && suite.kind != SuiteKind::Reads;
+        let mut suites = self.suites.iter().filter(has_runs).peekable();
+        let is_full = suites.peek().is_some() && suites.all(is_isolated);
+        Some(if is_full { Isolation::Full } else { requested })
     }
 
     /// Executes the runs and returns the report. The machine's capacity is divided into shares. The

@@ -52,12 +52,12 @@ fn distinct_warnings(report: &Report) -> Vec<(&Warning, u64, Vec<&TestReport>)> 
     kinds.into_iter().map(with_total).collect()
 }
 
-/// Prints the first `max_warnings` warnings in at most two lines each, followed by the number of
+/// Prints the first `max_warnings` warnings in at most three lines each, followed by the number of
 /// remaining warnings.
 pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warnings: usize) {
     let warnings = distinct_warnings(report);
     for (warning, ..) in warnings.iter().take(max_warnings) {
-        for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 2) {
+        for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 3) {
             page.line(&line);
         }
     }

@@ -1,5 +1,6 @@
 //! Implements `grader run`, which builds one submission, runs its tests and reports the results.
 
+mod other_labs;
 mod time_limit;
 
 use std::path::{Path, PathBuf};
@@ -358,8 +359,11 @@ impl RunCommand<'_> {
             && plan.saves_history
             && report.totals.runs > 0
             && save_to_history(report, base);
-        let print_result =
-            self.print_report(&outputs.for_screen(report, &plan.scoring), is_saved, &advice);
+        let mut shown = outputs.for_screen(report, &plan.scoring);
+        if !plan.tests.selection.has_explicit_names() && report.score.is_none() {
+            other_labs::omit(&mut shown, &harness.catalogue);
+        }
+        let print_result = self.print_report(&shown, is_saved, &advice);
         if let (Some(part), Some(path)) = (part, &plan.part_file) {
             // After an interrupt, leave out the end marker, so that `grader merge` sees that the
             // shard is incomplete.
