@@ -8,8 +8,8 @@ use protocol::{Failure, FailureKind};
 /// Advice that is appended to each message about a busy-waiting thread.
 const ADVICE: &str = "Add a sleep to the loop, or wait on a condition variable or a channel";
 
-/// Returns the runtime's `notes`, preceded by a warning for each busy-waiting thread. A loop gets no
-/// warning if a note already explains the same source location, for example with a closed channel.
+/// Returns the runtime's `notes`, preceded by a warning for each busy-waiting thread. A loop gets
+/// no warning if a note, such as the note about a closed channel, already names the same location.
 pub(crate) fn add_warnings(busy_threads: &[Busy], notes: Vec<String>) -> Vec<String> {
     let is_explained = |busy: &Busy| notes.iter().any(|note| note.contains(&busy.at));
     let unexplained = busy_threads.iter().filter(|busy| !is_explained(busy));
