@@ -82,6 +82,11 @@ pub trait Host: Send {
     /// Receives the report that a thread of the guest is busy-waiting. Called right before
     /// [`pause`](Self::pause).
     fn busy(&mut self, busy: Busy);
+
+    /// Receives a note that may explain a busy-waiting thread. The guest's statistics contain the
+    /// note too, but the host may stop the guest before the guest returns its statistics.
+    #[doc(hidden)]
+    fn note(&mut self, _note: String) {}
 }
 
 /// Prepares a process that will run a guest simulation, or that will be forked into such processes.

@@ -119,6 +119,10 @@ impl Host for JudgeLink {
     fn busy(&mut self, Busy { thread, at }: Busy) {
         self.mailbox.send(Output::Busy { thread, at });
     }
+
+    fn note(&mut self, note: String) {
+        self.mailbox.send(Output::Note(note));
+    }
 }
 
 /// Returns the threads that may be running the submission's code. A thread is left out if its last

@@ -44,6 +44,12 @@ impl Sim {
         let _suspended = FlagGuard::new(&self.progress.is_suspended);
         let mut host = self.host.borrow_mut();
         let host = host.as_mut().expect("only a guest pauses");
+        if !busy_threads.is_empty() {
+            let notes = self.core.borrow().notes.clone();
+            for note in notes {
+                host.note(note);
+            }
+        }
         for thread in busy_threads {
             host.busy(thread);
         }
