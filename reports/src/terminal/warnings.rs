@@ -26,38 +26,47 @@ fn kind(message: &str) -> String {
     }
 }
 
-/// Returns one warning of each kind, with the number of runs and the tests that produced that kind.
-/// Warnings from failed tests come first, because they may explain the failure.
-fn distinct_warnings(report: &Report) -> Vec<(&Warning, u64, Vec<&TestReport>)> {
-    let mut kinds: Vec<(String, &Warning, Vec<(&TestReport, u64)>)> = Vec::new();
+/// The warnings of one kind.
+struct WarningGroup<'a> {
+    kind: String,
+    /// The first warning of this kind.
+    example: &'a Warning,
+    /// The tests that produced this kind of warning, each with its number of such runs.
+    tests: Vec<(&'a TestReport, u64)>,
+}
+
+/// Groups the warnings of `report` by kind. Warnings from failed tests come first, because they may
+/// explain the failure.
+fn group_warnings(report: &Report) -> Vec<WarningGroup<'_>> {
+    let mut groups: Vec<WarningGroup<'_>> = Vec::new();
     for test in report.tests() {
         for warning in &test.warnings {
             let kind = kind(&warning.message);
-            let Some((_, _, tests)) = kinds.iter_mut().find(|(other, ..)| *other == kind) else {
-                kinds.push((kind, warning, vec![(test, warning.runs)]));
+            let Some(group) = groups.iter_mut().find(|group| group.kind == kind) else {
+                groups.push(WarningGroup {
+                    kind,
+                    example: warning,
+                    tests: vec![(test, warning.runs)],
+                });
                 continue;
             };
-            match tests.last_mut().filter(|(last, _)| last.id == test.id) {
+            match group.tests.last_mut().filter(|(last, _)| last.id == test.id) {
                 // One run can have several warnings of the same kind, so a sum could be too high.
                 Some((_, runs)) => *runs = warning.runs.max(*runs),
-                None => tests.push((test, warning.runs)),
+                None => group.tests.push((test, warning.runs)),
             }
         }
     }
-    kinds.sort_by_key(|(.., tests)| tests.iter().all(|(test, _)| test.failed == 0));
-    let with_total = |(_, warning, tests): (_, _, Vec<_>)| {
-        let (tests, runs): (Vec<&TestReport>, Vec<u64>) = tests.into_iter().unzip();
-        (warning, runs.iter().sum(), tests)
-    };
-    kinds.into_iter().map(with_total).collect()
+    groups.sort_by_key(|group| group.tests.iter().all(|(test, _)| test.failed == 0));
+    groups
 }
 
 /// Prints the first `max_warnings` warnings in at most three lines each, followed by the number of
 /// remaining warnings.
 pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warnings: usize) {
-    let warnings = distinct_warnings(report);
-    for (warning, ..) in warnings.iter().take(max_warnings) {
-        for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 3) {
+    let warnings = group_warnings(report);
+    for WarningGroup { example, .. } in warnings.iter().take(max_warnings) {
+        for line in wrap_at_most(&format!("warning: {}", example.message), page.width, 3) {
             page.line(&line);
         }
     }
@@ -69,14 +78,15 @@ pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warning
 
 /// Prints each kind of warning once, with the tests that produced it.
 pub(super) fn print_warnings(page: &mut Page, report: &Report) {
-    let warnings = distinct_warnings(report);
+    let warnings = group_warnings(report);
     if warnings.is_empty() {
         return;
     }
     page.blank_line();
     page.styled(TextStyle::Doubtful, "warnings:");
-    for (Warning { message, replay, .. }, runs, tests) in warnings {
-        let runs = plural(runs, "run");
+    for WarningGroup { example: Warning { message, replay, .. }, tests, .. } in warnings {
+        let (tests, runs): (Vec<&TestReport>, Vec<u64>) = tests.into_iter().unzip();
+        let runs = plural(runs.iter().sum(), "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", format_test_names(&tests)));
         page.replay_command(2, replay.as_deref());
     }
