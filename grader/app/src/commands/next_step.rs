@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::Path;
 
+use protocol::hint::Part;
 use protocol::{Catalogue, Clock, FailureKind, SuiteInfo, SuiteKind};
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
 use reports::replay;
@@ -28,7 +29,8 @@ pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> Stri
             format!("next: implement the missing code at {location}, then run this command again\n")
         });
     }
-    let suites_run = report.suites.iter().map(|suite| (&*suite.id, has_violation(suite))).collect();
+    let suites_run =
+        report.suites.iter().map(|suite| (&*suite.id, blames_unit_tested_code(suite))).collect();
     let next = choose_advice(&report.totals, count, report.clock, suites, &suites_run);
     next.map_or_else(String::new, |advice| format!("next: {advice}\n"))
 }
@@ -60,15 +62,19 @@ pub(super) fn suggest_go_exploration(
     })
 }
 
-/// Returns whether a test of `suite` found a safety violation. The unit suite has no threads and no
-/// timers, so it rarely finds the cause of another failure, such as a timeout.
-fn has_violation(suite: &SuiteReport) -> bool {
+/// Returns whether the hint of a failure in `suite` names code that the unit suite tests. The unit
+/// suite has no threads and no timers, so it cannot find other causes, such as a misused lock.
+fn blames_unit_tested_code(suite: &SuiteReport) -> bool {
     let mut failures = suite.tests.iter().flat_map(|test| &test.failures);
-    failures.any(|failure| failure.kind == FailureKind::Safety)
+    failures.any(|failure| {
+        let hint = reports::hint::explain(failure.property.as_deref(), &failure.message).hint;
+        let likely_part = hint.and_then(|hint| hint.parts().first().copied());
+        matches!(likely_part, Some(Part::Voting | Part::StoringEntries | Part::Committing))
+    })
 }
 
 /// Chooses the text of the suggestion, or returns `None` if there is nothing to suggest.
-/// `suites_run` maps the ID of each suite that ran to the result of [`has_violation`].
+/// `suites_run` maps the ID of each suite that ran to the result of [`blames_unit_tested_code`].
 fn choose_advice(
     totals: &Totals,
     count: u64,
@@ -116,8 +122,8 @@ fn choose_advice(
 }
 
 /// Returns the ID of the unit suite, which tests Raft's rules one at a time. The suite is suggested
-/// only if a Raft cluster violated safety. The submission must also implement the suite, and
-/// the suite must not have run in this session.
+/// only if it may find the cause of a Raft cluster's failure. The submission must also implement
+/// the suite, and the suite must not have run in this session.
 fn unit_suite_to_suggest<'a>(
     suites: &'a [SuiteInfo],
     suites_run: &BTreeMap<&str, bool>,
