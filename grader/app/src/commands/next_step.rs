@@ -16,6 +16,16 @@ const RECOMMENDED_RUNS: u64 = 50;
 /// Recommended number of runs per test on the real clock, on which each run takes seconds.
 const RECOMMENDED_REAL_RUNS: u64 = 3;
 
+/// The parts of a Raft that the unit suite tests.
+const UNIT_TESTED_PARTS: [Part; 6] = [
+    Part::Voting,
+    Part::CountingVotes,
+    Part::ChangingTerms,
+    Part::StoringEntries,
+    Part::TrackingFollowers,
+    Part::Committing,
+];
+
 /// Returns a line that suggests the next step after `report`, or an empty string if there is no
 /// suggestion. `count` is the number of runs per test. `suites` lists all available suites.
 pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> String {
@@ -63,13 +73,13 @@ pub(super) fn suggest_go_exploration(
 }
 
 /// Returns whether the hint of a failure in `suite` names code that the unit suite tests. The unit
-/// suite has no threads and no timers, so it cannot find other causes, such as a misused lock.
+/// suite starts no threads, so it cannot find other causes, such as a misused lock.
 fn blames_unit_tested_code(suite: &SuiteReport) -> bool {
     let mut failures = suite.tests.iter().flat_map(|test| &test.failures);
     failures.any(|failure| {
         let hint = reports::hint::explain(failure.property.as_deref(), &failure.message).hint;
         let likely_part = hint.and_then(|hint| hint.parts().first().copied());
-        matches!(likely_part, Some(Part::Voting | Part::StoringEntries | Part::Committing))
+        likely_part.is_some_and(|part| UNIT_TESTED_PARTS.contains(&part))
     })
 }
 
