@@ -363,3 +363,17 @@ fn trace_shows_custom_roles_and_collapses_repeated_pings() {
     let named: Vec<_> = roles.iter().map(|span| (span.server, span.from_us, &*span.name)).collect();
     assert_eq!(named, [(0, 0, ""), (1, 0, ""), (1, 900_000, "primary")]);
 }
+
+#[test]
+fn server_that_forwards_an_append_entries_request_is_not_shown_as_leader() {
+    let mut trace = TraceWriter::default();
+    trace.start_servers(3);
+    for from in [0, 1] {
+        let text =
+            format!("to={} rpc=append term=1 prev=0@0 entries=0 last=0@0 commit=0", from + 1);
+        trace.wait(5).request(from, from, &text);
+    }
+    let events = trace.to_trace().events.into_iter();
+    let leaders = events.filter(|event| matches!(event.what, EventKind::Role(Role::Leader { .. })));
+    assert_eq!(leaders.map(|event| event.server).collect::<Vec<_>>(), [Some(0)]);
+}

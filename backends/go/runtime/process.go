@@ -32,6 +32,12 @@ const (
 	dead
 )
 
+// Ways in which a process ends. They must match `Exit` in the crate `recording`.
+const (
+	exited    = 1 << 8
+	signalled = 2 << 8
+)
+
 type process struct {
 	state uint32
 	// bell rings when its turn comes, and when its state changes at the start.
@@ -45,6 +51,8 @@ type process struct {
 	cpu      int64
 	hasInput bool
 	hasRun   bool
+	// ending is exited plus its exit code, or signalled plus the signal. It stays 0 after a panic.
+	ending uint16
 	// computesUntil is its next timer, if all its goroutines that can run have long turns.
 	computesUntil int64
 }
@@ -226,7 +234,7 @@ func awaitTools() {
 // bury takes in that a process has ended, and all its files are closed.
 func bury(one *process) {
 	atomic.Store(&one.state, dead)
-	noteExit(one.id)
+	noteExit(one.id, one.ending)
 	if parent := findProcess(one.parent); parent != nil {
 		tell(parent)
 	}
@@ -238,9 +246,10 @@ func tell(one *process) {
 }
 
 // leave tells the watcher that this process is about to end, which it would find out later anyway.
-func leave() {
+func leave(ending uint16) {
 	if faketime != 0 && !isRoot() {
 		sim.now = faketime
+		self.ending = ending
 		atomic.Store(&self.state, leaving)
 		ring(&sim.alarm)
 	}
@@ -284,8 +293,8 @@ func sendSignal(id int, signal uint32) bool {
 	case signal == _SIGSTOP || signal == _SIGTSTP || one.state == tool:
 		endRun(notSimulated)
 	case signal == _SIGKILL:
-		if one == self {
-			leave()
+		if one.ending = signalled + _SIGKILL; one == self {
+			leave(one.ending)
 		}
 		call(sysKill, uintptr(one.pid), _SIGKILL, 0, 0)
 		for !awaitExit(one.pid, lookNS) {
@@ -312,7 +321,7 @@ func spreadNews() {
 		if sig.wanted[signal/32]&(1<<(signal%32)) != 0 {
 			caught |= bit
 		} else if !signal_ignored(signal) && flags&(_SigKill|_SigThrow) != 0 {
-			leave()
+			leave(signalled + uint16(signal))
 			dieFromSignal(signal)
 		}
 	}

@@ -45,8 +45,10 @@ type owner uint64
 const (
 	ownerIsRaft owner = 1 << (62 + iota)
 	ownerIsNumber
-	// manyOwners stands in a channel that several objects were given.
-	manyOwners = ^owner(0)
+	// manyRafts owns a channel that several Rafts were given.
+	manyRafts = ^owner(0)
+	// manyOthers owns a channel that several objects were given, none of which is a Raft.
+	manyOthers = ownerIsNumber
 )
 
 // made has the addresses of the latest objects, by the numbers of their constructors' calls.
@@ -191,14 +193,19 @@ func hidden(values []any) []any {
 	return *(*[]any)(abi.NoEscape(unsafe.Pointer(&values)))
 }
 
-// claimChannels makes the channels among a constructor's parameters those of its object.
+// claimChannels makes the channels among a constructor's parameters those of its object. A Raft
+// takes precedence over other objects, such as the service that reads the Raft's apply channel.
 func claimChannels(values []any, by owner) {
 	for _, value := range values {
 		if t, at := indirect(parts(value)); t != nil && t.Kind() == abi.Chan {
-			if c := *(**hchan)(at); c != nil && c.owner == 0 {
+			switch c := *(**hchan)(at); {
+			case c == nil:
+			case c.owner&by&ownerIsRaft != 0:
+				c.owner = manyRafts
+			case c.owner == 0 || by&ownerIsRaft != 0:
 				c.owner = by
-			} else if c != nil {
-				c.owner = manyOwners
+			case c.owner&ownerIsRaft == 0:
+				c.owner = manyOthers
 			}
 		}
 	}
@@ -269,10 +276,10 @@ func noteProgram() {
 }
 
 // noteExit records that a process has ended.
-func noteExit(id int32) {
+func noteExit(id int32, ending uint16) {
 	systemstack(func() {
 		if tape.wanted != nothing {
-			beginRecord(ofExit, 0, 0, owner(id), 0)
+			beginRecord(ofExit, 0, 0, owner(id), uint64(ending))
 			endRecord()
 		}
 	})

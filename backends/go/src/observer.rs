@@ -4,15 +4,14 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
 use std::path::Path;
-use std::time::Duration;
 
 use protocol::hint::Explanation;
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
-use recording::{Dialect, Findings, Inference, Played, Review, Stalls};
+use recording::{Dialect, Findings, Inference, Played, Review, Standstill};
 use runner::{Amendment, Ending, Observer, RunResult};
 
 use crate::settings::Violations;
-use crate::{scenarios, wrong_value};
+use crate::{failure_cause, scenarios, wrong_value};
 
 /// An `Observer` that checks the recording of each run of a lab, and updates the run's result.
 #[derive(Debug)]
@@ -23,6 +22,8 @@ pub(crate) struct RecordingObserver {
     pub(crate) raft_detection: RaftDetection,
     /// Whether the lab has a client of a key/value store, whose calls may explain a failure.
     pub(crate) has_key_value_client: bool,
+    /// Whether the lab's tests may start subprocesses, such as the workers of MapReduce.
+    pub(crate) starts_programs: bool,
     pub(crate) violations: Violations,
     /// Whether scenarios for this lab may take snapshots.
     pub(crate) has_snapshots: bool,
@@ -101,7 +102,16 @@ impl Observer for RecordingObserver {
             }
             _ => review.findings,
         };
-        let Review { warnings, stalls, explanation, log_focus, played, .. } = review;
+        let Review {
+            warnings,
+            stalls,
+            explanation,
+            log_focus,
+            standstill,
+            largest_log,
+            played,
+            ..
+        } = review;
         let violations = self.violations;
         // Do not shorten the message if violations are ignored. In that mode only replays have an
         // observer, and a replay must fail with the same message as the original run.
@@ -118,7 +128,7 @@ impl Observer for RecordingObserver {
             // Skip the diagnosis if violations are ignored. In that mode only replays are recorded,
             // and a replay must fail with the same text as the original run.
             if violations != Violations::Ignore && !is_explained {
-                add_stall_diagnosis(result, stalls);
+                failure_cause::add(result, largest_log, stalls, standstill);
             }
             violations.apply_findings(result, findings, &warnings);
             if let Some(scenario_report) = scenario_report {
@@ -140,13 +150,16 @@ impl Observer for RecordingObserver {
     fn explaining_request(&self, request: &Request, result: &RunResult) -> Option<Request> {
         // Include `Safety`, because a run reports a violated Raft property even if the course's
         // test has also found a wrong value.
-        let may_be_wrong_value = result.record.is_some()
+        let is_explicable = result.record.is_some()
             && matches!(
                 result.failure()?.kind,
                 FailureKind::Check | FailureKind::Safety | FailureKind::TimeLimit
             );
         let is_ordinary_run = request.trace.is_none() && request.scenario.is_none();
-        (self.has_key_value_client && may_be_wrong_value && is_ordinary_run)
+        let may_have_lost_task = self.starts_programs
+            && self.raft_detection == RaftDetection::Absent
+            && result.record.as_ref()?.virtual_s >= Standstill::MIN_DURATION.as_secs_f64();
+        ((self.has_key_value_client || may_have_lost_task) && is_explicable && is_ordinary_run)
             .then(|| Request { trace: Some(DISCARDED_TRACE.into()), ..request.clone() })
             .filter(|traced| self.wants(traced))
     }
@@ -223,24 +236,6 @@ fn create_trace(path: &Path) -> io::Result<Box<dyn Write>> {
         return Ok(Box::new(io::sink()));
     }
     Ok(Box::new(BufWriter::new(File::create(path)?)))
-}
-
-/// Adds a line that says why the Raft servers made no progress, if the run failed a check, a
-/// liveness requirement or the time limit.
-///
-/// The line goes into the failure's details, because failures are grouped by their kind and
-/// message.
-fn add_stall_diagnosis(result: &mut RunResult, stalls: Stalls) {
-    use FailureKind::{Check, Liveness, TimeLimit};
-    let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
-        return;
-    };
-    if matches!(failure.kind, Check | Liveness | TimeLimit) {
-        let end = Duration::try_from_secs_f64(record.virtual_s).ok();
-        let stall = end.and_then(|end| stalls.diagnose(end));
-        failure.details.splice(0..0, stall.map(|line| cut(&harmless::line(&line))));
-        record.failure = Some(failure.clone());
-    }
 }
 
 /// Replaces the generic test failure of the scenario player (`judge/player`) with the reason that

@@ -1,8 +1,8 @@
 //! Matches each invocation of an RPC handler to the call that sent the request.
 //!
 //! Requests pass through the course's network, so a call and its handler can be matched only by the
-//! content of the request. Mixing up two identical requests is harmless, because no server can
-//! observe the difference.
+//! content of the request and of the reply. Mixing up two calls that agree in both is harmless,
+//! because neither side can observe the difference.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
@@ -53,6 +53,7 @@ impl Deliveries {
         // so the match is exact.
         let mut announced = HashMap::<_, VecDeque<_>>::new();
         let mut redeliveries = HashMap::new();
+        let replies = HandlerReplies::new(event_log);
         for (event_index, event) in event_log.events.iter().enumerate() {
             match event.kind {
                 EventKind::RpcSent(call) => {
@@ -98,11 +99,14 @@ impl Deliveries {
                     let is_late = !waiting.entry(hash).or_default().iter().any(may_target_lane);
                     let same_hash =
                         if is_late { &mut failed } else { &mut waiting }.entry(hash).or_default();
-                    // Prefer the call that got its reply first. If no candidate got a reply, prefer
-                    // the most recent call.
-                    let rank = |call: &usize| match event_log.calls[*call].returned {
-                        Some((returned_at, Some(_))) => returned_at,
-                        _ => usize::MAX - call,
+                    // Among calls that fit the handler's reply equally well, prefer the call that
+                    // got its reply first. If none of them got a reply, prefer the most recent.
+                    let rank = |call: &usize| {
+                        let order = match event_log.calls[*call].returned {
+                            Some((returned_at, Some(_))) => returned_at,
+                            _ => usize::MAX - call,
+                        };
+                        (replies.source(&event_log.calls[*call], event_index), order)
                     };
                     let candidates: Vec<usize> =
                         same_hash.iter().copied().filter(may_target_lane).collect();
@@ -122,6 +126,49 @@ impl Deliveries {
             *receiver = receiver.or_else(|| lane_by_name.get(target(call)?).copied());
         }
         Self { receivers, call_by_handler, late_calls, redeliveries }
+    }
+}
+
+/// The handler that the reply of a call came from. The best match for a handler sorts first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum ReplySource {
+    ThisHandler,
+    /// The call got no reply, or the encoding has changed the reply on its way.
+    Unknown,
+    OtherHandler,
+}
+
+/// The replies that the handlers of a run have sent.
+#[derive(Default)]
+struct HandlerReplies<'a> {
+    by_start_event: HashMap<usize, &'a [u8]>,
+    /// Each reply, with the hash of its request.
+    all: HashSet<(u64, &'a [u8])>,
+}
+
+impl<'a> HandlerReplies<'a> {
+    fn new(event_log: &'a EventLog) -> Self {
+        let mut replies = Self::default();
+        for event in &event_log.events {
+            if let EventKind::HandlerReplied(start_event, reply) = &event.kind
+                && let EventKind::HandlerStarted(hash) = event_log.events[*start_event].kind
+            {
+                replies.by_start_event.insert(*start_event, reply);
+                replies.all.insert((hash, reply));
+            }
+        }
+        replies
+    }
+
+    /// Compares the reply of `call` with the reply of the handler that starts at `start_event`.
+    fn source(&self, call: &RpcCall, start_event: usize) -> ReplySource {
+        match call.reply() {
+            Some(reply) if self.by_start_event.get(&start_event) == Some(&reply) => {
+                ReplySource::ThisHandler
+            }
+            Some(reply) if self.all.contains(&(call.hash, reply)) => ReplySource::OtherHandler,
+            _ => ReplySource::Unknown,
+        }
     }
 }
 

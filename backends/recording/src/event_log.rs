@@ -11,6 +11,7 @@ use protocol::trace::{Step, TraceEvent};
 use serde_json::Value;
 
 use crate::dialect::Dialect;
+use crate::exit::Exit;
 use crate::participants::{NodeId, Participants};
 use crate::record::{Class, Hook, ObjectId, Record, RecordKind};
 use crate::values::{
@@ -38,6 +39,7 @@ pub(crate) struct Event {
 pub(crate) enum EventKind {
     NodeStarted,
     NodeCrashed,
+    ProcessEnded(Exit),
     /// An RPC request is sent. The value is the index in `EventLog::calls`.
     RpcSent(usize),
     RpcReturned(usize),
@@ -207,6 +209,12 @@ impl EventLog {
         }
     }
 
+    /// Formats the time of `event`, rounded to milliseconds.
+    pub(crate) fn time(&self, event: usize) -> String {
+        let ms = self.events[event].ns.saturating_add(500_000) / 1_000_000;
+        format!("{}.{:03} s", ms / 1000, ms % 1000)
+    }
+
     pub(crate) fn add_step(&mut self, ns: u64, text: &str) {
         let kind = EventKind::TraceLine(TraceEvent::Step, 0, 0, Step(text).to_string());
         self.events.push(Event { ns, node: None, kind });
@@ -244,7 +252,7 @@ impl EventLog {
             RecordKind::Program => (caller, EventKind::NodeStarted),
             RecordKind::Exit => (
                 Some(participants.process_node(record.object.address as u32)?),
-                EventKind::NodeCrashed,
+                EventKind::ProcessEnded(Exit::decode(record.call_id)),
             ),
             RecordKind::Begin(Hook::Constructor) => {
                 let storages = record.fields().filter_map(parse_json::<Pointer>);
@@ -449,6 +457,11 @@ impl EventLog {
 }
 
 impl RpcCall {
+    /// Returns the reply that the caller has received, if any.
+    pub(crate) fn reply(&self) -> Option<&[u8]> {
+        self.returned.as_ref()?.1.as_deref()
+    }
+
     /// Formats the method and the arguments of the request, for example `Put {Key:"a" Value:"b"}`.
     pub(crate) fn describe(&self) -> String {
         format!("{} {}", strip_service(&self.method), format_value(&self.arguments))

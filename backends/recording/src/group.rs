@@ -70,6 +70,8 @@ const NO_RECORDED_CALLS: &str = "a Raft server received a request, but `grader` 
     separate Go module outside the lab";
 const RESTART_WITHOUT_STATE: &str = "all servers restarted with empty storage, so they look like a \
     new cluster. Persist the Raft state before a crash";
+const RESTART_BEFORE_FIRST_SAVE: &str = "the test restarted all servers before one of them had \
+    saved any state, so they look like a new cluster";
 const UNREADABLE_APPLIES: &str =
     "the messages on the apply channel have no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skipped log entries after it received a leader's snapshot, \
@@ -120,6 +122,8 @@ pub(crate) struct Group {
     unobservable: Option<(String, u64)>,
     /// The time of the latest record from a running server, in nanoseconds.
     last_alive_ns: u64,
+    /// Number of requests that the servers have sent while they were running.
+    live_rpc_count: u64,
     shares_apply_channel: bool,
     has_unreadable_applies: bool,
     /// The reason why the checkers could not decide whether a server was allowed to skip log
@@ -198,6 +202,7 @@ impl Group {
             pending: HashMap::new(),
             unobservable: None,
             last_alive_ns: 0,
+            live_rpc_count: 0,
             shares_apply_channel: false,
             has_unreadable_applies: false,
             unchecked_skip_reason: None,
@@ -286,11 +291,14 @@ impl Group {
     /// cluster.
     ///
     /// The tester may have copied the storage of `server` before the server saved anything. The new
-    /// Raft may then be a restart of `server`, so the checks of this cluster stop.
+    /// Raft may then be a restart of `server`, so the checks of this cluster stop. If the
+    /// cluster has sent no requests, there is nothing that a restarted server could contradict.
     pub(crate) fn record_replacement(&mut self, server: ServerId) {
         let ServerState { save_count, is_storage_copied, .. } = self.servers[server];
-        if is_storage_copied && save_count == 0 {
-            self.unobservable.get_or_insert((RESTART_WITHOUT_STATE.to_owned(), 0));
+        if is_storage_copied && save_count == 0 && self.live_rpc_count > 0 {
+            let persists = self.servers.iter().any(|other| other.save_count > 0);
+            let reason = if persists { RESTART_BEFORE_FIRST_SAVE } else { RESTART_WITHOUT_STATE };
+            self.unobservable.get_or_insert((reason.to_owned(), 0));
         }
     }
 
@@ -313,6 +321,7 @@ impl Group {
     ) -> Option<Failure> {
         if self.checkers.lives(raft.incarnation) {
             self.last_alive_ns = record.ns;
+            self.live_rpc_count += u64::from(record.kind == RecordKind::Begin(Hook::Call));
             // Count a save only while the server is running, because the next incarnation may not
             // see a save that happens after the crash.
             self.servers[raft.incarnation.server].save_count +=

@@ -14,6 +14,7 @@ use raft_checkers::{Property, Situations};
 use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
 use crate::dialect::Dialect;
 use crate::group::Group;
+use crate::log_sizes::LogSizes;
 use crate::participants::{NodeId, Participants, parameters};
 use crate::record::{Class, Hook, ObjectId, Record, RecordKind, SHARED_CHANNEL_OWNER};
 use crate::values::{Pointer, is_stop_method, parse_json};
@@ -46,6 +47,7 @@ pub(crate) struct Groups {
     /// The key in `rafts` of the Raft instance that belongs to each node.
     raft_by_node: HashMap<NodeId, u64>,
     raft_by_storage: HashMap<ObjectId, u64>,
+    log_sizes: LogSizes,
     violation: Option<Failure>,
     budget: MemoryBudget,
     /// Whether a Raft was left unchecked because the memory budget was exceeded.
@@ -88,6 +90,7 @@ impl Groups {
             _ => participants.acting_raft(record),
         };
         let raft = self.rafts.get(&raft_id?)?;
+        self.log_sizes.process_record(record, raft);
         let group = &mut self.clusters[raft.group];
         let is_crash = match record.kind {
             RecordKind::Begin(Hook::Method) => is_stop_method(record.name()),
@@ -210,6 +213,7 @@ impl Groups {
             .filter(|_| self.violation.is_none());
         let warnings = first.unwrap_or_default();
         let has_only_strangers = self.has_raft_handlers && self.clusters.is_empty();
+        let largest_log = self.log_sizes.explain_largest(&self.clusters).filter(|_| is_complete);
         let is_observed = is_complete && !self.is_truncated && self.violation.is_none();
         let latest: HashSet<usize> =
             self.latest_cluster.into_values().filter(|_| is_observed).collect();
@@ -221,6 +225,7 @@ impl Groups {
             findings: Findings { violation: self.violation, watched },
             warnings,
             has_only_strangers,
+            largest_log,
             ..Review::default()
         }
     }

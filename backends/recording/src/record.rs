@@ -57,7 +57,8 @@ pub(crate) enum RecordKind {
     Print,
     /// A process starts. The record's only field is the path of the process's program.
     Program,
-    /// A process has exited. The address in the record's `object` is the process ID.
+    /// A process has exited. The address in the record's `object` is the process ID. The
+    /// record's `call_id` encodes an [`Exit`](crate::exit::Exit).
     Exit,
     /// An attempt at the test starts. This is either the first attempt or a retry.
     Attempt,
@@ -127,7 +128,7 @@ const MAX_RECORD_BYTES: usize = 4 << 20;
 const MAX_NS: u64 = i64::MAX as u64;
 /// The bit that the Go runtime sets in an object's address to mark the object as a Raft.
 const RAFT_FLAG: u64 = 1 << 62;
-/// The `caller` address in a `Receive` record for a channel that was passed to several objects.
+/// The `caller` address in a `Receive` record for a channel that was passed to several Rafts.
 pub(crate) const SHARED_CHANNEL_OWNER: u64 = !RAFT_FLAG;
 
 impl<'a> Record<'a> {

@@ -16,12 +16,14 @@ struct RecordingBuilder {
     calls: u64,
     /// The class of the object in the following records, if the object is not a Raft.
     class: Option<Class>,
+    /// The process that writes the following records. The test's own process is 0.
+    process: u64,
 }
 
 impl RecordingBuilder {
     fn record(&mut self, kind: u8, (caller, object): (u64, u64), number: u64, fields: &[String]) {
         let length = HEADER_BYTES + fields.iter().map(|field| 4 + field.len()).sum::<usize>();
-        let first = length as u64 | 5_000_000 << 32;
+        let first = length as u64 | (5_000_000 + self.process) << 32;
         let class = self.class.unwrap_or(Class::Raft) as u64;
         for word in [first, self.calls << 27, caller, object, number, u64::from(kind) | class << 8]
         {
@@ -94,6 +96,7 @@ impl RecordingBuilder {
 
 mod dialects;
 mod operations;
+mod progress;
 mod sight;
 
 #[test]

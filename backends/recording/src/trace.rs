@@ -11,6 +11,7 @@ use raft_checkers::Request;
 
 use crate::deliveries::Deliveries;
 use crate::event_log::{Event, EventKind, EventLog, RpcCall};
+use crate::exit::Exit;
 use crate::groups::{Groups, RaftInstance};
 use crate::lanes::Lanes;
 use crate::links::Links;
@@ -209,23 +210,15 @@ impl<'a> TraceWriter<'a> {
     ) -> Option<()> {
         let is_client = lane >= self.lanes.server_count;
         match kind {
-            EventKind::NodeCrashed if !is_client => {
-                // Show a crash only if the test continues afterwards. If the run ends within 100 ms
-                // and no other node starts, this is a normal shutdown.
-                let rest = &self.event_log.events[event_index..];
-                let continues_test = |event: &Event| {
-                    event.ns > self.ns + 100 * SAME_CHANGE_WINDOW_NS
-                        || matches!(event.kind, EventKind::NodeStarted)
-                };
-                let event = if rest.iter().any(continues_test) {
-                    TraceEvent::Crash
-                } else {
-                    TraceEvent::Stop
-                };
-                self.write_line(event, lane, 0, "");
-                self.current_nodes.remove(&lane);
-                self.links.crash(lane);
-                self.has_link_changes = true;
+            EventKind::NodeCrashed if !is_client => self.write_end(lane, event_index, false),
+            &EventKind::ProcessEnded(exit) => {
+                // A test crashes a server with a signal, so the crash event says enough.
+                if is_client || !matches!(exit, Exit::Signal(_)) {
+                    self.write_line(TraceEvent::Told, lane, 0, format_args!("process {exit}"));
+                }
+                if !is_client {
+                    self.write_end(lane, event_index, exit == Exit::Code(0));
+                }
             }
             EventKind::RpcSent(call) => self.write_request(lane, *call),
             EventKind::HandlerStarted(_) => {
@@ -285,6 +278,22 @@ impl<'a> TraceWriter<'a> {
             _ => {}
         }
         Some(())
+    }
+
+    /// Writes the end of the server in `lane`. The end is shown as a crash, unless the server has
+    /// finished its work or the test is shutting down.
+    fn write_end(&mut self, lane: usize, event_index: usize, has_finished: bool) {
+        // The test is shutting down if the run ends within 100 ms and no other node starts.
+        let continues_test = |event: &Event| {
+            event.ns > self.ns + 100 * SAME_CHANGE_WINDOW_NS
+                || matches!(event.kind, EventKind::NodeStarted)
+        };
+        let is_crash =
+            !has_finished && self.event_log.events[event_index..].iter().any(continues_test);
+        self.write_line(if is_crash { TraceEvent::Crash } else { TraceEvent::Stop }, lane, 0, "");
+        self.current_nodes.remove(&lane);
+        self.links.crash(lane);
+        self.has_link_changes = true;
     }
 
     fn write_leader(&mut self, lane: usize, term: u64) {

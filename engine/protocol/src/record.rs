@@ -111,12 +111,20 @@ pub struct LogFocus {
     /// The time at which the last of these operations returned, in nanoseconds on the run's clock.
     /// The value 0 means that the focus covers the whole run.
     pub to_ns: u64,
+    /// Whether the focus is on the last change of a run that made no progress afterwards.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_last_change: bool,
 }
 
 impl LogFocus {
     /// Creates a focus on the events of `key` between `from_ns` and `to_ns`.
     pub fn new(key: impl Into<String>, from_ns: u64, to_ns: u64) -> Self {
-        Self { key: key.into(), from_ns, to_ns }
+        Self { key: key.into(), from_ns, to_ns, is_last_change: false }
+    }
+
+    /// Creates a focus on the last change of a run that made no progress afterwards.
+    pub fn on_last_change(from_ns: u64, to_ns: u64) -> Self {
+        Self { is_last_change: true, ..Self::new("", from_ns, to_ns) }
     }
 
     /// Creates a focus on the events of `key` during the whole run.

@@ -56,7 +56,10 @@ impl TraceFile {
 /// stalled, also stores the time of its last progress.
 pub(crate) fn add_outcome(trace: &mut Trace, result: &RunResult) {
     trace.end = Some(run_end(trace, result));
-    if result.failure().is_some_and(may_be_stall) {
+    let focus = result.record.as_ref().and_then(|record| record.log_focus.as_ref());
+    if let Some(last_change) = focus.filter(|focus| focus.is_last_change) {
+        trace.stalled_ns = Some(last_change.from_ns);
+    } else if result.failure().is_some_and(may_be_stall) {
         trace.stalled_ns = trace.last_progress_ns();
     }
 }

@@ -324,7 +324,9 @@ impl TraceBuilder {
         let from = line_server(line)?;
         let call = u32::try_from(line.data).ok()?;
         let raft_trace::Request { to, message } = raft_trace::Request::read(&line.text)?;
-        let role = self.roles.on_request(from, &message);
+        let is_forwarded = self.roles.is_unelected(from, &message)
+            && self.last_requests.iter().any(|((_, to), sent)| *to == from && *sent == message);
+        let role = if is_forwarded { None } else { self.roles.on_request(from, &message) };
         self.record_role(line.ns, from, role);
         let previous = self.last_requests.insert((from, to), message.clone());
         let is_idle = previous.is_some_and(|previous| is_redundant(&message, &previous));

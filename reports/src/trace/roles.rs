@@ -24,6 +24,16 @@ impl RoleTracker {
         }
     }
 
+    /// Returns whether `message` is a leader's request of a term in which `server` has neither led
+    /// nor asked for votes. The server may then only be forwarding the request.
+    pub(super) fn is_unelected(&mut self, server: Server, message: &Message) -> bool {
+        let (Message::Append { term, .. } | Message::Snapshot { term, .. }) = *message else {
+            return false;
+        };
+        let role = *self.role_mut(server);
+        role != Some(Role::Candidate { term }) && role != Some(Role::Leader { term })
+    }
+
     /// Records that `server` reported itself as the leader of `term`. Returns the new role if the
     /// role changed.
     pub(super) fn on_leader_claim(&mut self, server: Server, term: u64) -> Option<Role> {

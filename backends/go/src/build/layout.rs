@@ -146,6 +146,7 @@ impl GoBuilder<'_> {
                 .then(|| runtime::unrecorded_reason(&self.toolchain, self.detects_races)),
             raft_detection: detect_raft(lab, &self.base.settings.calls),
             has_key_value_client: has_key_value_client(lab, &self.base.settings.calls),
+            starts_programs: lab.starts_programs,
             violations: self.base.settings.violations,
             has_snapshots: false,
             dialect: None,

@@ -11,6 +11,7 @@ use raft_checkers::{Encoded, Request, ServerId, Unread, opaque};
 use super::Group;
 use crate::budget::MemoryCharge;
 use crate::dialect::has_plausible_numbers;
+use crate::values::format_value;
 
 /// An RPC request, parsed for the Raft checkers.
 pub(super) struct Message {
@@ -111,11 +112,11 @@ impl Group {
         };
         let invalid_value = match (position, &unread) {
             (Some((index, term)), _) if (index == 0) != (*term == 0) => {
-                let sent_term =
-                    std::mem::replace(term, self.checkers.committed_term_at(index).unwrap_or(0));
+                *term = self.checkers.committed_term_at(index).unwrap_or(0);
+                // Quote the message, because the parser may have shifted or clamped its numbers.
                 format!(
-                    "specifies term {sent_term} for log index {index}, which is impossible in a \
-                     Raft log"
+                    "specifies a term that is impossible for its log index: {}",
+                    format_value(json)
                 )
             }
             (Some(_), _) => {

@@ -17,6 +17,7 @@ use super::suspects::{
     REPEATED_REPLY, REPLY_MATCHING, SAVED_REPLY, SHARD_NEVER_READY, SHARED_IDENTITY, SKIPPED_WRITE,
     Suspect, TABLE_IN_SHARD, TABLE_IN_SNAPSHOT, VALUE_SOURCE, VERSION_CHECK, WAKE_UP,
 };
+use super::versioned;
 use super::wording::Names;
 
 /// A wrong answer, with what the recording shows about its cause.
@@ -56,7 +57,7 @@ pub(super) fn find_cause(
         Symptom::NeverReturned => search.examine_stuck(),
         Symptom::UnwrittenValue | Symptom::Unclear if search.note_replaced_read() => REPLY_MATCHING,
         Symptom::UnwrittenValue => search.examine_unwritten(),
-        Symptom::Unclear if read.has_code("ErrVersion") && search.note_retries(read) => ERR_MAYBE,
+        Symptom::Unclear if search.note_resent_rejection() => ERR_MAYBE,
         Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
         Symptom::Unclear => ORDER_OF_CALLS,
     };
@@ -110,6 +111,26 @@ impl<'s> CauseSearch<'s, '_> {
             self.facts.push(format!("client {client} sent the {noun} {sent} times{lost}"));
         }
         sent > 1
+    }
+
+    /// Returns whether a resent put that returned `ErrVersion` can explain the wrong answer. If so,
+    /// adds that put to the listed operations, and a line about its retries to `facts`.
+    fn note_resent_rejection(&mut self) -> bool {
+        let (operations, wrong) = (self.operations, self.read);
+        let is_version_taken = |put: &Operation<'_>| {
+            operations.iter().any(|other| {
+                other.has_code("OK")
+                    && (other.key, other.expected_version) == (put.key, put.expected_version)
+            })
+        };
+        let resent = operations.iter().position(|put| {
+            put.has_code("ErrVersion")
+                && versioned::may_explain(put, wrong)
+                && !is_version_taken(put)
+                && self.note_retries(put)
+        });
+        self.finding.witnesses.extend(resent);
+        resent.is_some()
     }
 
     /// Looks at the server that gave the wrong answer, and returns its last restart or snapshot

@@ -87,6 +87,7 @@ pub(super) fn find(operations: &[Operation<'_>]) -> Option<Finding> {
         Method::Get => key_history.diagnose_get(wrong),
         _ => key_history.diagnose_put(wrong),
     };
+    let finding = finding.or_else(|| key_history.find_applied_rejection(wrong));
     Some(finding.unwrap_or(Finding { witnesses, ..Finding::new(wrong, Symptom::Unclear) }))
 }
 
@@ -101,6 +102,16 @@ struct KeyHistory<'o, 'a> {
 fn reads_result_of(get: &Operation<'_>, put: &Operation<'_>) -> bool {
     get.read_value() == Some(&put.written)
         && put.expected_version.is_some_and(|version| get.read_version() == version.checked_add(1))
+}
+
+/// Returns whether the answer of `wrong` may depend on whether `put` was applied. This is the case
+/// if `wrong` refers to the version that `put` expects, or to the version that `put` creates.
+pub(super) fn may_explain(put: &Operation<'_>, wrong: &Operation<'_>) -> bool {
+    let versions = wrong.expected_version.or(wrong.read_version()).zip(put.expected_version);
+    put.key == wrong.key
+        && !wrong.precedes(put)
+        && versions
+            .is_some_and(|(seen, expected)| matches!(seen.checked_sub(expected), Some(0 | 1)))
 }
 
 impl KeyHistory<'_, '_> {
@@ -148,13 +159,23 @@ impl KeyHistory<'_, '_> {
         Some(Finding { later_read, witnesses, ..Finding::new(wrong, Symptom::StaleRead(put)) })
     }
 
+    /// Finds a put that returned `ErrVersion`, although a read shows that the put was applied. Such
+    /// a put makes the correct answers of other calls, such as `wrong`, look impossible.
+    fn find_applied_rejection(&self, wrong: usize) -> Option<Finding> {
+        let wrong = &self.operations[wrong];
+        let mut suspects = self.indices.iter().copied().rev().filter(|put| {
+            let put = &self.operations[*put];
+            put.has_code("ErrVersion") && may_explain(put, wrong)
+        });
+        suspects.find_map(|put| {
+            let get = self.find(|get| reads_result_of(get, &self.operations[put]))?;
+            (self.only_writer(&self.operations[get]) == Some(put))
+                .then(|| Finding::new(get, Symptom::RejectedPutApplied(put)))
+        })
+    }
+
     fn diagnose_put(&self, wrong: usize) -> Option<Finding> {
         let put = &self.operations[wrong];
-        if put.has_code("ErrVersion") {
-            let get = self.find(|get| reads_result_of(get, put))?;
-            return (self.only_writer(&self.operations[get]) == Some(wrong))
-                .then(|| Finding::new(get, Symptom::RejectedPutApplied(wrong)));
-        }
         let lost = self.find(|other| {
             other.has_code("OK")
                 && other.expected_version == put.expected_version

@@ -61,10 +61,8 @@ impl<'a> Names<'a> {
         Self { event_log, groups }
     }
 
-    /// Formats the time of `event`, rounded to milliseconds.
     pub(super) fn time(&self, event: usize) -> String {
-        let ms = self.event_log.events[event].ns.saturating_add(500_000) / 1_000_000;
-        format!("{}.{:03} s", ms / 1000, ms % 1000)
+        self.event_log.time(event)
     }
 
     pub(super) fn cluster(&self, cluster: usize) -> &str {

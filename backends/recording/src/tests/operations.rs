@@ -24,7 +24,7 @@ fn whole_values(values: &[Value]) -> Vec<String> {
 
 impl RecordingBuilder {
     /// Records that `clerk` calls `method`. Returns the number of the call.
-    fn invoke(&mut self, clerk: u64, method: &str, arguments: &[Value]) -> u64 {
+    pub(super) fn invoke(&mut self, clerk: u64, method: &str, arguments: &[Value]) -> u64 {
         self.class = Some(Class::Client);
         let call = self.begin(b'X', (0, clerk), method, arguments);
         self.record(b'V', (0, 0), call, &whole_values(arguments));
@@ -32,7 +32,7 @@ impl RecordingBuilder {
         call
     }
 
-    fn finish(&mut self, clerk: u64, call: u64, results: &[Value]) {
+    pub(super) fn finish(&mut self, clerk: u64, call: u64, results: &[Value]) {
         self.class = Some(Class::Client);
         self.end(b'x', (0, clerk), call, results);
         self.record(b'V', (0, 0), call, &whole_values(results));
@@ -61,7 +61,7 @@ impl RecordingBuilder {
 
     /// Records a complete operation that `server` answers. `call` is an array of the method, the
     /// arguments and the results.
-    fn operation(&mut self, server: u64, call: &Value) {
+    pub(super) fn operation(&mut self, server: u64, call: &Value) {
         let list = |index: usize| call[index].as_array().expect("an array");
         let number = self.invoke(CLERK, call[0].as_str().expect("a method"), list(1));
         self.request(CLERK, server, &list(1)[0], |_| {});
@@ -88,7 +88,7 @@ impl RecordingBuilder {
         self.operation(server, &json!(["Get", ["k"], [value]]));
     }
 
-    fn review_with_trace(&self) -> (Review, Vec<Line<String>>) {
+    pub(super) fn review_with_trace(&self) -> (Review, Vec<Line<String>>) {
         let mut trace = Vec::new();
         let review =
             crate::review(&mut &*self.bytes, Some(&mut trace)).expect("a vector takes all");
@@ -382,5 +382,20 @@ proptest! {
         prop_assert_eq!(tape.explanation(), "");
         tape.bytes.truncate(end.index(tape.bytes.len()));
         prop_assert_eq!(tape.explanation(), "");
+    }
+}
+
+#[test]
+fn resent_put_is_blamed_instead_of_a_rival_that_was_correctly_rejected() {
+    // If both puts write the same value, only the retries show which put was applied.
+    for rival_value in ["rival", "mine"] {
+        let mut tape = single_server(&json!([["Put", ["k", "first", 0], ["OK"]]]));
+        let resent = tape.invoke(CLERK + 1, "Put", &[json!("k"), json!("mine"), json!(1)]);
+        tape.request(CLERK + 1, SINGLE_SERVER, &json!("k"), |_| {});
+        tape.operation(SINGLE_SERVER, &json!(["Put", ["k", rival_value, 1], ["ErrVersion"]]));
+        tape.request(CLERK + 1, SINGLE_SERVER, &json!("k"), |_| {});
+        tape.finish(CLERK + 1, resent, &[json!("ErrVersion")]);
+        tape.operation(SINGLE_SERVER, &json!(["Get", ["k"], ["mine", 2, "OK"]]));
+        tape.assert_explained(&["client 2 sent the put 2 times", "must become `ErrMaybe`"]);
     }
 }

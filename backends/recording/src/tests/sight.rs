@@ -136,9 +136,9 @@ fn wrong_prev_log_term_causes_a_warning_and_checks_continue() {
         );
     }
     assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
-    assert!(tape.warnings().contains(
-        "server 0 sent a request for `AppendEntries` that specifies term 0 for log index 2"
-    ));
+    let warnings = tape.warnings();
+    assert!(warnings.contains("a term that is impossible for its log index"), "{warnings}");
+    assert!(warnings.contains("PrevLogIndex:2 PrevLogTerm:0"), "{warnings}");
     tape.append_entries(1, [3, 1], &json!([]), 4);
     tape.assert_violation("(commit rule)");
 }
@@ -364,5 +364,29 @@ fn forwarded_request_is_accepted_only_if_the_servers_fill_in_their_ids() {
         } else {
             assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
         }
+    }
+}
+
+#[test]
+fn restart_before_the_first_request_does_not_stop_the_checks() {
+    let mut tape = cluster_tape();
+    for storage in [101, 111, 121] {
+        tape.begin(b'D', (0, storage), "Copy", &[]);
+    }
+    tape.add_cluster(200, 1);
+    tape.vote((200, 210), 0);
+    assert_eq!(tape.unobserved_reasons(), Vec::<String>::new());
+}
+
+#[test]
+fn identical_vote_requests_get_a_warning_unless_all_messages_are_blank() {
+    for term in [0, 1] {
+        let mut tape = cluster_tape();
+        let args = json!({"Term": term, "CandidateId": 0, "LastLogIndex": 0, "LastLogTerm": 0});
+        tape.begin(b'C', (110, 112), "Call", &[json!("Raft.RequestVote"), args.clone()]);
+        tape.call((120, 100), "RequestVote", args, json!({"Term": term, "VoteGranted": false}));
+        let warnings = tape.warnings();
+        assert_eq!(warnings.is_empty(), term == 0, "{warnings}");
+        assert_eq!(warnings.contains("identical to the request of server 1"), term == 1);
     }
 }

@@ -58,6 +58,8 @@ parts! {
     AnsweringWrites = "how a handler waits for its command",
     AnsweringReads = "how a server answers a read",
     ApplyingWrites = "how a server applies a write",
+    UsingResults = "what the client does after its write",
+    RequestingSnapshots = "when the service takes a snapshot",
     ServiceSnapshots = "how the service saves and restores its snapshots",
     MovingShards = "how a shard moves to another group",
 

@@ -80,3 +80,58 @@ fn run_prints_one_note_if_raft_properties_cannot_be_checked() {
     dir.write("grader.toml", "[go]\nclock = 'synctest'\nviolations = 'ignore'");
     assert!(!run_for_stdout(&dir, "-S lab/other helper").contains("not checked"));
 }
+
+const CHANNELS_SOURCE: &str = r#"package other
+
+type Ballot struct{ Term int }
+type End struct{ to int }
+type Raft struct{ me int }
+type Service struct{ raft *Raft }
+
+func (r *Raft) RequestVote(a Ballot, b *Ballot)   {}
+func (r *Raft) AppendEntries(a Ballot, b *Ballot) {}
+func (s *Service) Ping(a Ballot, b *Ballot)       {}
+
+func Make(peers []*End, me int, applyCh chan int) *Raft { return &Raft{me} }
+
+func StartService(peers []*End, me uint8, events chan int, applyCh chan int) *Service {
+	return &Service{Make(peers, int(me), applyCh)}
+}
+"#;
+
+const CHANNELS_TESTS: &str = r#"package other
+
+import "testing"
+
+func start(channels [2]chan int) {
+	events := make(chan int, 1)
+	for me, applyCh := range channels {
+		StartService([]*End{{0}, {1}}, uint8(me), events, applyCh)
+	}
+	events <- 1
+	<-events
+}
+
+func TestOwn(t *testing.T) { start([2]chan int{make(chan int), make(chan int)}) }
+
+func TestShared(t *testing.T) {
+	applyCh := make(chan int, 1)
+	start([2]chan int{applyCh, applyCh})
+	applyCh <- 1
+	<-applyCh
+}
+"#;
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn only_a_channel_that_several_rafts_get_counts_as_a_shared_apply_channel() {
+    let dir = dir_with_go_course();
+    std::fs::create_dir(dir.path("lab/other")).expect("made");
+    dir.write("lab/other/node.go", CHANNELS_SOURCE);
+    dir.write("lab/other/node_test.go", CHANNELS_TESTS);
+    for (test, is_shared) in [("TestOwn", false), ("TestShared", true)] {
+        let stdout = run_for_stdout(&dir, &format!("-S lab/other --test {test}"));
+        assert_eq!(stdout.contains("share one apply channel"), is_shared, "{stdout}");
+    }
+}

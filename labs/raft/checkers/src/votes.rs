@@ -87,9 +87,14 @@ impl Checkers {
         let RequestVoteArgs { term, candidate_id: stated_id, .. } = *args;
         self.has_wrong_candidate_id = true;
         self.coverage.record_wrong_candidate_id();
+        // With unreliable IDs, `stated_id` is not from the message. It is another sender's ID.
+        let problem = if self.has_unreliable_ids {
+            format!("is identical to the request of server {stated_id}")
+        } else {
+            format!("specifies server {stated_id} as the candidate")
+        };
         let message = format!(
-            "server {server} requested votes in term {term}, but its RequestVote specifies server \
-             {stated_id} as the candidate"
+            "server {server} requested votes in term {term}, but its RequestVote {problem}"
         );
         self.record_departure(Violation::new(ElectionSafety, message).servers([server]));
     }

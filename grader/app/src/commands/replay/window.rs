@@ -62,7 +62,7 @@ impl ExcerptCandidates {
 }
 
 /// Returns time windows that cover the client operations around the failure, widest first. Returns
-/// no windows if the run passed or has no client operations.
+/// no windows if the run passed, has no client operations, or ends with repetitions.
 fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
     let Some(end) = trace.end.as_ref().filter(|end| end.failure.is_some()) else {
         return Vec::new();
@@ -72,6 +72,9 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
     }
     let last_ns = |operation: &Operation| operation.to_ns.unwrap_or(operation.from_ns);
     let blamed = || trace.operations.iter().filter(|operation| operation.is_blamed);
+    if blamed().next().is_none() && ends_with_repetitions(trace) {
+        return Vec::new();
+    }
     // Use the time of the offending operations and not the end of the run. The test may check the
     // client operations long after the contradictory responses occurred.
     let known_ns = blamed().map(last_ns).max().or_else(|| violation_ns(trace));
@@ -95,6 +98,18 @@ fn windows_around_operations(trace: &Trace) -> Vec<TimeWindow> {
     let ends = ends.into_iter();
     ends.flat_map(|to_ns| starts.iter().map(move |&from_ns| TimeWindow { from_ns, to_ns }))
         .collect()
+}
+
+/// Returns whether the run has stalled, and its last completed operation only repeats an operation
+/// from much earlier in the stall.
+fn ends_with_repetitions(trace: &Trace) -> bool {
+    const MIN_AGE_NS: u64 = 5_000_000_000;
+    let last = trace.operations.iter().rfind(|operation| operation.to_ns.is_some());
+    last.zip(trace.stalled_ns).is_some_and(|(last, stalled_ns)| {
+        let early_stall = stalled_ns..last.from_ns.saturating_sub(MIN_AGE_NS);
+        let mut operations = trace.operations.iter();
+        operations.any(|other| early_stall.contains(&other.from_ns) && other.text == last.text)
+    })
 }
 
 /// Returns the time of the first safety violation in a run of a Go test. Such a test keeps running
