@@ -26,7 +26,7 @@ fn general_parts(property: &str, message: &str) -> Option<&'static [Part]> {
 /// Returns the most likely code to look at for the property that `failure` violates. Returns `None`
 /// if the property is unknown, or if the failure's message already ends with a hint.
 pub fn for_violation(failure: &Failure) -> Option<&'static str> {
-    let has_hint = Explanation::parse(&failure.message).hint.is_some();
+    let has_hint = failure.hint().is_some();
     let parts = general_parts(failure.violated().filter(|_| !has_hint)?, &failure.message)?;
     parts.first().map(|part| part.description())
 }

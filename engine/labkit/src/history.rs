@@ -37,8 +37,9 @@
 use std::fmt;
 
 use labrt::{trace, world};
-use linearizability::{CheckResult, History, Unit};
+use linearizability::{CheckResult, Diagnosis, History, Symptom, Unit};
 use protocol::LogFocus;
+use protocol::hint::{Explanation, Hint, Part};
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
@@ -241,9 +242,9 @@ impl<M: Model> Recorder<M> {
     /// On a violation, the failure lists the few operations that prove it. The run is undetermined
     /// if the search exceeds [`STEPS`], or if more than 128 completed calls on one key overlap.
     pub fn check(&self, ctx: &Context) -> Result {
-        let (verdict, operations) = {
+        let ((verdict, diagnosis), operations) = {
             let history = self.0.lock();
-            (history.check(STEPS.count()), history.len())
+            (history.check_and_diagnose(STEPS.count()), history.len())
         };
         if let CheckResult::Undetermined(limit) = verdict {
             let message = match limit {
@@ -269,11 +270,36 @@ impl<M: Model> Recorder<M> {
         for op_index in violation.operations {
             trace::remark(TraceEvent::Blame, 0, op_index as u64, format_args!(""));
         }
+        let mut explanation = Explanation::without_hint(violation.sentence);
+        explanation.hint = diagnosis.as_ref().and_then(hint_for);
         Err(Failure {
             details: violation.lines,
-            ..expect::violation(PROPERTY_NAME, violation.sentence)
+            ..expect::violation(PROPERTY_NAME, explanation.into())
         })
     }
+}
+
+/// Returns a hint with all parts of a service that can cause the answers that `diagnosis`
+/// describes.
+fn hint_for(diagnosis: &Diagnosis) -> Option<Hint> {
+    use Part::{AnsweringReads, AnsweringWrites, ApplyingWrites, DetectingDuplicates, Retrying};
+    let may_repeat = diagnosis.repeated_write.is_some();
+    let parts: &[Part] = match diagnosis.symptom {
+        Some(Symptom::StaleRead) if may_repeat => {
+            &[AnsweringReads, DetectingDuplicates, AnsweringWrites]
+        }
+        Some(Symptom::StaleRead) => &[AnsweringReads, AnsweringWrites],
+        Some(Symptom::LostWrite) if may_repeat => &[DetectingDuplicates, AnsweringWrites],
+        // A server also loses a write if it mistakes the write for a repeated request.
+        Some(Symptom::LostWrite) => &[AnsweringWrites, DetectingDuplicates],
+        Some(Symptom::RepeatedWrite | Symptom::OwnAppendReturned) => {
+            &[DetectingDuplicates, Retrying]
+        }
+        _ if may_repeat => &[DetectingDuplicates, Retrying],
+        Some(_) => &[ApplyingWrites, AnsweringWrites],
+        None => return None,
+    };
+    Some(Hint::at(parts))
 }
 
 impl<M: Model> Default for Recorder<M> {

@@ -48,12 +48,12 @@ pub struct Violation {
 }
 
 /// Explains why no order of `key_operations` is valid up to the return of the operation `last`. All
-/// of these operations have the same key.
+/// of these operations have the same key. Also sets the repeated write of `diagnosis`.
 pub(crate) fn explain<M: Model>(
     history: &History<M>,
     key_operations: &[usize],
     last: usize,
-    diagnosis: &Diagnosis,
+    diagnosis: &mut Diagnosis,
     steps: u64,
 ) -> Violation {
     let symptom = diagnosis.symptom.filter(|_| diagnosis.wrong_operation == last);
@@ -87,6 +87,14 @@ pub(crate) fn explain<M: Model>(
     if symptom == Some(Symptom::RepeatedWrite) {
         repeated = repeated.or(diagnosis.write);
     }
+    // A put that takes effect again removes the writes after it. The answers then look like a lost
+    // write or a stale read, unless a later read shows the missing write.
+    let repeated_put = diagnosis.visible_put.filter(|put| {
+        symptom.is_some()
+            && diagnosis.later_read.is_none()
+            && checks.run(&candidates, &[*put]) == Some(Outcome::Linearizable)
+    });
+    diagnosis.repeated_write = repeated.or(repeated_put);
 
     let recent = candidates.get(MAX_RECENT_OPERATIONS).and_then(|number| returned(*number));
     let mentioned_set = BTreeSet::from_iter(&mentioned);
@@ -104,6 +112,10 @@ pub(crate) fn explain<M: Model>(
         let _ = write!(sentence, ", as if {write} {}", Symptom::RepeatedWrite.phrase());
     } else if let Some(symptom) = symptom {
         let _ = write!(sentence, ". {}", symptom.phrase());
+        if let Some(put) = repeated_put {
+            let _ =
+                write!(sentence, ", or {} was applied again", describe_with_client(history, put));
+        }
     } else if mentioned.is_empty() {
         sentence += ". No order of the calls made until then can produce this result";
     }

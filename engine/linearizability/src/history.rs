@@ -204,9 +204,9 @@ impl<M: Model> History<M> {
                 Some(Outcome::Linearizable) => {}
                 Some(Outcome::Stuck(last)) => {
                     drop((search, queue));
-                    let diagnosis = M::diagnose_violation(self, numbers[last])
+                    let mut diagnosis = M::diagnose_violation(self, numbers[last])
                         .unwrap_or_else(|| Diagnosis::new(numbers[last], None));
-                    let violation = explain(self, numbers, numbers[last], &diagnosis, steps);
+                    let violation = explain(self, numbers, numbers[last], &mut diagnosis, steps);
                     return (CheckResult::Violated(violation), Some(diagnosis));
                 }
                 None => queue.push_back((numbers, Some(search))),

@@ -28,8 +28,7 @@ impl Symptom {
 
     /// Returns the phrase that describes this symptom in a failure message.
     ///
-    /// Do not reword these phrases. Reports search the message for them to choose a hint, and
-    /// stored reports contain them too.
+    /// Do not reword these phrases. They select the hint for a stored report of an earlier release.
     pub(crate) fn phrase(self) -> &'static str {
         match self {
             Self::LostWrite => "A write was lost",
@@ -68,6 +67,8 @@ pub struct Diagnosis {
     pub earlier_read: Option<usize>,
     /// A later read that shows `write`. Such a read proves that the write was not lost.
     pub later_read: Option<usize>,
+    /// A write whose repeated effect would explain the wrong answer, whatever the symptom is.
+    pub repeated_write: Option<usize>,
 }
 
 impl Diagnosis {
@@ -80,6 +81,7 @@ impl Diagnosis {
             visible_put: None,
             earlier_read: None,
             later_read: None,
+            repeated_write: None,
         }
     }
 }

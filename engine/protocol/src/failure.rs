@@ -212,6 +212,12 @@ impl Failure {
         self.property.as_deref()
     }
 
+    /// Returns the hint in the failure's message, if there is any.
+    #[doc(hidden)]
+    pub fn hint(&self) -> Option<Hint> {
+        Explanation::parse(&self.message).hint
+    }
+
     /// Returns the failure with `hint` in place of any earlier hint.
     #[doc(hidden)]
     #[must_use]

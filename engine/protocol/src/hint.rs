@@ -32,20 +32,38 @@ pub struct Hint {
 }
 
 impl Hint {
-    /// Creates a hint that names `parts`. Repeated parts are named once.
+    /// Maximum number of parts in a hint. A longer list would be right more often, but would not
+    /// help a student.
+    const MAX_PARTS: usize = 3;
+
+    /// Creates a hint that names the first three different `parts`.
     pub fn at(parts: impl IntoIterator<Item = impl Borrow<Part>>) -> Self {
         Self { parts: Vec::new(), advice: String::new() }.or_at(parts)
     }
 
-    /// Adds further possible `parts` to the hint.
+    /// Adds less likely `parts` at the end, as long as the hint has room for them.
     #[must_use]
     pub fn or_at(mut self, parts: impl IntoIterator<Item = impl Borrow<Part>>) -> Self {
         for part in parts {
-            if !self.parts.contains(part.borrow()) {
+            if self.parts.len() < Self::MAX_PARTS && !self.parts.contains(part.borrow()) {
                 self.parts.push(*part.borrow());
             }
         }
         self
+    }
+
+    /// Puts more likely `parts` first. The least likely parts are dropped if there is no room.
+    #[must_use]
+    pub fn prefer(self, parts: impl IntoIterator<Item = impl Borrow<Part>>) -> Self {
+        Self { advice: self.advice, ..Self::at(parts) }.or_at(self.parts)
+    }
+
+    /// Puts `part` after the most likely part. The least likely part is dropped if there is no
+    /// room.
+    #[must_use]
+    pub fn also(self, part: Part) -> Self {
+        let first = self.parts.first().copied();
+        self.prefer(first.into_iter().chain([part]))
     }
 
     /// Adds `advice`, which consists of whole sentences without the final full stop.

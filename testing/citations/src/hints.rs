@@ -6,10 +6,7 @@ use protocol::Failure;
 use protocol::hint::{Explanation, Part};
 use serde::Deserialize;
 
-/// Maximum number of parts in a hint. A longer list would be right more often, but would not help.
-const MAX_PARTS: usize = 3;
-
-/// Returns the faulty parts of the corpus entry `bug` of `lab`, or `None` if there is no such entry.
+/// Returns the faulty parts of `bug` in `lab`, or `None` if the corpus has no such entry.
 pub fn faulty_parts(lab: &str, bug: &str) -> Option<Vec<Part>> {
     #[derive(Deserialize)]
     struct BugFile {
@@ -29,7 +26,7 @@ pub struct HintScore {
     pub right: usize,
     /// One description for each failure without a hint.
     pub missing: Vec<String>,
-    /// One description for each failure whose hint names no faulty part, or too many parts.
+    /// One description for each failure whose hint names no faulty part.
     pub wrong: Vec<String>,
 }
 
@@ -40,9 +37,7 @@ impl HintScore {
         let description = format!("{name}, {faulty:?}: {}", failure.headline());
         match hint.as_ref().map(|hint| hint.parts()) {
             None => self.missing.push(description),
-            Some(parts)
-                if parts.len() <= MAX_PARTS && parts.iter().any(|part| faulty.contains(part)) =>
-            {
+            Some(parts) if parts.iter().any(|part| faulty.contains(part)) => {
                 self.right += 1;
             }
             Some(_) => self.wrong.push(description),

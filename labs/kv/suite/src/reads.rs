@@ -11,6 +11,7 @@ use labkit::{Context, Result, Test};
 use labrpc::Knobs;
 use labrt::thread;
 use labrt::time::{Duration, Instant, MAX_DRIFT_PERCENT};
+use protocol::hint::Part;
 use rand::RngExt;
 
 use crate::service::{CallBatch, PROGRESS_TIMEOUT, Service, Setup, run_on_service};
@@ -127,7 +128,7 @@ impl<'a> PartitionPlan<'a> {
                 "server {} answered a read after another server had been elected leader",
                 self.leader
             );
-            service.check_history_with(&cause).map_err(|mut failure| {
+            service.check_history_after(&cause, Part::AnsweringReads).map_err(|mut failure| {
                 failure.details.push(format!("in this round, {setting}"));
                 failure
             })?;
@@ -324,7 +325,10 @@ fn new_leader(service: &Service) -> Result {
 
     cluster.step(2);
     service.wait_for_calls(plan.writers.map(|client| service.start_calls(client, read_calls())))?;
-    service.check_history_with("a read did not return the previous leader's last write")?;
+    service.check_history_after(
+        "a read did not return the previous leader's last write",
+        Part::AnsweringReads,
+    )?;
     cluster.heal();
     service.wait_for_calls([write])
 }

@@ -6,6 +6,7 @@ use labkit::cluster::{Messages, Sent};
 use labkit::{Result, Test};
 use labrt::time::Duration;
 use labrt::{Clock, thread, world};
+use protocol::hint::Part;
 use rand::RngExt;
 
 use crate::UNWEIGHTED_TEST;
@@ -70,8 +71,8 @@ fn after_many_clients(service: &Service) -> Result {
     }
     thread::sleep(Duration::from_millis(250));
     service.read_all(other_client)?;
-    service.check_history_with(&format!(
-        "the service forgot a client whose request arrived again after {clients} other clients had \
-         written"
-    ))
+    let situation = format!(
+        "a result was wrong after a request arrived again, when {clients} other clients had written"
+    );
+    service.check_history_after(&situation, Part::DetectingDuplicates)
 }

@@ -5,6 +5,7 @@ use labkit::cluster::{Sent, ServerId};
 use labkit::{Result, Test};
 use labrt::thread;
 use labrt::time::Duration;
+use protocol::hint::Part;
 
 use crate::DEFAULT_TEST;
 use crate::service::{Service, Setup, run_on_service};
@@ -60,17 +61,21 @@ fn deposed_leader(service: &Service) -> Result {
         thread::sleep(SECOND);
         if read.is_done() || append.is_done() {
             service.run_calls(CLIENT_C, vec![Call::Get("y".into())])?;
-            service.check_history_with(&format!(
+            let situation = format!(
                 "server {old_leader} answered a client although it had been replaced as the leader"
-            ))?;
+            );
+            let target =
+                if append.is_done() { Part::AnsweringWrites } else { Part::AnsweringReads };
+            service.check_history_after(&situation, target)?;
         }
 
         cluster.step(5);
         cluster.heal_links();
         service.wait_for_calls([append, read])?;
         service.run_calls(CLIENT_C, vec![Call::Get("y".into())])?;
-        service.check_history_with(
+        service.check_history_after(
             "a client received a wrong result after the old leader's log entries were overwritten",
+            Part::AnsweringWrites,
         )
     })
 }
@@ -97,6 +102,7 @@ fn repeated_requests(service: &Service) -> Result {
         service,
         &requests,
         "a result was wrong after the test restarted all servers and delivered old requests again",
+        Part::DetectingDuplicates,
     )
 }
 
@@ -119,25 +125,27 @@ fn write_and_repeat(service: &Service) -> Result<Vec<Sent>> {
         service,
         latest_request,
         "a result was wrong after the test delivered a client's latest request again",
+        Part::DetectingDuplicates,
     )?;
     repeat_requests(
         service,
         &requests,
         "a result was wrong after the test delivered a client's older requests again",
+        Part::DetectingDuplicates,
     )?;
     Ok(requests)
 }
 
-/// Delivers `requests` to the leader again, and checks that they have no second effect. A failure
-/// message starts with `cause`.
-fn repeat_requests(service: &Service, requests: &[Sent], cause: &str) -> Result {
+/// Delivers `requests` to the leader again, and checks that they have no second effect. The other
+/// arguments are those of [`Service::check_history_after`].
+fn repeat_requests(service: &Service, requests: &[Sent], situation: &str, target: Part) -> Result {
     let to = service.wait_for_leader()?;
     for request in requests {
         service.cluster.repeat(Sent { to, ..request.clone() });
         thread::sleep(SECOND / 4);
     }
     service.read_all(CLIENT_C)?;
-    service.check_history_with(cause)
+    service.check_history_after(situation, target)
 }
 
 pub(crate) const DUPLICATES_IN_SNAPSHOTS: Test = Test {
@@ -161,16 +169,17 @@ pub(crate) const DUPLICATES_IN_SNAPSHOTS: Test = Test {
 };
 
 fn duplicates_in_snapshots(service: &Service) -> Result {
-    const LOST_TABLE_CAUSE: &str = "a duplicate request was applied again, so the snapshot \
-        probably lacks the table that detects duplicate requests";
+    const SITUATION: &str = "a result was wrong after a server restored a snapshot, and the test \
+        delivered requests again";
     let cluster = &service.cluster;
     // Write enough entries to move all earlier entries into a snapshot.
     let compact =
         || service.run_calls(CLIENT_B, (0..10).map(|_| service.append_call("z")).collect());
     let check_restored = || {
         service.read_all(CLIENT_C)?;
-        service.check_history_with(
+        service.check_history_after(
             "a read returned a wrong value after a server restored its state from a snapshot",
+            Part::ServiceSnapshots,
         )
     };
     let lagging_server = cluster.random_server();
@@ -193,11 +202,11 @@ fn duplicates_in_snapshots(service: &Service) -> Result {
     check_restored()?;
 
     cluster.step(4);
-    repeat_requests(service, &requests, LOST_TABLE_CAUSE)?;
+    repeat_requests(service, &requests, SITUATION, Part::ServiceSnapshots)?;
 
     cluster.step(5);
     compact()?;
     service.restart_all()?;
     check_restored()?;
-    repeat_requests(service, &requests, LOST_TABLE_CAUSE)
+    repeat_requests(service, &requests, SITUATION, Part::ServiceSnapshots)
 }

@@ -12,6 +12,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use linearizability::{Model, kv};
+use protocol::hint::{Explanation, Hint, Part};
 use raft_suite::RaftCheckers;
 use rand::RngExt;
 
@@ -31,6 +32,7 @@ pub(crate) struct Service {
     pub(crate) cluster: Cluster<Objects<ReportingKv>>,
     raft: RaftCheckers,
     history: Arc<Recorder<kv::Kv>>,
+    takes_snapshots: bool,
     /// Number of unique values that have been generated for writes.
     value_count: AtomicU64,
 }
@@ -76,6 +78,7 @@ pub(crate) fn run_with_intervals(
     test: impl FnOnce(&Service) -> Result,
 ) -> Result {
     let Setup { servers, clients, .. } = setup;
+    let takes_snapshots = intervals.iter().any(Option::is_some);
     // Each incarnation of a client node gets a new client ID.
     let next_client = AtomicU64::new(servers as u64);
     let init = move |node| {
@@ -88,8 +91,13 @@ pub(crate) fn run_with_intervals(
     let raft = RaftCheckers::new(ctx, servers);
     let objects = || raft.watch(Objects::new(init, |_, _| Ok(())), |update| Some(update));
     let cluster = Cluster::with_clients(ctx, servers, clients, objects)?;
-    let service =
-        Service { cluster, raft, history: Arc::default(), value_count: AtomicU64::new(0) };
+    let service = Service {
+        cluster,
+        raft,
+        history: Arc::default(),
+        takes_snapshots,
+        value_count: AtomicU64::new(0),
+    };
     test(&service)?;
     ctx.rounds_over();
     ctx.at("Final step: read all keys, and check that the history of calls is linearizable");
@@ -178,9 +186,18 @@ impl Service {
     /// Builds the failure for a service that makes no progress. If the history already has a wrong
     /// answer, returns that failure instead, because it is more informative.
     fn no_progress_failure(&self, message: String) -> Failure {
-        let message = match self.raft.stuck_after_snapshot() {
-            Some(cause) => format!("{message}. Likely cause: {cause}"),
-            None => message,
+        let message = match (self.raft.stuck_after_snapshot(), self.raft.idle_leader()) {
+            (Some(cause), _) => format!("{message}. Likely cause: {cause}"),
+            (None, Some(leader)) => {
+                let facts =
+                    format!("{message}. The leader, server {leader}, has committed its whole log");
+                let hint = Hint::at([Part::AnsweringWrites, Part::Retrying, Part::Applying]).advise(
+                    "Every waiting handler must be woken or time out, also at a deposed leader and \
+                     for a repeated request. A client must then try the other servers",
+                );
+                Explanation::new(facts, hint).into()
+            }
+            (None, None) => message,
         };
         let liveness_failure =
             || Failure { kind: FailureKind::Liveness, ..self.cluster.ctx().overdue(message) };
@@ -202,18 +219,35 @@ impl Service {
 
     /// Checks that the history of calls so far is linearizable.
     pub(crate) fn check_history(&self) -> Result {
-        self.history.check(self.cluster.ctx())
+        self.history.check(self.cluster.ctx()).map_err(|failure| self.refine_hint(failure, None))
     }
 
-    /// Checks that the history of calls so far is linearizable. If it is not, the failure message
-    /// starts with `cause`, which is the test's explanation of the violation.
-    pub(crate) fn check_history_with(&self, cause: &str) -> Result {
-        self.check_history().map_err(|failure| match failure.kind {
+    /// Checks the history after the test has created a `situation` that challenges the `target`
+    /// part of the service. A failure's message starts with `situation`.
+    pub(crate) fn check_history_after(&self, situation: &str, target: Part) -> Result {
+        self.history.check(self.cluster.ctx()).map_err(|failure| match failure.kind {
             FailureKind::Safety => {
-                Failure { message: format!("{cause}: {}", failure.message), ..failure }
+                let message = format!("{situation}: {}", failure.message);
+                self.refine_hint(Failure { message, ..failure }, Some(target))
             }
             _ => failure,
         })
+    }
+
+    /// Adds what the test knows about the servers to the hint of a wrong answer. The `target` part
+    /// comes first if it fits the answers.
+    fn refine_hint(&self, failure: Failure, target: Option<Part>) -> Failure {
+        let Some(mut hint) = failure.hint() else { return failure };
+        // A snapshot can lose writes, or the table that detects duplicates.
+        let may_have_lost_state =
+            hint.parts()[0] != Part::AnsweringReads || target == Some(Part::ServiceSnapshots);
+        if may_have_lost_state && self.takes_snapshots && self.raft.may_have_restored() {
+            hint = hint.also(Part::ServiceSnapshots);
+        }
+        let fitting_target = target.filter(|target| hint.parts().contains(target));
+        let hint = hint.prefer(fitting_target);
+        let advice = advice_for(hint.parts()[0]);
+        failure.with_hint(hint.advise(advice))
     }
 
     /// Returns the leader with the highest term among the servers that are running and not paused,
@@ -256,6 +290,25 @@ impl Service {
     pub(crate) fn restart_all(&self) -> Result {
         self.cluster.servers().for_each(|server| self.cluster.crash(server));
         self.cluster.servers().try_for_each(|server| self.cluster.restart(server))
+    }
+}
+
+/// Returns the rule that `part` of a key/value service must follow.
+fn advice_for(part: Part) -> &'static str {
+    match part {
+        Part::AnsweringReads => {
+            "A server that answers a read must still be the leader, have a valid lease (if any), \
+             and have applied all committed writes"
+        }
+        Part::DetectingDuplicates => {
+            "The check for duplicates must happen when a put or an append is applied, and must \
+             also recognize a client's older requests"
+        }
+        Part::ServiceSnapshots => {
+            "A snapshot must contain the values and the table that detects duplicates, and must \
+             replace both when it is restored"
+        }
+        _ => "A handler may report success only after its own command is committed and applied",
     }
 }
 

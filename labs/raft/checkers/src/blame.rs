@@ -1,18 +1,19 @@
-//! Converts a violation to a test failure, and chooses the parts of the solution that its hint names.
+//! Converts a violation to a test failure, and chooses its hint.
+//!
+//! The check that finds a violation names the parts that can cause it in any run. This module adds
+//! the parts that the run's snapshots and restarts suggest.
 
 use protocol::hint::{Explanation, Hint, Part};
 use protocol::{Failure, FailureKind};
 use raft_trace::Property;
 
-use crate::{Checkers, Violation};
+use crate::{Checkers, CourseRule, LogIndex, Violation};
 
 impl Checkers {
     /// Converts `violation` to a test failure, which also lists the events that led to the
     /// violation.
     pub fn failure(&self, violation: &Violation) -> Failure {
-        let suspect_snapshot = self.describe_suspect_snapshot(violation);
-        let snapshot_hint = self.snapshot_hint(violation, suspect_snapshot.is_some());
-        let message = match suspect_snapshot {
+        let message = match self.describe_suspect_snapshot(violation) {
             Some(snapshot) => format!("after {snapshot}, {}", violation.message),
             None => violation.message.clone(),
         };
@@ -21,27 +22,65 @@ impl Checkers {
             .related_lines(violation)
             .chain(self.events_leading_to(violation))
             .collect();
-        let usual_hint = || Hint::at(violation.property.parts());
+        let hint = self.hint_for(violation);
         if let Some(rule) = violation.rule {
-            let explanation = Explanation::new(message, snapshot_hint.unwrap_or_else(usual_hint));
+            let explanation = Explanation::new(message, hint);
             return rule.broken(Failure { details, ..Failure::check(explanation) });
         }
         let facts = violation.property.with_source(&message);
-        let explanation = match (violation.hint.clone(), self.describe_unsaved_server(violation)) {
-            (Some(hint), _) => Explanation::new(facts, hint),
-            (None, Some(unsaved)) => {
+        let explanation = match self.describe_unsaved_server(violation) {
+            Some(unsaved) => {
                 Explanation::new(format!("{facts}. Note that {unsaved}"), Part::Saving)
             }
-            (None, None) => {
-                let hint = snapshot_hint.or_else(|| self.restart_hint(violation));
-                Explanation::new(facts, hint.unwrap_or_else(usual_hint))
-            }
+            None => Explanation::new(facts, hint),
         };
         Failure {
             property: Some(violation.property.name().into()),
             details,
             ..Failure::new(FailureKind::Safety, explanation)
         }
+    }
+
+    /// Returns the parts that can have caused `violation` in this run.
+    fn hint_for(&self, violation: &Violation) -> Hint {
+        use Property::{CommitRule, LogMatching, NoGaps, NothingButMessages, StateMachineSafety};
+        let property = violation.property;
+        // Only a restart can reveal a mistake in saving.
+        let usual_parts = property.parts().iter().filter(|part| **part != Part::Saving);
+        let mut hint = violation.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts));
+        // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
+        let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
+        let first_server = servers.clone().next();
+        if let Some(index) = self.snapshot_boundary_near(violation) {
+            hint = hint.prefer([Part::TakingSnapshots]).advise(format!(
+                "A snapshot ends at index {index}. Check the term that is stored for that index"
+            ));
+        }
+        let is_about_commits = matches!(property, CommitRule | NothingButMessages);
+        let restarted_server = self.find_restarted_server(violation).or_else(|| {
+            first_server.filter(|server| is_about_commits && self.has_only_restored_state(*server))
+        });
+        if let Some(server) = restarted_server {
+            hint = hint.prefer([Part::Saving]).advise(format!("Server {server} had restarted"));
+        } else if matches!(property, LogMatching | NoGaps | NothingButMessages | StateMachineSafety)
+            && violation.rule != Some(CourseRule::IndicesOnlyRise)
+            && servers.any(|server| self.servers[server].incarnation > 1)
+        {
+            // The checkers do not know in which incarnation the server got the wrong entry.
+            hint = hint.also(Part::Saving);
+        }
+        hint.prefer(self.snapshot_suspects(violation))
+    }
+
+    /// Returns the last index of a server's snapshot, if `violation` is about the term of that
+    /// entry.
+    fn snapshot_boundary_near(&self, violation: &Violation) -> Option<LogIndex> {
+        let is_about_terms =
+            matches!(violation.property, Property::LogMatching | Property::NothingButMessages);
+        let index = violation.index.filter(|_| is_about_terms && violation.hint.is_none())?;
+        let states = violation.servers.iter().filter_map(|server| self.servers.get(*server));
+        let mut ends = states.flat_map(|state| [Some(state.snapshot_index), state.restored_index]);
+        ends.find_map(|end| end.filter(|end| *end > 0 && (*end..=end + 1).contains(&index)))
     }
 
     /// Returns the events that led to `violation`, with one line for each event.

@@ -14,6 +14,7 @@
 //! majority that includes the leader therefore does not prove that the entry is committed.
 
 use crate::{Command, LogIndex, ServerId, Term};
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::Checkers;
@@ -296,10 +297,7 @@ impl Checkers {
             )
         };
         if commit > self.commits.last_committable() {
-            return Err(self
-                .uncommitted_violation(claim(), commit)
-                .servers([server])
-                .terms([term]));
+            return Err(self.uncommitted_violation(claim(), server, commit).terms([term]));
         }
         if commit > self.servers[server].known_commit {
             return Err(self
@@ -367,7 +365,7 @@ impl Checkers {
             } else {
                 format!("server {server} applied the entry at index {index}")
             };
-            return Err(self.uncommitted_violation(claim, index).servers([server]));
+            return Err(self.uncommitted_violation(claim, server, index));
         };
         let message = format!(
             "server {server} applied command {command} at index {index}, but a majority of the \
@@ -379,15 +377,33 @@ impl Checkers {
             .index(index))
     }
 
-    /// Builds the violation for a server that treats `index` as committed, although it cannot be
+    /// Builds the violation for a `server` that treats `index` as committed, although it cannot be
     /// committed. The message starts with `claim`, and then explains which condition the latest
     /// leader has not met.
-    pub(crate) fn uncommitted_violation(&self, claim: String, index: LogIndex) -> Violation {
+    pub(crate) fn uncommitted_violation(
+        &self,
+        claim: String,
+        server: ServerId,
+        index: LogIndex,
+    ) -> Violation {
         let reason = self.leaders.iter().next_back().map_or_else(
             || "No leader has been elected yet".to_owned(),
             |(term, leader)| self.explain_uncommitted(*term, leader, index),
         );
-        Violation::new(CommitRule, format!("{claim}. {reason}")).index(index)
+        Violation::new(CommitRule, format!("{claim}. {reason}"))
+            .servers([server])
+            .index(index)
+            .hint(self.commit_hint(server))
+    }
+
+    /// Returns the parts that can advance the commit index of `server` too far.
+    pub(crate) fn commit_hint(&self, server: ServerId) -> Hint {
+        let as_leader = [Part::Committing, Part::TrackingFollowers];
+        match self.leaders.iter().rfind(|(_, leader)| leader.server == server) {
+            Some((term, _)) if *term == self.servers[server].terms.highest => Hint::at(as_leader),
+            Some(_) => Hint::from(Part::StoringEntries).or_at(as_leader),
+            None => Hint::at([Part::StoringEntries, Part::Applying]),
+        }
     }
 
     fn explain_uncommitted(&self, term: Term, leader: &Leader, index: LogIndex) -> String {

@@ -66,7 +66,12 @@ impl Candidate {
     }
 }
 
-/// Formats the hint for a `server` that started an election too soon after voting for another
+fn higher_term_hint() -> Hint {
+    Hint::at([Part::Voting, Part::ChangingTerms])
+        .advise("Every request with a higher term must update currentTerm (§5.1)")
+}
+
+/// Describes a `server` that started an election too soon after voting for another
 /// server. `waited` is the time between the vote and the election.
 pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> Explanation {
     Explanation::new(
@@ -168,10 +173,10 @@ impl Checkers {
             terms.values().flatten().map(|(_, candidacy)| candidacy.started_at).max()
         else {
             let servers = name_servers(scope.servers);
-            return Some(Explanation::new(
-                format!("{servers} sent no RequestVote, so no election started"),
-                Part::ElectionTimer,
-            ));
+            let facts = format!("{servers} sent no RequestVote, so no election started");
+            return Some(
+                self.widen_timer_hint(Explanation::new(facts, Part::ElectionTimer), scope),
+            );
         };
         let elections = terms.into_iter().map(|(term, candidates)| Election { term, candidates });
         let elections = Elections(elections.collect());
@@ -188,12 +193,36 @@ impl Checkers {
                 )
             })
         });
-        Some(cause.or_else(|| self.explain_timing_fault(&elections)).unwrap_or_else(|| {
+        let cause = cause.or_else(|| self.explain_timing_fault(&elections));
+        Some(cause.map(|cause| self.widen_timer_hint(cause, scope)).unwrap_or_else(|| {
             Explanation::without_hint(match elections.0.len() {
                 1 => "one election was held, but no candidate won".to_owned(),
                 count => format!("{count} elections were held, but no candidate won"),
             })
         }))
+    }
+
+    /// If `explanation` blames the election timer, adds the other parts that the latest election of
+    /// any server in `scope` shows to be suspicious.
+    fn widen_timer_hint(&self, mut explanation: Explanation, scope: Scope<'_>) -> Explanation {
+        let Some(hint) = explanation.hint.take_if(|hint| hint.parts() == [Part::ElectionTimer])
+        else {
+            return explanation;
+        };
+        let latest_candidacies = || {
+            scope.servers.iter().filter_map(|server| {
+                let found = self.candidates.iter().rfind(|((_, candidate), _)| candidate == server);
+                found.map(|(_, candidacy)| candidacy)
+            })
+        };
+        let may_be_blocked = latest_candidacies()
+            .any(|candidacy| candidacy.asked_voters.len() + 1 < self.servers.len());
+        let mut states = scope.servers.iter().map(|server| &self.servers[*server]);
+        let ignores_terms = latest_candidacies().any(|candidacy| candidacy.had_received_term)
+            || states.any(|state| state.received_term > state.terms.highest);
+        let hint = hint.or_at(may_be_blocked.then_some(Part::RequestingVotes));
+        explanation.hint = Some(if ignores_terms { hint.also(Part::ChangingTerms) } else { hint });
+        explanation
     }
 
     /// Explains which step of the elections among `servers` fails: requesting, granting or counting
@@ -241,6 +270,19 @@ impl Checkers {
                     .advise("A new term must clear votedFor"),
             ));
         }
+        if let Some((some_elections, (server, term))) =
+            elections.find_frequent(2, |election, server, candidacy| {
+                candidacy.had_received_term.then_some((server, election.term))
+            })
+        {
+            return Some(Explanation::new(
+                format!(
+                    "in {some_elections}, a server started an election in a term that it had \
+                     already seen in a request (most recently server {server} in term {term})"
+                ),
+                higher_term_hint(),
+            ));
+        }
         if let Some((some_elections, voter)) =
             elections.find_frequent(2, |_, _, candidacy| candidacy.refused_by_older_term)
         {
@@ -249,8 +291,7 @@ impl Checkers {
                     "in {some_elections}, a server refused its vote and replied with a term lower \
                      than the candidate's term (most recently server {voter})"
                 ),
-                Hint::at([Part::Voting, Part::ChangingTerms])
-                    .advise("A request with a higher term must update currentTerm (§5.1)"),
+                higher_term_hint(),
             ));
         }
         let (some_elections, (server, voter)) =

@@ -116,7 +116,9 @@ impl Checkers {
             "server {server} accepted an AppendEntries for the old term {term} from server \
              {leader}, although server {server} was already in term {highest}"
         );
-        let finding = Violation::new(StaleTermsAreRefused, message).servers([server, leader]);
+        let finding = Violation::new(StaleTermsAreRefused, message)
+            .servers([server, leader])
+            .hint(Part::StoringEntries.advise("It must refuse a request with an old term"));
         let stored =
             self.leaders.get(&term).map_or(0, |leader| leader.sent_to[server].stored_index);
         let is_new = !append.entries.is_empty() && append.last().index > stored;

@@ -3,7 +3,7 @@
 //! Only these observations can prove that a server has lost an entry: a vote that it grants, a vote
 //! request that it sends, its log as leader, and its exposed internal state.
 
-use protocol::hint::Part;
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::AcknowledgedEntriesStay;
 
 use crate::traffic::Position;
@@ -138,13 +138,19 @@ impl Checkers {
             state.restart_suffix(),
             last.as_end()
         );
-        let mut violation = Violation::new(AcknowledgedEntriesStay, message);
-        violation.hint = self.may_ignore_own_snapshot(server, last).then(|| {
+        let was_requested = self.leaders.get(&term).is_none_or(|leader| leader.server != server);
+        let hint = if self.may_ignore_own_snapshot(server, last) {
             Part::RequestingVotes.advise(
                 "If a snapshot has replaced the whole log, the index and the term of the last \
                  entry are those of the snapshot",
             )
-        });
+        } else if was_requested && last.index == 0 {
+            Hint::at([Part::RequestingVotes, Part::StoringEntries])
+        } else {
+            // A vote request may describe the log wrongly, or may have been created too early.
+            Hint::from(Part::StoringEntries).or_at(was_requested.then_some(Part::RequestingVotes))
+        };
+        let violation = Violation::new(AcknowledgedEntriesStay, message).hint(hint);
         Err(violation.servers([server]).terms([held.term, term]).index(held.index))
     }
 

@@ -177,7 +177,9 @@ impl Event {
                 matches_server && violation.index == Some(last.index)
             }
             EventKind::LeaderHasEntry { .. } | EventKind::ReceivesEntries { .. } => false,
-            EventKind::ReceivesSnapshot { .. } => matches_server && violation.index.is_some(),
+            EventKind::ReceivesSnapshot { term, .. } => {
+                matches_server && (violation.index.is_some() || violation.terms.contains(&term))
+            }
             EventKind::RefusesAppend { term, .. } => {
                 matches_server && violation.terms.contains(&term)
             }

@@ -4,6 +4,7 @@
 //! is returned to the caller. A server cannot know the content of a message before that moment.
 
 use crate::{Command, LogIndex, ServerId, Term};
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::{self, CommitRule, ElectionSafety, NothingButMessages};
 
 use super::Checkers;
@@ -68,10 +69,13 @@ impl Checkers {
         };
         let message = format!(
             "server {server} became the leader of term {term} too early. A majority had voted for \
-             it, but {detail}. The server may have counted a refusal, a vote of an earlier term, \
-             or the same vote twice"
+             it, but {detail}"
         );
-        Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
+        let hint = Part::CountingVotes.advise(
+            "The server may have counted a refusal, a vote of an earlier term, or the same vote \
+             twice",
+        );
+        Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]).hint(hint))
     }
 
     /// Checks the entries of earlier terms that the leader `server` sends in `append`. The server
@@ -97,6 +101,11 @@ impl Checkers {
                     "sent an AppendEntries as the leader of term {term} that refers to the entry \
                      at {position}"
                 )
+            })
+            .map_err(|violation| match position.term {
+                // No entry has term 0, so the request refers to an index beyond the leader's log.
+                0 => violation.hint(Hint::at([Part::TrackingFollowers, Part::SendingEntries])),
+                _ => violation,
             })
         })
     }
@@ -159,7 +168,9 @@ impl Checkers {
             "server {server} applied command {command} at index {index}, but never received that \
              command in any message"
         );
-        Err(Violation::new(NothingButMessages, message).servers([server]).index(index))
+        let hint = Hint::at(NothingButMessages.parts())
+            .advise("Also check whether the servers share global variables or files");
+        Err(Violation::new(NothingButMessages, message).servers([server]).index(index).hint(hint))
     }
 
     /// Checks that `server` can know that `index` is committed. Either a leader has announced the
@@ -192,6 +203,6 @@ impl Checkers {
         };
         let message =
             format!("{claim}. However, the messages that server {server} has received {knowledge}");
-        Violation::new(property, message).servers([server])
+        Violation::new(property, message).servers([server]).hint(self.commit_hint(server))
     }
 }

@@ -287,7 +287,7 @@ impl Checkers {
         self.coverage.count_check(CommitRule);
         if commit > self.commits.last_committable() {
             let claim = format!("server {server} treats index {commit} as committed");
-            return Err(self.uncommitted_violation(claim, commit).servers([server]));
+            return Err(self.uncommitted_violation(claim, server, commit));
         }
         let reason = if commit > end.index {
             format!("the server's log {}", end.as_end())

@@ -21,7 +21,8 @@ const STABLE_LEADER_TIME: Duration = Duration::from_secs(2);
 const MIN_OCCURRENCES: usize = 3;
 
 fn silent_leader_hint() -> Hint {
-    Part::SendingEntries.advise("Check whether anything blocks that loop")
+    Hint::at([Part::SendingEntries, Part::Locking])
+        .advise("Check whether anything blocks that loop")
 }
 
 fn early_election_hint() -> Hint {
@@ -212,7 +213,13 @@ impl Checkers {
              sent it no AppendEntries for {:.2} s",
             silence.as_secs_f64()
         ));
-        explanation.hint = candidacy.was_neglected.then(silent_leader_hint);
+        explanation.hint = candidacy.was_neglected.then(|| {
+            // A winner that has never sent a heartbeat may still be waiting for further votes.
+            let previous = self.leaders.range(..term).next_back();
+            let is_silent =
+                previous.is_some_and(|(_, led)| led.sent_to[server].end_index.is_none());
+            silent_leader_hint().or_at(is_silent.then_some(Part::RequestingVotes))
+        });
         Some(explanation)
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{CourseRule, LogIndex, ServerId, Term};
-use protocol::hint::Part;
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionSafety, LeaderAppendOnly, LeaderCompleteness, LogMatching,
 };
@@ -132,10 +132,10 @@ impl Checkers {
             Some(actual) => {
                 let message =
                     format!("{actual}, but reported that it is the leader of term {term}");
-                Violation { message, ..violation }.hint(
-                    Part::ReportingState
-                        .advise("Read the role and the term in one critical section"),
-                )
+                Violation { message, ..violation }
+                    .hint(Hint::at([Part::ReportingState, Part::ChangingTerms]).advise(
+                    "Read the role and the term in one critical section, and change them in one",
+                ))
             }
             None => violation,
         })
@@ -166,7 +166,9 @@ impl Checkers {
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!("{actual}, but sent an AppendEntries with term {term}");
-                Violation { message, ..violation }
+                let hint = Hint::at([Part::SendingEntries, Part::ChangingTerms])
+                    .advise("Check the role and read the term in one critical section");
+                Violation { message, ..violation }.hint(hint)
             }
             None => violation,
         })
@@ -302,7 +304,8 @@ impl Checkers {
             violation.message
         );
         Violation { message, ..violation }.hint(Part::AcceptingCommands.advise(
-            "It must check the role, read the term and append the entry without releasing the lock",
+            "That function must check the role, read the term and append the entry without \
+             releasing the lock",
         ))
     }
 
@@ -380,6 +383,7 @@ impl Checkers {
             log.as_end()
         );
         Err(Violation::new(LeaderCompleteness, message)
+            .hint(Hint::at([Part::Voting, Part::RequestingVotes, Part::StoringEntries]))
             .servers([server])
             .terms([term, committed.term])
             .index(committed.index))

@@ -27,6 +27,7 @@ impl Checkers {
         state.incarnation = incarnation.number;
         state.is_alive = true;
         state.terms_at_start = state.terms;
+        state.started_at = self.history.now;
         state.interrupted_appends.append(&mut state.active_appends);
         state.interrupted_appends.retain(|request| request.leader_term >= state.terms.binding);
         state.active_vote_requests.clear();

@@ -2,13 +2,14 @@
 //! persists its state.
 
 use protocol::clue::Clue;
-use protocol::hint::{Hint, Part};
+use protocol::hint::Part;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, LeaderAppendOnly,
     LeaderCompleteness, LogMatching, OneVoteATerm, StaleTermsAreRefused, StateMachineSafety,
     TermsNeverGoBack,
 };
 
+use crate::server::Leader;
 use crate::{Checkers, ServerId, Term, Violation};
 
 impl Checkers {
@@ -23,6 +24,12 @@ impl Checkers {
         })
     }
 
+    /// Returns whether any server has restarted or has received a snapshot.
+    #[doc(hidden)]
+    pub fn may_have_restored(&self) -> bool {
+        self.servers.iter().any(|state| state.incarnation > 1 || state.received_snapshot.is_some())
+    }
+
     /// Describes a server that has never persisted its state, preferably a server of `violation`.
     pub(crate) fn describe_unsaved_server(&self, violation: &Violation) -> Option<String> {
         let mut servers = violation.servers.iter().chain(&self.unsaved_servers);
@@ -32,16 +39,19 @@ impl Checkers {
             .map(describe_never_saved)
     }
 
-    /// Returns the hint for `violation` if a restart may have caused the violation. The restart may
-    /// also be a coincidence, so the hint also names the code that normally ensures the property.
-    pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<Hint> {
-        let server = self.find_restarted_server(violation)?;
-        let hint = Hint::at(violation.property.parts()).or_at([Part::Saving]);
-        Some(hint.advise(format!("Server {server} restarted between the conflicting events")))
+    /// Returns whether `server` has restarted, and has neither led nor followed a leader since
+    /// then. The server then knows only what it has restored.
+    pub(crate) fn has_only_restored_state(&self, server: ServerId) -> bool {
+        let state = &self.servers[server];
+        let is_in_touch = |(term, leader): (&Term, &Leader)| {
+            leader.sent_to[server].followed_at > state.started_at
+                || leader.server == server && *term > state.terms_at_start.highest
+        };
+        state.incarnation > 1 && !self.leaders.iter().any(is_in_touch)
     }
 
     /// Returns the server that restarted between the two conflicting events of `violation`, if any.
-    fn find_restarted_server(&self, violation: &Violation) -> Option<ServerId> {
+    pub(crate) fn find_restarted_server(&self, violation: &Violation) -> Option<ServerId> {
         // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first = servers.clone().next()?;
@@ -62,7 +72,13 @@ impl Checkers {
                     && promises.any(|((_, term), (leader, _))| {
                         *leader == first && had_reached(first, *term)
                     });
-                (had_acknowledged || had_accepted).then_some(first)
+                // A server of the majority that stored the entry may have lost it.
+                let mut holders = self.commits.majority_of(index).iter();
+                let restarted_holder = holders
+                    .find(|event| self.servers[event.server].started_at > event.time)
+                    .filter(|_| violation.property == LeaderCompleteness);
+                let holder = restarted_holder.map(|event| event.server);
+                (had_acknowledged || had_accepted).then_some(first).or(holder)
             }
             OneVoteATerm | TermsNeverGoBack | StaleTermsAreRefused => {
                 had_reached(first, *violation.terms.iter().max()?).then_some(first)

@@ -115,7 +115,7 @@ impl Checkers {
                 let violation = Violation::new(LogMatching, message).hint(hint);
                 violation.terms([last.term, term]).index(last.index)
             }
-            None => self.uncommitted_violation(claim, last.index),
+            None => self.uncommitted_violation(claim, server, last.index),
         };
         Err(violation.servers([server]))
     }

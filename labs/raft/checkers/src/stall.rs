@@ -112,6 +112,16 @@ impl Checkers {
         (self.elapsed_since(since) >= MAX_LEADERLESS_TIME).then(|| Stall::new(since, cause))
     }
 
+    /// Returns the latest leader, if it keeps sending heartbeats and has committed its whole log. A
+    /// service that waits then does not wait for Raft's replication.
+    #[doc(hidden)]
+    pub fn idle_leader(&self) -> Option<ServerId> {
+        let (server, term) = self.latest_winner().filter(|_| self.sees_votes_and_entries())?;
+        let leader = &self.leaders[&term];
+        let is_active = self.elapsed_since(leader.last_sent_at()) < MAX_PROGRESS_DELAY;
+        (is_active && self.is_committed(leader.log.end.index)).then_some(server)
+    }
+
     /// Returns whether `server` is known not to have applied `index`.
     fn is_behind(&self, server: ServerId, index: LogIndex) -> bool {
         self.servers[server].last_applied.is_some_and(|(applied, _)| applied < index)

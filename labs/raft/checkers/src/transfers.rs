@@ -10,12 +10,12 @@ use std::time::Duration;
 use protocol::hint::{Explanation, Hint, Part};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, ElectionRestriction, LeaderAppendOnly, LogMatching,
-    MatchIndex, NoGaps, StateMachineSafety,
+    MatchIndex, NoGaps, OneVoteATerm, StaleTermsAreRefused, StateMachineSafety, TermsNeverGoBack,
 };
 
 use crate::history::EventKind;
 use crate::traffic::{Append, AppendEntriesReply, Install};
-use crate::{Checkers, LogIndex, ServerId, Violation};
+use crate::{Checkers, LogIndex, ServerId, Term, Violation};
 
 /// Number of snapshot attempts or refused requests after which a follower is considered stuck.
 const STUCK_ATTEMPTS: u32 = 5;
@@ -89,6 +89,7 @@ impl Checkers {
             self.history.add(server, EventKind::ReceivesSnapshot { term, leader, last });
         }
         let state = &mut self.servers[server];
+        state.received_snapshot = Some(last.index);
         if term < state.terms.highest {
             return;
         }
@@ -126,26 +127,24 @@ impl Checkers {
         }
     }
 
-    /// Returns the hint for `violation` if a snapshot may have caused the
-    /// violation. `is_suspect` is true if `describe_suspect_snapshot` has already found an
-    /// InstallSnapshot request that may be the cause.
-    pub(crate) fn snapshot_hint(&self, violation: &Violation, is_suspect: bool) -> Option<Hint> {
+    /// Returns the parts that handle snapshots, if a received snapshot may have caused `violation`.
+    pub(crate) fn snapshot_suspects(&self, violation: &Violation) -> &'static [Part] {
         let first_server = violation.servers.first().and_then(|server| self.servers.get(*server));
         let may_have_cut_log = violation.property == AcknowledgedEntriesStay
             && first_server.is_some_and(|state| state.held_log.snapshot_index.is_some());
-        let part = match violation.property {
-            CommitRule | MatchIndex => Part::SendingSnapshots,
-            _ => Part::InstallingSnapshots,
-        };
-        let usual_parts = violation.property.parts();
-        (is_suspect || may_have_cut_log).then(|| Hint::from(part).or_at(usual_parts))
+        match violation.property {
+            _ if !may_have_cut_log && self.suspect_transfer(violation).is_none() => &[],
+            CommitRule | MatchIndex => &[Part::SendingSnapshots],
+            StateMachineSafety => &[Part::InstallingSnapshots, Part::SendingSnapshots],
+            _ => &[Part::InstallingSnapshots],
+        }
     }
 
-    /// Describes the latest InstallSnapshot that one of the servers has received, if that request
-    /// may have caused `violation`.
-    pub(crate) fn describe_suspect_snapshot(&self, violation: &Violation) -> Option<String> {
+    /// Returns the latest InstallSnapshot that one of the servers has received, if that request may
+    /// have caused `violation`.
+    fn suspect_transfer(&self, violation: &Violation) -> Option<&SnapshotTransfer> {
         let can_be_cause = |transfer: &&SnapshotTransfer| {
-            let Install { leader, last, .. } = transfer.install;
+            let Install { term, leader, last, .. } = transfer.install;
             let is_involved = |server| violation.servers.contains(&server);
             match violation.property {
                 AcknowledgedEntriesStay | ElectionRestriction => {
@@ -155,17 +154,33 @@ impl Checkers {
                 StateMachineSafety | NoGaps => {
                     is_involved(transfer.to) && violation.index == Some(last.index)
                 }
+                // The server may have taken the snapshot's last term for its current term, and may
+                // then have started an election.
+                OneVoteATerm | StaleTermsAreRefused | TermsNeverGoBack => {
+                    let is_near =
+                        |low: &Term| (last.term..=last.term + 1).contains(low) && *low < term;
+                    violation.servers.first() == Some(&transfer.to)
+                        && violation.terms.iter().any(is_near)
+                }
                 CommitRule => is_involved(leader) && violation.index > Some(last.index),
                 _ => false,
             }
         };
         let mut transfers = self.servers.iter().filter_map(|state| state.transfer.as_ref());
-        let transfer = transfers.find(can_be_cause)?;
-        let has_restarted = self.servers[transfer.to].incarnation > transfer.incarnation;
-        Some(format!(
-            "{transfer}{}",
-            if has_restarted { " and the receiver restarted" } else { "" }
-        ))
+        transfers.find(can_be_cause)
+    }
+
+    /// Returns whether the receiver of `transfer` has restarted since the transfer.
+    fn has_restarted_after(&self, transfer: &SnapshotTransfer) -> bool {
+        self.servers[transfer.to].incarnation > transfer.incarnation
+    }
+
+    /// Describes the InstallSnapshot request that may have caused `violation`, if any.
+    pub(crate) fn describe_suspect_snapshot(&self, violation: &Violation) -> Option<String> {
+        let transfer = self.suspect_transfer(violation)?;
+        let restart =
+            if self.has_restarted_after(transfer) { " and the receiver restarted" } else { "" };
+        Some(format!("{transfer}{restart}"))
     }
 
     /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
@@ -195,8 +210,22 @@ impl Checkers {
             refused_prev_index: prev_index,
             ..
         } = transfer;
-        let problem = if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
-            if prev_index <= leader.acked_logs[to].end.index {
+        let was_acknowledged = prev_index <= leader.acked_logs[to].end.index;
+        let has_lost_snapshot = refusals >= STUCK_ATTEMPTS
+            && was_acknowledged
+            && prev_index >= install.last.index
+            && self.has_restarted_after(&transfer);
+        let problem = if has_lost_snapshot {
+            Explanation::new(
+                format!(
+                    "Server {to} acknowledged the snapshot and restarted. Since then, it rejects \
+                     the entries after index {prev_index}"
+                ),
+                Hint::at([Part::Saving, Part::InstallingSnapshots])
+                    .advise("The handler must persist the snapshot before it replies (Figure 13)"),
+            )
+        } else if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
+            if was_acknowledged {
                 Explanation::new(
                     format!(
                         "Server {to} then lost the entry at index {prev_index}, which it had \
@@ -231,7 +260,7 @@ impl Checkers {
         } else if refusals >= STUCK_ATTEMPTS && prev_index == install.last.index {
             Explanation::new(
                 format!(
-                    "Server {to} replied, but did not install the snapshot: it still rejects the \
+                    "Server {to} replied, but still rejects the \
                      entries after the snapshot"
                 ),
                 Part::InstallingSnapshots.advise(

@@ -24,7 +24,8 @@ pub struct Violation {
     /// does not violate Raft's safety.
     pub(crate) rule: Option<CourseRule>,
     /// The probable cause, if the check that found the violation knows more than the property says.
-    pub(crate) hint: Option<Hint>,
+    /// The hint is boxed to keep a [`SafetyResult`] small.
+    pub(crate) hint: Option<Box<Hint>>,
 }
 
 impl Violation {
@@ -68,7 +69,7 @@ impl Violation {
     #[doc(hidden)]
     #[must_use]
     pub fn hint(self, hint: impl Into<Hint>) -> Self {
-        Self { hint: Some(hint.into()), ..self }
+        Self { hint: Some(Box::new(hint.into())), ..self }
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {

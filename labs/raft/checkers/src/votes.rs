@@ -2,6 +2,7 @@
 
 use crate::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
 use protocol::cluster::Incarnation;
+use protocol::hint::{Hint, Part};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, OneVoteATerm,
     StaleTermsAreRefused,
@@ -64,6 +65,7 @@ impl Checkers {
                 leader_silence,
                 was_neglected,
                 timer_wait,
+                had_received_term: self.servers[server].received_term >= term,
                 ..Candidate::default()
             };
             self.candidates.insert((term, server), candidacy);
@@ -117,7 +119,9 @@ impl Checkers {
                  server {voter} was already in term {}",
                 terms_before.highest
             );
-            let finding = Violation::new(StaleTermsAreRefused, message).servers([voter, candidate]);
+            let finding = Violation::new(StaleTermsAreRefused, message)
+                .servers([voter, candidate])
+                .hint(Part::Voting.advise("It must refuse a request with an old term"));
             let earlier = self.servers[voter].votes.get(&term);
             let is_new = earlier.is_none_or(|vote| vote.candidate != candidate);
             self.fail_or_warn(
@@ -264,6 +268,7 @@ impl Checkers {
                 last.as_end()
             );
             return Err(Violation::new(AcknowledgedEntriesStay, message)
+                .hint(Hint::at([Part::StoringEntries, Part::Voting]))
                 .servers([voter, candidate])
                 .terms([held.term, term])
                 .index(held.index));

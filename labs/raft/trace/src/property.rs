@@ -117,10 +117,10 @@ impl Property {
             StoringEntries, TrackingFollowers, Voting,
         };
         match self {
-            Self::ElectionSafety => &[CountingVotes, Voting, Part::ReportingState],
+            Self::ElectionSafety => &[CountingVotes, ChangingTerms, Part::RequestingVotes],
             Self::OneVoteATerm => &[Voting, ChangingTerms, Saving],
             Self::ElectionRestriction | Self::LeaderCompleteness => &[Voting, StoringEntries],
-            Self::LeaderAppendOnly => &[AcceptingCommands],
+            Self::LeaderAppendOnly => &[AcceptingCommands, StoringEntries],
             Self::LogMatching => &[StoringEntries],
             Self::AcknowledgedEntriesStay => &[StoringEntries, Saving],
             Self::StateMachineSafety => &[StoringEntries, Committing, Applying],

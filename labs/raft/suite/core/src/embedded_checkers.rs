@@ -100,6 +100,19 @@ impl RaftCheckers {
         self.observers.safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&servers))
     }
 
+    /// Returns the cluster-wide ID of the leader, if it has committed its whole log.
+    #[doc(hidden)]
+    pub fn idle_leader(&self) -> Option<ServerId> {
+        let leader = self.observers.safety.with_checkers(|checkers| checkers.idle_leader());
+        leader.map(|server| self.servers.start + server)
+    }
+
+    /// Returns whether any server has restarted or has received a snapshot.
+    #[doc(hidden)]
+    pub fn may_have_restored(&self) -> bool {
+        self.observers.safety.with_checkers(|checkers| checkers.may_have_restored())
+    }
+
     /// Returns the cluster-wide ID of the server that won the latest election, if that server may
     /// still be the leader. This method never blocks, so it can implement
     /// [`Workload::leader`](labkit::player::Workload::leader).

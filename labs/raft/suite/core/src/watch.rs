@@ -11,6 +11,7 @@ use labkit::cluster::Incarnation;
 use labrt::channel::Receiver;
 use labrt::thread;
 use labrt::time::Duration;
+use protocol::hint::{Hint, Part};
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
@@ -97,7 +98,12 @@ impl Applied {
             Event::Got(Update::Snapshot(snapshot)) => {
                 applied.record_snapshot(incarnation, snapshot.index, Some(&snapshot.data));
             }
-            Event::Takes(index) => applied.trace_snapshot(incarnation.server, "taken", index),
+            Event::Takes(index) => {
+                applied.trace_snapshot(incarnation.server, "taken", index);
+                let safety = &applied.observers.safety;
+                safety
+                    .with_checkers(|checkers| checkers.has_snapshot_at(incarnation.server, index));
+            }
         })
     }
 
@@ -264,7 +270,10 @@ impl AppliedState {
                       to the snapshot's index"
                     .to_owned(),
             };
-            return violation(Property::StateMachineSafety, detail);
+            let hint = Hint::at([Part::Saving, Part::TakingSnapshots])
+                .advise("A snapshot's data must always stay together with its index");
+            return violation(Property::StateMachineSafety, detail)
+                .map_err(|error| error.hint(hint));
         }
         self.log.skip_to(server, index);
         Ok(())
