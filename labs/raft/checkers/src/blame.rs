@@ -45,9 +45,7 @@ impl Checkers {
     fn hint_for(&self, violation: &Violation) -> Hint {
         use Property::{CommitRule, LogMatching, NoGaps, NothingButMessages, StateMachineSafety};
         let property = violation.property;
-        // Only a restart can reveal a mistake in saving.
-        let usual_parts = property.parts().iter().filter(|part| **part != Part::Saving);
-        let mut hint = violation.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts));
+        let mut hint = violation.hint_of_check();
         // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first_server = servers.clone().next();

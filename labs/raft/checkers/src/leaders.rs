@@ -137,7 +137,11 @@ impl Checkers {
                     "Read the role and the term in one critical section, and change them in one",
                 ))
             }
-            None => violation,
+            None if self.candidates.contains_key(&(term, server)) || !self.sees_votes() => {
+                let hint = violation.hint_of_check().also(Part::ReportingState);
+                violation.hint(hint)
+            }
+            None => violation.hint(Hint::at([Part::ReportingState, Part::ChangingTerms])),
         })
     }
 

@@ -1,7 +1,7 @@
 //! Defines `Violation`, which describes a safety property that did not hold.
 
 use crate::{CourseRule, LogIndex, ServerId, Term};
-use protocol::hint::Hint;
+use protocol::hint::{Hint, Part};
 use raft_trace::Property;
 
 /// A violation of a safety property, with the servers, terms and log index that it involves.
@@ -70,6 +70,13 @@ impl Violation {
     #[must_use]
     pub fn hint(self, hint: impl Into<Hint>) -> Self {
         Self { hint: Some(Box::new(hint.into())), ..self }
+    }
+
+    /// Returns the hint of the check that found the violation, or else the hint of the property.
+    /// The property's hint omits saving, because only a restart can reveal a mistake there.
+    pub(crate) fn hint_of_check(&self) -> Hint {
+        let usual_parts = self.property.parts().iter().filter(|part| **part != Part::Saving);
+        self.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts))
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {
