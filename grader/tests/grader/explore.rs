@@ -36,7 +36,8 @@ fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed sched
 
 1. safety violated: election safety (run 1)
    servers 1 and 2 lead term 3
-   look at how votes are granted and counted, and when a leader reads its current term
+   look at how a candidate counts the replies to RequestVote, at how a server changes its term and role, and at how a
+           candidate sends RequestVote
 
    Details of the failure:
      1 leads
@@ -159,7 +160,8 @@ passed: steady (2 tests)
 
 explore/any-scenario: fail
   safety violated (election safety): servers 1 and 2 lead term 3
-  look at how votes are granted and counted, and when a leader reads its current term
+  look at how a candidate counts the replies to RequestVote, at how a server changes its term and role, and at how a
+          candidate sends RequestVote
   │ 1 leads
   │ 2 leads
   │ Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:

@@ -29,7 +29,7 @@ fn linearizability_checker_explains_a_stale_read() {
         dir.write("h.edn", &text);
         let result = dir.plain_grader("linearizable h.edn --model kv --html h.html").assert();
         result.code(100).stdout_eq(str![[r#"
-not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b" had returned in line 6. The read returned an old value
+not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b" had returned in line 6. The read returned an old value, or client 1's put of "a" was applied again
   client 1 put x = "a": called in line 1, returned in line 2
   client 1 appended "b" to x: called in line 5, returned in line 6
   client 2 read x = "a": called in line 7, returned in line 8
