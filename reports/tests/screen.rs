@@ -143,7 +143,7 @@ fn warnings_of_the_same_kind_are_printed_once_with_the_number_of_tests() {
     let report = build_report(vec![part2_suite(3)], 1, runs, false);
     let text = summary::render(&report, Options { width: 300, ..WINDOW }, 1);
     assert_eq!(text.matches("departure").count(), 1, "{text}");
-    assert!(text.contains("in 3 runs") && text.contains("2 other tests"), "{text}");
+    assert!(text.contains("in 3 runs of 3 tests, for example part2/"), "{text}");
 }
 
 #[test]

@@ -175,6 +175,10 @@ impl<'a> ReportView<'a> {
         let tests =
             suites.iter_mut().flat_map(|suite| suite.tests.extract_if(.., |test| test.is_first));
         let mut failed: Vec<TestView<'_>> = tests.collect();
+        let order = report.tests_in_failure_order();
+        failed.sort_by_cached_key(|view| {
+            order.iter().position(|(_, test)| sanitize_line(&test.id) == view.name)
+        });
         failed.iter_mut().take(MAX_EXPANDED_TESTS).for_each(|test| test.is_open = true);
         let unbuilt: Vec<_> = report.unbuilt().iter().map(unbuilt_lab).collect();
         let unbuilt_links = unbuilt.iter().map(|lab| FailedTest {

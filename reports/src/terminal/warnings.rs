@@ -92,8 +92,8 @@ pub(super) fn print_warnings(page: &mut Page, report: &Report) {
     }
 }
 
-/// Formats the tests that produced a warning, for example `part2/re-election, for example with
-/// seed 7, and 2 other tests`.
+/// Formats the tests that produced a warning, for example `3 tests, for example
+/// part2/re-election with seed 7`.
 fn format_test_names(tests: &[&TestReport]) -> String {
     let Some((first, others)) = tests.split_first() else { return String::new() };
     // Show `warned_seed` only if the test has exactly one warning, because otherwise that seed may
@@ -101,10 +101,11 @@ fn format_test_names(tests: &[&TestReport]) -> String {
     let seed = first
         .warned_seed
         .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
-    let seed = seed.map(|seed| format!(", for example with seed {seed}")).unwrap_or_default();
-    match others.len() as u64 {
-        0 => format!("{}{seed}", first.id),
-        others => format!("{}{seed}, and {}", first.id, plural(others, "other test")),
+    let seed = seed.map(|seed| format!(" with seed {seed}")).unwrap_or_default();
+    match (others, &*seed) {
+        ([], "") => first.id.to_string(),
+        ([], _) => format!("{}, for example{seed}", first.id),
+        _ => format!("{} tests, for example {}{seed}", tests.len(), first.id),
     }
 }
 

@@ -237,7 +237,9 @@ impl Service {
     /// Adds what the test knows about the servers to the hint of a wrong answer. The `target` part
     /// comes first if it fits the answers.
     fn refine_hint(&self, failure: Failure, target: Option<Part>) -> Failure {
-        let Some(mut hint) = failure.hint() else { return failure };
+        let Some(mut hint) = failure.hint().filter(|hint| !hint.parts().is_empty()) else {
+            return failure;
+        };
         // A snapshot can lose writes, or the table that detects duplicates.
         let may_have_lost_state =
             hint.parts()[0] != Part::AnsweringReads || target == Some(Part::ServiceSnapshots);
@@ -293,7 +295,7 @@ impl Service {
     }
 }
 
-/// Returns the rule that `part` of a key/value service must follow.
+/// Returns the rule that `part` of a key/value service must follow, or an empty string.
 fn advice_for(part: Part) -> &'static str {
     match part {
         Part::AnsweringReads => {
@@ -308,7 +310,10 @@ fn advice_for(part: Part) -> &'static str {
             "A snapshot must contain the values and the table that detects duplicates, and must \
              replace both when it is restored"
         }
-        _ => "A handler may report success only after its own command is committed and applied",
+        Part::AnsweringWrites => {
+            "A handler may report success only after its own command is committed and applied"
+        }
+        _ => "",
     }
 }
 

@@ -49,9 +49,10 @@ impl Checkers {
         // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first_server = servers.clone().next();
-        if let Some(index) = self.snapshot_boundary_near(violation) {
+        if let Some(index) = self.snapshot_before(violation) {
             hint = hint.prefer([Part::TakingSnapshots]).advise(format!(
-                "A snapshot ends at index {index}. Check the term that is stored for that index"
+                "A snapshot ends at index {index}. Check which entries remain in the log, and \
+                 which term is stored for that index"
             ));
         }
         let is_about_commits = matches!(property, CommitRule | NothingButMessages);
@@ -70,15 +71,32 @@ impl Checkers {
         hint.prefer(self.snapshot_suspects(violation))
     }
 
-    /// Returns the last index of a server's snapshot, if `violation` is about the term of that
-    /// entry.
-    fn snapshot_boundary_near(&self, violation: &Violation) -> Option<LogIndex> {
-        let is_about_terms =
-            matches!(violation.property, Property::LogMatching | Property::NothingButMessages);
-        let index = violation.index.filter(|_| is_about_terms && violation.hint.is_none())?;
-        let states = violation.servers.iter().filter_map(|server| self.servers.get(*server));
-        let mut ends = states.flat_map(|state| [Some(state.snapshot_index), state.restored_index]);
-        ends.find_map(|end| end.filter(|end| *end > 0 && (*end..=end + 1).contains(&index)))
+    /// Returns the last index of a server's snapshot, if a mistake in discarding the log up to that
+    /// index can explain `violation`.
+    fn snapshot_before(&self, violation: &Violation) -> Option<LogIndex> {
+        use Property::{
+            AcknowledgedEntriesStay, LeaderAppendOnly, LogMatching, NothingButMessages,
+            StateMachineSafety,
+        };
+        let index = violation.index?;
+        let mut states = violation.servers.iter().filter_map(|server| self.servers.get(*server));
+        let is_about_terms = matches!(violation.property, LogMatching | NothingButMessages)
+            && violation.hint.is_none();
+        let is_about_entries = is_about_terms
+            || matches!(
+                violation.property,
+                AcknowledgedEntriesStay | LeaderAppendOnly | StateMachineSafety
+            );
+        states.find_map(|state| {
+            let mut ends = [state.snapshot_index].into_iter().chain(state.restored_index);
+            let boundary = ends.find(|end| *end > 0 && (*end..=end + 1).contains(&index));
+            // A wrong offset moves the remaining entries, and also the next appended entry.
+            let taken = state.snapshot_index;
+            let may_have_shifted = is_about_entries
+                && taken >= state.restored_index.unwrap_or(1)
+                && (taken + 1..=state.log_len_at_snapshot + 1).contains(&index);
+            boundary.filter(|_| is_about_terms).or(may_have_shifted.then_some(taken))
+        })
     }
 
     /// Returns the events that led to `violation`, with one line for each event.

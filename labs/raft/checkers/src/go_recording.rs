@@ -38,7 +38,9 @@ impl Checkers {
     /// Records that `server` has taken or installed a snapshot at `index`. This is used only for
     /// diagnoses.
     pub fn has_snapshot_at(&mut self, server: ServerId, index: LogIndex) {
-        self.servers[server].snapshot_index = index;
+        let state = &mut self.servers[server];
+        state.snapshot_index = index;
+        state.log_len_at_snapshot = state.possible_entries.len();
     }
 
     /// Returns the term of the entry at `index`, or `None` if no entry can be committed at that

@@ -7,6 +7,7 @@ use protocol::hint::{Hint, Part};
 use raft_trace::Property::AcknowledgedEntriesStay;
 
 use crate::traffic::Position;
+use crate::transfers::DISCARD_CONFLICTING_LOG;
 use crate::{Checkers, LogIndex, SafetyResult, ServerId, Term, Violation};
 
 /// The log that a server must still have. The server has acknowledged this log, and no message that
@@ -144,6 +145,8 @@ impl Checkers {
                 "If a snapshot has replaced the whole log, the index and the term of the last \
                  entry are those of the snapshot",
             )
+        } else if self.snapshot_in_conflict(server, last).is_some() {
+            Part::InstallingSnapshots.advise(DISCARD_CONFLICTING_LOG)
         } else if was_requested && last.index == 0 {
             Hint::at([Part::RequestingVotes, Part::StoringEntries])
         } else {

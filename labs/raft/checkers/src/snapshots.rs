@@ -11,7 +11,7 @@
 
 use protocol::hint::{Hint, Part};
 
-use crate::{LogIndex, ServerId, range};
+use crate::{LogIndex, ServerId, Term, range};
 use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
@@ -132,6 +132,40 @@ impl Checkers {
             Ok(())
         } else {
             self.check_commit_is_known(server, index)
+        }
+    }
+
+    /// Returns the last entry of the snapshot that `server` has restored, if the server's log
+    /// continues after that entry with an earlier term. `last` is the end of the server's log.
+    pub(crate) fn snapshot_in_conflict(
+        &self,
+        server: ServerId,
+        last: Position,
+    ) -> Option<Position> {
+        let index = self.servers[server].restored_index.filter(|index| *index < last.index)?;
+        let term = self.commits.term_at(index).filter(|term| *term > last.term)?;
+        Some(Position { index, term })
+    }
+
+    /// Warns if `server`, a candidate of `term` whose log ends at `last`, has kept entries that
+    /// conflict with its snapshot. This is unsafe only after the server has acknowledged the
+    /// snapshot's last entry, which other checks detect.
+    pub(crate) fn check_entries_after_snapshot(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        last: Position,
+    ) {
+        // A delayed vote request may have been created before the snapshot arrived.
+        let is_recent = term > self.servers[server].received_term && self.sees_votes_and_entries();
+        if let Some(end) = self.snapshot_in_conflict(server, last).filter(|_| is_recent) {
+            let message = format!(
+                "server {server} restored a snapshot up to {end}, and then requested votes with a \
+                 log that {}. The InstallSnapshot handler must discard a log that conflicts with \
+                 the snapshot (§7)",
+                last.as_end()
+            );
+            self.record_departure(Violation::new(LogMatching, message).servers([server]));
         }
     }
 

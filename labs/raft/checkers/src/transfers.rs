@@ -21,6 +21,8 @@ use crate::{Checkers, LogIndex, ServerId, Term, Violation};
 const STUCK_ATTEMPTS: u32 = 5;
 /// The time after which a leader should have resent a snapshot that got no reply.
 const RESEND_DEADLINE: Duration = Duration::from_secs(1);
+pub(crate) const DISCARD_CONFLICTING_LOG: &str =
+    "The log must be discarded unless it contains the snapshot's last entry (Figure 13, rule 7)";
 
 /// A summary of the snapshots that a server has received since it last accepted an AppendEntries.
 #[derive(Clone, Copy, Debug)]
@@ -210,7 +212,9 @@ impl Checkers {
             refused_prev_index: prev_index,
             ..
         } = transfer;
-        let was_acknowledged = prev_index <= leader.acked_logs[to].end.index;
+        // `acked_logs` alone is no proof, because it also counts entries that have only arrived.
+        let stored_index = leader.sent_to[to].stored_index.max(install.last.index);
+        let was_acknowledged = prev_index <= leader.acked_logs[to].end.index.min(stored_index);
         let has_lost_snapshot = refusals >= STUCK_ATTEMPTS
             && was_acknowledged
             && prev_index >= install.last.index
@@ -263,10 +267,7 @@ impl Checkers {
                     "Server {to} replied, but still rejects the \
                      entries after the snapshot"
                 ),
-                Part::InstallingSnapshots.advise(
-                    "The log must be discarded unless it contains the snapshot's last entry \
-                     (Figure 13, rule 7)",
-                ),
+                Part::InstallingSnapshots.advise(DISCARD_CONFLICTING_LOG),
             )
         } else if attempts >= STUCK_ATTEMPTS {
             Explanation::new(

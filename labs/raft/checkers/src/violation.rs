@@ -76,7 +76,14 @@ impl Violation {
     /// The property's hint omits saving, because only a restart can reveal a mistake there.
     pub(crate) fn hint_of_check(&self) -> Hint {
         let usual_parts = self.property.parts().iter().filter(|part| **part != Part::Saving);
-        self.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts))
+        let advice = match self.property {
+            Property::OneVoteATerm => "A server may clear its vote only when its term increases",
+            Property::ElectionRestriction => {
+                "A voter must compare the terms of the last entries, and only then the log lengths"
+            }
+            _ => "",
+        };
+        self.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts).advise(advice))
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {

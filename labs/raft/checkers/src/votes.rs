@@ -72,6 +72,7 @@ impl Checkers {
             self.servers[server].opaque_input.may_have_votes = false;
             self.history.add(server, EventKind::RequestsVotes { term, last });
             self.record_vote(from, term, server)?;
+            self.check_entries_after_snapshot(server, term, last);
             self.check_keeps_acked_entries(server, term, last)?;
             self.check_entry_origin(server, last, || {
                 format!(

@@ -17,7 +17,7 @@ fn follower_that_accepts_a_command_is_not_reported_as_elected() {
     let mut cluster = replicated_cluster();
     let violation = cluster.0.check_accepted_command(2, position(3, 1), int_hash(3)).unwrap_err();
     let failure = cluster.0.failure(&violation);
-    assert!(failure.message.contains("Look at the method that accepts a command"), "{failure:?}");
+    assert!(failure.message.contains("Look at the function that starts agreement"), "{failure:?}");
     let events = failure.details.join("\n");
     assert!(events.contains("server 2 accepts a command at index 3"), "{events}");
     assert!(!events.contains("server 2 becomes the leader"), "{events}");
@@ -53,7 +53,7 @@ fn checker_rejects_a_leader_that_reports_the_wrong_term() {
     let mut cluster = replicated_cluster();
     cluster.elect(2, 1, 2, position(2, 1)).unwrap();
     let expected = "server 0 won the election for term 1, but reported that it is the leader of \
-                    term 2. The server reads its role and";
+                    term 2";
     assert_violation(cluster.0.check_reported_leader(0, 2), ElectionSafety, expected);
 }
 

@@ -32,7 +32,8 @@ fn checker_reports_a_leader_that_ignores_a_reply_with_a_higher_term() {
     assert_eq!(cluster.0.ignores_a_later_term(), None, "it may not have noticed yet");
     cluster.0.servers[0].later_term_reply = heard(10);
     let expected = "server 0 still acts as the leader of term 1, although it received a reply with \
-                    the higher term 3 from server 1 (§5.1)";
+                    the higher term 3 from server 1 (§5.1). Look at how a server changes its \
+                    term and role";
     assert_eq!(cluster.0.ignores_a_later_term().as_deref(), Some(expected));
 }
 
@@ -135,7 +136,7 @@ fn explanation_does_not_blame_the_term_of_a_voter_if_the_candidate_skipped_terms
     let mut cluster = Cluster::new();
     cluster.request_votes(0, 6, EMPTY_LOG).unwrap();
     cluster.refuse_vote(1, 0, 6, 1);
-    assert_explains(cluster.0.elections_after(0), "whether a new term clears votedFor");
+    assert_explains(cluster.0.elections_after(0), "A new term must clear votedFor");
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn error_for_entries_lost_after_a_snapshot_blames_install_snapshot() {
     let message = cluster.0.failure(&lost).message;
     let cause = "after server 0 sent server 2 an InstallSnapshot up to index 2 of term 1, ";
     assert!(message.starts_with(cause), "{message}");
-    assert!(message.contains("Look at how the InstallSnapshot handler"), "{message}");
+    assert!(message.contains("Look at the InstallSnapshot handler"), "{message}");
 }
 
 #[test]
@@ -87,4 +87,32 @@ fn error_for_a_candidate_with_an_empty_log_mentions_snapshots() {
     let lost = cluster.request_votes(2, 2, EMPTY_LOG).expect_err("it is wrong");
     let message = cluster.0.failure(&lost).message;
     assert!(message.contains("If a snapshot has replaced the whole log"), "{message}");
+}
+
+#[test]
+fn candidate_whose_log_conflicts_with_its_restored_snapshot_gets_a_warning() {
+    let mut cluster = Cluster::new();
+    cluster.elect(2, 1, 1, EMPTY_LOG).unwrap();
+    cluster.deliver(1, &append_request(1, 2, EMPTY_LOG, &[1, 1, 1], 0), false).unwrap();
+    cluster.elect(0, 1, 2, EMPTY_LOG).unwrap();
+    let entries = append_request(2, 0, EMPTY_LOG, &[2, 2], 0);
+    cluster.deliver(1, &entries, true).unwrap();
+    cluster.0.begin_append(2, &Append { commit: 2, ..entries });
+    cluster.0.restored(cluster.incarnation(2), 2).unwrap();
+    cluster.assert_no_warnings();
+    cluster.request_votes(2, 3, position(3, 1)).unwrap();
+    cluster.assert_warning("must discard a log that conflicts with the snapshot");
+}
+
+#[test]
+fn hint_names_snapshots_only_for_an_entry_that_a_snapshot_can_have_shifted() {
+    for (log_end, is_named) in [(2, true), (4, false)] {
+        let mut cluster = replicated_cluster();
+        cluster.0.has_snapshot_at(2, 1);
+        let terms = vec![1; log_end as usize];
+        cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &terms, 2), true).unwrap();
+        let lost = cluster.request_votes(2, 2, position(log_end - 1, 1)).expect_err("it is wrong");
+        let message = cluster.0.failure(&lost).message;
+        assert_eq!(message.contains("how a server takes a snapshot"), is_named, "{message}");
+    }
 }
