@@ -118,7 +118,7 @@ impl Checkers {
         );
         let finding = Violation::new(StaleTermsAreRefused, message)
             .servers([server, leader])
-            .hint(Part::StoringEntries.advise("It must refuse a request with an old term"));
+            .hint(Part::StoringEntries.advise("A handler must refuse an old term"));
         let stored =
             self.leaders.get(&term).map_or(0, |leader| leader.sent_to[server].stored_index);
         let is_new = !append.entries.is_empty() && append.last().index > stored;

@@ -122,7 +122,7 @@ impl Checkers {
             );
             let finding = Violation::new(StaleTermsAreRefused, message)
                 .servers([voter, candidate])
-                .hint(Part::Voting.advise("It must refuse a request with an old term"));
+                .hint(Part::Voting.advise("A handler must refuse an old term"));
             let earlier = self.servers[voter].votes.get(&term);
             let is_new = earlier.is_none_or(|vote| vote.candidate != candidate);
             self.fail_or_warn(
