@@ -52,7 +52,11 @@ func (left remains) failure(limits limits) *failure {
 	}
 	first := left.cause(last)
 	if first != nil {
+		// backends/go/src/failure_cause.rs recognizes this line.
 		first.Details = append(first.Details, "then: "+last.Message)
+		if locked := left.explainLocks(last); locked != last {
+			first.Details = append(first.Details, locked.Details...)
+		}
 	}
 	if why, ok := doubts[left.trace.Doubt]; ok {
 		return undecided(why, nil)
@@ -75,6 +79,11 @@ func (left remains) cause(last *failure) *failure {
 		why := crashOf(printed.firstCrash)
 		why.Message = "the test started a program that crashed: " + why.Message
 		return why
+	case printed.testFatal != nil &&
+		(last.Kind == "deadlock" || last.Kind == "time-limit" || last == printed.logFatal):
+		// The test may wait forever for a goroutine that has called t.Fatal.
+		why := *printed.testFatal
+		return &why
 	case len(printed.fatal) > 0 && (last.Kind != "check" || last == printed.logFatal):
 		// A tester that gives up in another goroutine than the test's leaves the test waiting.
 		why := &failure{Kind: "check"}
@@ -302,10 +311,12 @@ func calls(of goroutine) []string {
 
 // waits lists what goroutines wait for, and where; how often, if several do the same. First come
 // those that wait for a lock: somebody has it, and that is most often why the others wait.
+// Apart from that, goroutines in the student's code come before those in the course's code.
 func waits(all []goroutine) []string {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(one, other goroutine) int {
-		return cmp.Compare(other.lockRank(), one.lockRank())
+		return cmp.Or(cmp.Compare(other.lockRank(), one.lockRank()),
+			cmp.Compare(other.studentRank(), one.studentRank()))
 	})
 	lines, count := []string{}, map[string]int{}
 	for _, one := range all {

@@ -5,6 +5,7 @@ package graderharness
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -38,12 +39,22 @@ func (one goroutine) lockRank() int {
 	return 0
 }
 
+// studentRank is 1 if any of its calls is in the student's code, and 0 otherwise.
+func (one goroutine) studentRank() int {
+	if slices.ContainsFunc(one.frames, func(call frame) bool { return call.isStudents }) {
+		return 1
+	}
+	return 0
+}
+
 // A frame is a call.
 type frame struct {
 	// function without its arguments: raft.(*Raft).tick
 	function string
 	// place is relative to the package: raft.go:88
 	place string
+	// isStudents tells whether the place is in the student's code.
+	isStudents bool
 }
 
 var (
@@ -60,6 +71,7 @@ const creator = "created by "
 func goroutines(lines []string) []goroutine {
 	all := []goroutine{}
 	function := ""
+	isTesters := regexp.MustCompile(testersFile).MatchString
 	for _, line := range lines {
 		if found := access.FindStringSubmatch(line); found != nil {
 			all = append(all, goroutine{state: strings.ToLower(found[1])})
@@ -74,7 +86,9 @@ func goroutines(lines []string) []goroutine {
 				last := &all[len(all)-1]
 				// The staged copy of a program has its main function under another name.
 				name := strings.Replace(short(function), ".graderOwnMain", ".main", 1)
-				last.frames = append(last.frames, frame{name, file + ":" + found[2]})
+				isStudents := !isTesters(found[1]) && !slices.ContainsFunc(tested.CourseFiles,
+					func(course string) bool { return strings.HasSuffix(found[1], course) })
+				last.frames = append(last.frames, frame{name, file + ":" + found[2], isStudents})
 			}
 		} else {
 			function = strings.TrimSpace(line)

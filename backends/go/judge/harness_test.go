@@ -43,8 +43,8 @@ goroutine 1 gp=0xc000002380 m=nil [chan receive (durable)]:
 lab/raft.TestMain(0x1)
 	lab/raft/grader_entry_test.go:9 +0x1`, "\n")
 	expected := []goroutine{{id: "7", state: "sync.Mutex.Lock", frames: []frame{
-		{"raft.(*Raft).tick", "raft.go:88"},
-		{"network.(*Network).Call", "network/network.go:9"},
+		{"raft.(*Raft).tick", "raft.go:88", true},
+		{"network.(*Network).Call", "network/network.go:9", false},
 	}}}
 	if found := goroutines(lines); !reflect.DeepEqual(found, expected) {
 		t.Errorf("%+v", found)
@@ -78,8 +78,8 @@ func TestAPanicIsFoundAfterAPrintWithoutALineEnd(t *testing.T) {
 
 func TestWhoWaitsForALockIsNamedFirst(t *testing.T) {
 	all := []goroutine{
-		{state: "chan receive", frames: []frame{{"raft.apply", "raft.go:1"}}},
-		{state: "sync.RWMutex.RLock", frames: []frame{{"raft.tick", "raft.go:2"}}},
+		{state: "chan receive", frames: []frame{{"raft.apply", "raft.go:1", true}}},
+		{state: "sync.RWMutex.RLock", frames: []frame{{"raft.tick", "raft.go:2", true}}},
 	}
 	if lines := waits(all); lines[0] != "raft.tick at raft.go:2 (sync.RWMutex.RLock)" {
 		t.Errorf("%q", lines)
@@ -114,5 +114,26 @@ Goroutine 7 (running) created at:
 		"read at raft.go:75, write at raft.go:88"
 	if why.Message != message || why.Location != "raft.go:75" || len(why.Details) != 4 {
 		t.Errorf("%+v", why)
+	}
+}
+
+func TestStudentGoroutinesAreListedBeforeTesterGoroutines(t *testing.T) {
+	all := []goroutine{
+		{state: "select", frames: []frame{{"labrpc.run", "labrpc/labrpc.go:1", false}}},
+		{state: "sleep", frames: []frame{{"raft.tick", "raft.go:2", true}}},
+	}
+	if lines := waits(all); lines[0] != "raft.tick at raft.go:2 (sleep)" {
+		t.Errorf("%q", lines)
+	}
+}
+
+func TestFatalMessageWithSeveralLinesIsJoined(t *testing.T) {
+	read := newOutput(io.Discard)
+	text := "Fatal: expected:\na\nreceived:\nb\n    lab/kv/kv_test.go:8\nother output\n"
+	if _, err := read.Write([]byte(text)); err != nil {
+		t.Fatal(err)
+	}
+	if len(read.fatal) != 2 || read.fatal[0] != "Fatal: expected: a received: b" {
+		t.Errorf("%q", read.fatal)
 	}
 }

@@ -32,6 +32,10 @@ type output struct {
 	// MIT's since 2025: a line such as `Fatal: no leader`, and right after it, places.
 	fatal   []string
 	inFatal bool
+	// fatalLines are the lines of that reason, as long as no place has followed them.
+	fatalLines []string
+	// testFatal is the failure for the first call of t.Fatal, unless such a reason came before it.
+	testFatal *failure
 	// failed is the name of the last test or subtest that the testing package called failed.
 	failed string
 	// logFatal is the failure for a call of log.Fatal in the test's own process.
@@ -70,9 +74,21 @@ const fatal = "Fatal: "
 func (o *output) readFatal(line string) {
 	if strings.HasPrefix(line, fatal) {
 		if o.inFatal = o.fatal == nil; o.inFatal {
-			o.fatal = []string{line}
+			o.fatal, o.fatalLines = []string{line}, []string{line}
 		}
 		return
+	}
+	// Only a place proves that the lines before it belong to the reason.
+	if o.inFatal && len(o.fatal) == 1 {
+		if !justPlace.MatchString(line) {
+			o.fatalLines = append(o.fatalLines, line)
+			o.inFatal = len(o.fatalLines) < mostDetails && !strings.HasPrefix(line, "--- ") &&
+				o.crash == nil
+			return
+		}
+		if len(o.fatalLines) > 1 {
+			o.fatal[0] = headline(o.fatalLines)
+		}
 	}
 	o.inFatal = o.inFatal && justPlace.MatchString(line) && len(o.fatal) < mostDetails
 	if o.inFatal {
@@ -83,7 +99,10 @@ func (o *output) readFatal(line string) {
 // logFatalMark begins the line in which the package std tells of a call of log.Fatal.
 const logFatalMark = "\x00log.Fatal at "
 
-// readLogFatal reads the rest of that line: lab/raft/config.go:173 "apply error"
+// testFatalMark begins the line in which the seeded runtime announces a call of t.Fatal.
+const testFatalMark = "\x00t.Fatal at "
+
+// readLogFatal reads the rest of either line: lab/raft/config.go:173 "apply error"
 func readLogFatal(call string) *failure {
 	at, quoted, _ := strings.Cut(call, " \"")
 	message, _ := strconv.Unquote("\"" + quoted)
@@ -174,6 +193,15 @@ func (o *output) read(line string) {
 	if before, call, ok := strings.Cut(line, logFatalMark); ok {
 		if o.logFatal == nil {
 			o.logFatal = readLogFatal(withoutLabFolder(call))
+		}
+		if line = before; line == "" {
+			return
+		}
+	}
+	if before, call, ok := strings.Cut(line, testFatalMark); ok {
+		if o.testFatal == nil && o.fatal == nil && o.logFatal == nil {
+			o.testFatal = readLogFatal(withoutLabFolder(call))
+			o.testFatal.Location, _, _ = strings.Cut(call, " \"")
 		}
 		if line = before; line == "" {
 			return

@@ -7,6 +7,9 @@ use protocol::{FailureKind, cut, harmless};
 use recording::{Stalls, Standstill};
 use runner::{Ending, RunResult};
 
+/// The start of the detail line that `judge/failure.go` adds if a run goes on after a failure.
+const LATER_FAILURE: &str = "then: ";
+
 /// Adds the first of the given diagnoses that fits the failure of the run, if the run failed a
 /// check, a liveness requirement or the time limit.
 ///
@@ -27,6 +30,11 @@ pub(crate) fn add(
     }
     let is_long = |standstill: &Standstill| end >= standstill.since + Standstill::MIN_DURATION;
     let largest_log = largest_log.filter(|_| is_about_log_size(&failure.message));
+    // The end of the run says nothing about a failure that the test reported earlier.
+    let has_failed_earlier = failure.details.iter().any(|line| line.starts_with(LATER_FAILURE));
+    if has_failed_earlier && largest_log.is_none() {
+        return;
+    }
     let lines = if let Some(line) = largest_log.or_else(|| stalls.diagnose(end)) {
         vec![line]
     } else if let Some(standstill) = standstill.filter(is_long) {

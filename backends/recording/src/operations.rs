@@ -12,6 +12,7 @@
 //! | `versioned` | does the same for a store with versioned values |
 //! | `logs` | looks up what the Raft servers accepted, applied and restored |
 //! | `writes` | finds a write that succeeded without being committed, or never returned |
+//! | `stuck_client` | finds a client that keeps sending a request to the wrong servers |
 //! | `cause` | uses the logs to choose the final symptom and the hint |
 //! | `wording` | writes the explanation |
 
@@ -20,6 +21,7 @@ mod check;
 mod history;
 mod logs;
 mod requests;
+mod stuck_client;
 mod suspects;
 mod versioned;
 mod whole_values;
@@ -31,6 +33,7 @@ use protocol::LogFocus;
 use self::check::Symptom;
 use self::logs::Logs;
 use self::requests::Requests;
+use self::stuck_client::StuckClientSearch;
 pub(crate) use self::whole_values::WholeValues;
 use self::wording::Names;
 use crate::event_log::EventLog;
@@ -65,11 +68,20 @@ pub(crate) fn explain(
     }
     let lanes = Lanes::new(event_log, participants, groups);
     let requests = Requests::new(event_log, groups, &lanes);
-    let operations = history::collect(values, event_log, &requests, groups, &lanes);
+    let operations = history::collect(values, event_log, &requests, participants, groups, &lanes);
     let names = Names::new(event_log, groups);
     let logs = Logs::new(event_log, groups, &lanes);
     let finding = check::find_wrong_answer(&operations)
-        .or_else(|| writes::find_mishandled_write(&operations, &logs, event_log))?;
+        .or_else(|| writes::find_mishandled_write(&operations, &logs, event_log));
+    // A handler cannot answer a committed write if the client's requests no longer reach it.
+    if finding.as_ref().is_none_or(|finding| finding.symptom == Symptom::NeverReturned) {
+        let search =
+            StuckClientSearch { event_log, requests: &requests, lanes: &lanes, names: &names };
+        if let Some(explanation) = search.find() {
+            return Some(explanation);
+        }
+    }
+    let finding = finding?;
     let cause = cause::find_cause(finding, &operations, &logs, &requests, &names);
 
     let listed = cause.finding.listed_operations(&operations);

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use protocol::hint::Hint;
+use protocol::hint::{Hint, Part};
 
 use super::check::{Finding, Symptom};
 use super::history::{Method, Operation};
@@ -13,7 +13,7 @@ use super::logs::{Entry, Logs, Restore};
 use super::requests::Requests;
 use super::suspects::{
     CHANGED_REQUEST, DATA_IN_SHARD, DATA_IN_SNAPSHOT, DUPLICATE_TABLE, DUPLICATE_WAKE_UP,
-    EARLY_REPLY, ENTRIES_AFTER_SNAPSHOT, ERR_MAYBE, ORDER_OF_CALLS, READ_WITHOUT_LOG,
+    EARLY_REPLY, ENTRIES_AFTER_SNAPSHOT, ERR_MAYBE, GIVING_UP, ORDER_OF_CALLS, READ_WITHOUT_LOG,
     REPEATED_REPLY, REPLY_MATCHING, SAVED_REPLY, SHARD_NEVER_READY, SHARED_IDENTITY, SKIPPED_WRITE,
     Suspect, TABLE_IN_SHARD, TABLE_IN_SNAPSHOT, VALUE_SOURCE, VERSION_CHECK, WAKE_UP,
 };
@@ -36,8 +36,16 @@ pub(super) fn find_cause(
     names: &Names<'_>,
 ) -> Cause {
     let read = &operations[finding.wrong_operation];
-    let mut search =
-        CauseSearch { finding, facts: Vec::new(), read, operations, logs, requests, names };
+    let mut search = CauseSearch {
+        finding,
+        facts: Vec::new(),
+        other_part: None,
+        read,
+        operations,
+        logs,
+        requests,
+        names,
+    };
     let symptom = search.finding.symptom;
     let (part, advice) = match symptom {
         Symptom::RepeatedWrite(write) => search.examine_repeated(write),
@@ -55,13 +63,18 @@ pub(super) fn find_cause(
         }
         Symptom::NeverApplied => search.examine_early_reply(search.finding.wrong_operation, &[]),
         Symptom::NeverReturned => search.examine_stuck(),
+        Symptom::Abandoned => search.examine_abandoned(),
         Symptom::UnwrittenValue | Symptom::Unclear if search.note_replaced_read() => REPLY_MATCHING,
         Symptom::UnwrittenValue => search.examine_unwritten(),
         Symptom::Unclear if search.note_resent_rejection() => ERR_MAYBE,
         Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
         Symptom::Unclear => ORDER_OF_CALLS,
     };
-    Cause { finding: search.finding, facts: search.facts, hint: part.advise(advice) }
+    Cause {
+        finding: search.finding,
+        facts: search.facts,
+        hint: part.advise(advice).or_at(search.other_part),
+    }
 }
 
 /// The state of the search for the cause of a wrong answer. Each `examine_*` method adds its
@@ -69,6 +82,8 @@ pub(super) fn find_cause(
 struct CauseSearch<'s, 'a> {
     finding: Finding,
     facts: Vec<String>,
+    /// A less likely part of the solution that also fits the evidence.
+    other_part: Option<Part>,
     /// The operation whose answer is wrong.
     read: &'s Operation<'a>,
     operations: &'s [Operation<'a>],
@@ -149,7 +164,7 @@ impl<'s> CauseSearch<'s, '_> {
     /// Returns whether the wrong answer belongs to a `Get` whose log entry was replaced by another
     /// command. If so, adds a line about this to `facts`.
     fn note_replaced_read(&mut self) -> bool {
-        let entries = self.logs.replaced_entries(self.read);
+        let entries = self.logs.replaced_entries(self.read, self.operations);
         let Some(entry) = entries.first().filter(|_| self.read.method == Method::Get) else {
             return false;
         };
@@ -194,11 +209,17 @@ impl<'s> CauseSearch<'s, '_> {
             self.facts.push(self.names.entries(operation, &entries));
         }
         let events = self.events_until_read(operation);
-        let changed = self.requests.changed_field(operation.client_node, operation.key, events);
+        let (client, key) = (operation.client_node, operation.key);
+        let changed = self.requests.changed_field(client, key, events.clone());
         if let Some((name, [first, last])) = changed.filter(|_| operation.outcome.is_some()) {
             let fact = format!("{name} was {first} in the first attempt, but {last} in the last");
-            self.facts.insert(0, fact);
-            return CHANGED_REQUEST;
+            if !self.requests.may_have_stable_id(client, key, events) {
+                self.facts.insert(0, fact);
+                return CHANGED_REQUEST;
+            }
+            // The recording does not show whether the server uses the changed field.
+            self.other_part = Some(Part::Retrying);
+            self.facts.push(fact);
         }
         let (first, last) = match entries[..] {
             [] => return DUPLICATE_TABLE,
@@ -228,6 +249,18 @@ impl<'s> CauseSearch<'s, '_> {
             }
             None => DUPLICATE_TABLE,
         }
+    }
+
+    fn examine_abandoned(&mut self) -> Suspect {
+        let put = self.read;
+        let attempts = self.requests.attempts(put.client_node, put.key, Self::events_of(put));
+        if !self.note_retries(put) {
+            self.facts.push(format!("client {} sent the put only once", put.client));
+        }
+        if !attempts.iter().any(|call| self.requests.is_handled(*call)) {
+            self.facts.push("no server received the put".to_owned());
+        }
+        GIVING_UP
     }
 
     /// Examines a write that Raft has committed and passed to the service, but whose call never
@@ -290,8 +323,13 @@ impl<'s> CauseSearch<'s, '_> {
             self.facts.push(format!(
                 "{server} had applied the log only up to index {progress} when it answered the read"
             ));
-            let is_logged = self.logs.has_accepted_during(self.read);
-            return if is_logged { REPLY_MATCHING } else { READ_WITHOUT_LOG };
+            let entries = self.logs.possible_entries_of_read(self.read, self.operations);
+            if entries.is_empty() {
+                return READ_WITHOUT_LOG;
+            }
+            // The entries may belong to other clients.
+            self.other_part = Some(Part::AnsweringReads);
+            return REPLY_MATCHING;
         }
         if self.finding.later_read.is_some() {
             return SAVED_REPLY;
@@ -388,7 +426,7 @@ impl<'s> CauseSearch<'s, '_> {
         };
         self.facts.push(format!("the key {:?} has had this value", source.key));
         let has_raft = self.read.server.is_some_and(|server| server.cluster.is_some());
-        if has_raft && self.logs.has_accepted_during(self.read) {
+        if has_raft && !self.logs.possible_entries_of_read(self.read, self.operations).is_empty() {
             REPLY_MATCHING
         } else {
             SAVED_REPLY

@@ -35,6 +35,9 @@ pub(super) enum Symptom {
     /// The operation is a write that Raft has committed and passed to the service, but its call
     /// never returned to the client.
     NeverReturned,
+    /// The operation is a put that returned `ErrMaybe` without a result from a server. The other
+    /// answers are correct if that put took effect later or never.
+    Abandoned,
     Unclear,
 }
 
@@ -73,6 +76,7 @@ impl Finding {
             | Symptom::OwnAppendReturned
             | Symptom::NeverApplied
             | Symptom::NeverReturned
+            | Symptom::Abandoned
             | Symptom::Unclear => None,
         }
     }
@@ -129,7 +133,7 @@ fn find_in_plain_store(operations: &[Operation<'_>]) -> Option<Finding> {
             (Method::Append, Some(_)) => kv::Call::get_and_append(key, text),
         };
         (!operation.is_versioned())
-            .then(|| (call, operation.read_value().map_or_else(Arc::default, Arc::clone)))
+            .then(|| (call, Some(operation.read_value().map_or_else(Arc::default, Arc::clone))))
     };
     let (diagnosis, witnesses) = check::<Kv>(operations, to_call)?;
     let symptom = match (diagnosis.symptom, diagnosis.write) {
@@ -153,13 +157,13 @@ fn find_in_plain_store(operations: &[Operation<'_>]) -> Option<Finding> {
 }
 
 /// Checks `operations` against the model `M`. `to_call` returns the call and the answer of an
-/// operation, or `None` to leave the operation out.
+/// operation, or `None` to leave the operation out. Without an answer, the outcome is unknown.
 ///
 /// If there is a violation, returns its diagnosis and the operations that prove it. Both refer to
 /// indices in `operations`.
 pub(super) fn check<M: Model>(
     operations: &[Operation<'_>],
-    to_call: impl Fn(&Operation<'_>) -> Option<(M::Call, M::Answer)>,
+    to_call: impl Fn(&Operation<'_>) -> Option<(M::Call, Option<M::Answer>)>,
 ) -> Option<(Diagnosis, Vec<usize>)> {
     // The recording contains the calls and returns in their true order, even at equal times.
     let mut events = Vec::new();
@@ -175,9 +179,11 @@ pub(super) fn check<M: Model>(
         let operation = &operations[index];
         if let Some((number, answer)) = answers[index].take() {
             history.complete(number, answer, event as u64);
-        } else if let Some((call, answer)) = to_call(operation) {
+        } else if event == operation.start_event
+            && let Some((call, answer)) = to_call(operation)
+        {
             let number = history.invoke(operation.client as u64, call, event as u64);
-            answers[index] = Some((number, answer));
+            answers[index] = answer.map(|answer| (number, answer));
             indices.push(index);
         }
     }

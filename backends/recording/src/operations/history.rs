@@ -13,7 +13,7 @@ use super::whole_values::{Value, WholeValues};
 use crate::event_log::{ClientCall, EventLog};
 use crate::groups::Groups;
 use crate::lanes::Lanes;
-use crate::participants::NodeId;
+use crate::participants::{NodeId, Participants};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Method {
@@ -53,6 +53,9 @@ pub(super) struct Operation<'a> {
     /// took effect.
     pub(super) outcome: Option<Outcome>,
     pub(super) server: Option<Server>,
+    /// Whether the operation is a put that returned `ErrMaybe`, although no reply had shown its
+    /// result. Such a put may never take effect.
+    pub(super) is_abandoned: bool,
 }
 
 impl Operation<'_> {
@@ -90,6 +93,7 @@ pub(super) fn collect<'a>(
     values: &WholeValues,
     event_log: &'a EventLog,
     requests: &Requests<'_>,
+    participants: &Participants,
     groups: &Groups,
     lanes: &Lanes,
 ) -> Vec<Operation<'a>> {
@@ -109,12 +113,14 @@ pub(super) fn collect<'a>(
     }
     for operation in &mut operations {
         let events = operation.start_event..operation.last_event();
+        operation.is_abandoned = operation.has_code("ErrMaybe")
+            && requests.lacks_result(operation.client_node, operation.key, events.clone());
         operation.server = requests.answering_server(operation.client_node, operation.key, events);
     }
     interpret_write_results(&mut operations);
     // A read without an answer says nothing about the store.
     operations.retain(|operation| operation.method != Method::Get || operation.outcome.is_some());
-    end_keys_at_second_store(&operations, groups, &mut ends);
+    end_keys_at_second_store(&operations, participants, groups, &mut ends);
     operations.retain_mut(|operation| {
         let end = ends.0.get(operation.key).copied().unwrap_or(usize::MAX);
         operation.outcome.take_if(|outcome| outcome.end_event > end);
@@ -190,6 +196,7 @@ fn parse_call<'a>(
         start_event: call.start_event,
         outcome,
         server: None,
+        is_abandoned: false,
     })
 }
 
@@ -246,15 +253,20 @@ enum Store {
 /// operations. Records in `ends` that the key cannot be checked from that operation on.
 fn end_keys_at_second_store<'a>(
     operations: &[Operation<'a>],
+    participants: &Participants,
     groups: &Groups,
     ends: &mut CheckCutoffs<'a>,
 ) {
-    // Several clusters form one store only if the same client gets answers from several of them.
-    let mut first_clusters = HashMap::new();
+    // Several clusters form one store only if they have different group IDs, or if the same client
+    // gets answers from several of them.
+    let (mut first_clusters, mut first_group_id) = (HashMap::new(), None);
     let is_sharded = operations.iter().any(|operation| {
-        operation.server.and_then(|server| server.cluster).is_some_and(|cluster| {
-            *first_clusters.entry(operation.client_node).or_insert(cluster) != cluster
-        })
+        let Some(Server { node, cluster: Some(cluster), .. }) = operation.server else {
+            return false;
+        };
+        let group_id = participants.nodes[node].group.as_ref();
+        *first_clusters.entry(operation.client_node).or_insert(cluster) != cluster
+            || group_id.is_some_and(|id| *first_group_id.get_or_insert(id) != id)
     });
     let mut names = HashSet::new();
     let replacements: Vec<usize> = (groups.clusters.iter())

@@ -128,22 +128,46 @@ impl<'a> Logs<'a> {
     /// Finds the log entries for the key of `read` that the answering server created during the
     /// read. Returns these entries if other commands have replaced all of them. Otherwise returns
     /// an empty list.
-    pub(super) fn replaced_entries(&self, read: &Operation<'_>) -> Vec<Entry<'a>> {
-        let accepted = self.accepted.iter().filter(|entry| {
-            Some(entry.server) == read.server
-                && (read.start_event..read.last_event()).contains(&entry.event)
-                && has_field(entry.command.text(), read.key)
-        });
-        let latest: Vec<_> = accepted.rev().take(MAX_COMPARED_ENTRIES).copied().collect();
+    pub(super) fn replaced_entries(
+        &self,
+        read: &Operation<'_>,
+        operations: &[Operation<'_>],
+    ) -> Vec<Entry<'a>> {
+        let mut latest = self.possible_entries_of_read(read, operations);
+        latest.retain(|entry| has_field(entry.command.text(), read.key));
         if latest.iter().all(|entry| self.is_replaced(entry)) { latest } else { Vec::new() }
     }
 
-    /// Returns whether the server that answered `read` passed any command to Raft during the read.
-    pub(super) fn has_accepted_during(&self, read: &Operation<'_>) -> bool {
-        self.accepted.iter().any(|entry| {
+    /// Returns the latest commands that the answering server passed to Raft during `read`, except
+    /// for the commands that are recognized as writes.
+    pub(super) fn possible_entries_of_read(
+        &self,
+        read: &Operation<'_>,
+        operations: &[Operation<'_>],
+    ) -> Vec<Entry<'a>> {
+        let is_write = |entry: &Entry<'_>| {
+            let text = entry.command.text();
+            let is_command_of = |write: &Operation<'_>| {
+                write.start_event < entry.event
+                    && !write.written.is_empty()
+                    && !write.precedes(read)
+                    && has_field(text, write.key)
+                    && has_field(text, write.written_in_trace)
+            };
+            has_field(text, "Put")
+                || has_field(text, "Append")
+                || operations.iter().any(is_command_of)
+        };
+        let accepted = self.accepted.iter().filter(|entry| {
             Some(entry.server) == read.server
                 && (read.start_event..read.last_event()).contains(&entry.event)
-        })
+        });
+        accepted
+            .rev()
+            .filter(|entry| !is_write(entry))
+            .take(MAX_COMPARED_ENTRIES)
+            .copied()
+            .collect()
     }
 
     /// Returns the highest log index that `server` had applied or restored before `event`.

@@ -57,6 +57,9 @@ pub(super) struct Requests<'a> {
     by_sender: HashMap<Option<NodeId>, Vec<(usize, usize)>>,
     /// The server that handled each call, keyed by the call's index.
     handlers: HashMap<usize, Server>,
+    /// For each call, the trace lane of the server that the request was sent to, if known.
+    pub(super) receivers: Vec<Option<usize>>,
+    clusters: HashMap<NodeId, usize>,
 }
 
 impl<'a> Requests<'a> {
@@ -74,7 +77,17 @@ impl<'a> Requests<'a> {
                     .insert(*call, Server { lane, node, cluster: clusters.get(&node).copied() });
             }
         }
-        Self { event_log, by_sender, handlers }
+        Self { event_log, by_sender, handlers, receivers: deliveries.receivers, clusters }
+    }
+
+    /// Returns the server that `node` is, or `None` for a client.
+    pub(super) fn server(&self, node: Option<NodeId>, lanes: &Lanes) -> Option<Server> {
+        let lane = lanes.node_lane(node).filter(|lane| *lane < lanes.server_count)?;
+        Some(Server { lane, node: node?, cluster: self.clusters.get(&node?).copied() })
+    }
+
+    pub(super) fn is_handled(&self, call: usize) -> bool {
+        self.handlers.contains_key(&call)
     }
 
     /// Returns the event index and the call index of each RPC that `sender` sent during `events`.
@@ -110,7 +123,12 @@ impl<'a> Requests<'a> {
     }
 
     /// Returns the indices of the calls about `key` that `client` sent during `events`.
-    fn attempts(&self, client: Option<NodeId>, key: &str, events: Range<usize>) -> Vec<usize> {
+    pub(super) fn attempts(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Vec<usize> {
         let calls = self.sent_by(client, events).iter().map(|(_, call)| *call);
         calls.filter(|call| self.mentions(*call, key)).collect()
     }
@@ -130,6 +148,53 @@ impl<'a> Requests<'a> {
             let new = last.remove(&name).filter(|new| *new != old && !may_change(&name))?;
             Some((name, [old, new]))
         })
+    }
+
+    /// Returns whether the requests about `key` that `client` sent during `events` may carry a
+    /// correct request ID. Such a field is equal in all of these attempts, but has another value in
+    /// a different request of the client. The key, the value and the operation's name do not count.
+    pub(super) fn may_have_stable_id(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> bool {
+        let attempts = self.attempts(client, key, events.clone());
+        let mut all_fields = attempts.iter().filter_map(|call| self.fields(*call));
+        let mut stable = all_fields.next().unwrap_or_default();
+        all_fields.for_each(|fields| stable.retain(|name, value| fields.get(name) == Some(value)));
+        stable.retain(|name, value| {
+            let name = name.to_lowercase();
+            !value.is_string()
+                || !["key", "val", "op", "type"]
+                    .iter()
+                    .any(|word| name.starts_with(word) && !name.ends_with("id"))
+        });
+        let earlier = self.sent_by(client, 0..events.start).iter().rev().take(MAX_SEARCHED_CALLS);
+        let later = self.sent_by(client, events.end..usize::MAX).iter().take(MAX_SEARCHED_CALLS);
+        let others: Vec<_> =
+            earlier.chain(later).filter_map(|(_, call)| self.fields(*call)).collect();
+        stable.iter().any(|(name, value)| {
+            let mut other_values = others.iter().filter_map(|fields| fields.get(name)).peekable();
+            other_values.peek().is_none() || other_values.any(|other| other != value)
+        })
+    }
+
+    /// Returns whether `client` sent requests about `key` during `events`, but got no reply with
+    /// the result of a versioned put.
+    pub(super) fn lacks_result(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> bool {
+        let attempts = self.attempts(client, key, events);
+        let mut replies = attempts.iter().filter_map(|call| self.event_log.calls[*call].reply());
+        let has_result = |reply: &[u8]| {
+            let reply = String::from_utf8_lossy(reply);
+            ["OK", "ErrVersion", "ErrNoKey", "ErrMaybe"].iter().any(|code| has_field(&reply, code))
+        };
+        !attempts.is_empty() && !replies.any(has_result)
     }
 
     /// Finds the first request about `key` that `client` sent during `events`, and formats its ID

@@ -91,3 +91,17 @@ pub(super) const VERSION_CHECK: Suspect =
     (Part::ApplyingWrites, "Check how the server compares and increases the version of a key");
 pub(super) const ORDER_OF_CALLS: Suspect =
     (Part::AnsweringWrites, "Each call must take effect once, before its answer");
+pub(super) const GIVING_UP: Suspect = (
+    Part::Retrying,
+    "The clerk must resend a `Put` until a server replies with its result. Only then may the clerk \
+     return `ErrMaybe`",
+);
+pub(super) const ONE_SERVER: Suspect = (
+    Part::Retrying,
+    "If a server does not reply or is not the leader, the clerk must try the other servers",
+);
+pub(super) const STOPPED_GROUP: Suspect = (
+    Part::Retrying,
+    "If no server of a group replies, the group may have left, so the clerk must read the \
+     configuration again",
+);

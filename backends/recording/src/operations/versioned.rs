@@ -70,15 +70,31 @@ impl Model for VersionedKv {
 /// Returns a finding if the versioned operations among `operations` are not linearizable.
 pub(super) fn find(operations: &[Operation<'_>]) -> Option<Finding> {
     let read_values: HashSet<_> = operations.iter().filter_map(Operation::read_value).collect();
-    let to_call = |operation: &Operation<'_>| {
+    let to_call = |operation: &Operation<'_>, has_answer: bool| {
         let put =
             operation.expected_version.map(|version| (Arc::clone(&operation.written), version));
         let is_rejected_put =
             operation.has_code("ErrVersion") && !read_values.contains(&operation.written);
         let call = Call { key: operation.key.to_owned(), put, is_rejected_put };
-        operation.is_versioned().then(|| (call, operation.outcome.clone().unwrap_or_default()))
+        operation.is_versioned().then(|| (call, operation.outcome.clone().filter(|_| has_answer)))
     };
-    let (diagnosis, witnesses) = check::<VersionedKv>(operations, to_call)?;
+    // Like the course's test, first assume that every put has reached a server before it returns.
+    let (mut diagnosis, mut witnesses) =
+        check::<VersionedKv>(operations, |call| to_call(call, true))?;
+    if operations.iter().any(|put| put.is_abandoned) {
+        let wrong = diagnosis.wrong_operation;
+        let Some(violation) =
+            check::<VersionedKv>(operations, |call| to_call(call, !call.is_abandoned))
+        else {
+            let put = (operations.iter())
+                .rposition(|put| put.is_abandoned && may_explain(put, &operations[wrong]))?;
+            return Some(Finding {
+                witnesses: vec![wrong],
+                ..Finding::new(put, Symptom::Abandoned)
+            });
+        };
+        (diagnosis, witnesses) = violation;
+    }
     let wrong = diagnosis.wrong_operation;
     let same_key =
         (0..operations.len()).filter(|other| operations[*other].key == operations[wrong].key);

@@ -117,6 +117,13 @@ impl<'a> Names<'a> {
             Symptom::NeverReturned => {
                 format!("{subject} never returned, although Raft has committed it: {call}")
             }
+            Symptom::Abandoned => format!(
+                "a client gave up on a put: client {}'s {} returned ErrMaybe at {}, but no server \
+                 had replied with the result",
+                wrong.client,
+                wrong.call_text(),
+                self.time(wrong.last_event())
+            ),
             Symptom::Unclear => format!(
                 "an answer is wrong: {call}, has a result that no order of the calls can produce"
             ),

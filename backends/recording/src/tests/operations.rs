@@ -59,6 +59,21 @@ impl RecordingBuilder {
         self.class = None;
     }
 
+    /// Records a request about the key `k` that the network drops.
+    fn lose_request(&mut self) {
+        self.class = Some(Class::Client);
+        let call = self.begin(b'C', (CLERK, 1), "Call", &[json!("KV.Serve"), json!({"Key": "k"})]);
+        self.end(b'c', (CLERK, 1), call, &[json!({}), json!(false)]);
+        self.class = None;
+    }
+
+    /// Records that the clerks' endpoint is connected to a named server.
+    fn connect_endpoint(&mut self) {
+        let call = self.begin(b'N', (0, 5), "MakeEnd", &[json!("end")]);
+        self.end(b'n', (0, 5), call, &[json!({"at": 1, "bytes": 0})]);
+        self.begin(b'N', (0, 5), "Connect", &[json!("end"), json!("server")]);
+    }
+
     /// Records a complete operation that `server` answers. `call` is an array of the method, the
     /// arguments and the results.
     pub(super) fn operation(&mut self, server: u64, call: &Value) {
@@ -206,14 +221,17 @@ fn hint_for_a_duplicate_append_considers_snapshots_and_shard_moves() {
     let mut plain = two_groups();
     plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
     plain.read_key(100, "abb");
-    plain.assert_explained(&["Look at the duplicate table", "2 times", "index 2", "index 3"]);
+    plain.assert_explained(&["Look at how a server detects", "2 times", "index 2", "index 3"]);
 
     let snapshot = json!({"SnapshotValid": true, "SnapshotIndex": 2});
     plain = two_groups();
     plain.replicated_write("Append", "b", &[(100, 2), (100, 3)]);
     plain.record(b'A', (110, 0), 0, &[snapshot.to_string()]);
     plain.read_key(110, "abb");
-    plain.assert_explained(&["A snapshot must contain the table", "index 2 to server 1 (raft 7)"]);
+    plain.assert_explained(&[
+        "A snapshot must contain the duplicate table",
+        "index 2 to server 1 (raft 7)",
+    ]);
 
     let mut moved = two_groups();
     moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);
@@ -223,7 +241,8 @@ fn hint_for_a_duplicate_append_considers_snapshots_and_shard_moves() {
 
 #[test]
 fn duplicate_append_is_blamed_on_the_client_only_if_request_ids_differ() {
-    for (field, hint) in [("Seq", "how the clerk repeats"), ("ConfigNum", "the duplicate table")] {
+    for (field, hint) in [("Seq", "how a client identifies"), ("ConfigNum", "how a server detects")]
+    {
         let mut tape = two_groups();
         let call = tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
         for index in [2, 3] {
@@ -238,8 +257,7 @@ fn duplicate_append_is_blamed_on_the_client_only_if_request_ids_differ() {
 
 #[test]
 fn skipped_write_is_blamed_on_the_client_only_if_two_clients_share_an_id() {
-    for (second_id, hint) in [(7, "how a clerk gets its ID"), (8, "the code that applies a write")]
-    {
+    for (second_id, hint) in [(7, "how a client identifies"), (8, "how a server applies a write")] {
         let mut tape = two_groups();
         for (clerk, id, index, text) in [(CLERK, 7, 2, "b"), (CLERK + 1, second_id, 3, "c")] {
             let call = tape.invoke(clerk, "Append", &[json!("k"), json!(text)]);
@@ -283,7 +301,7 @@ fn committed_write_that_never_returns_is_explained_after_a_long_wait() {
 fn explanation_uses_the_raft_logs_to_find_why_a_write_is_missing() {
     let cases: [(u64, &[&str]); 3] = [
         (110, &["a read returned an old value", "through the log", "only up to index 0"]),
-        (100, &["an append was lost", "the code that applies a write"]),
+        (100, &["an append was lost", "how a server applies a write"]),
         (200, &["an append was lost", "how a shard moves", "raft 8 answered a later call"]),
     ];
     for (server, parts) in cases {
@@ -398,4 +416,84 @@ fn resent_put_is_blamed_instead_of_a_rival_that_was_correctly_rejected() {
         tape.operation(SINGLE_SERVER, &json!(["Get", ["k"], ["mine", 2, "OK"]]));
         tape.assert_explained(&["client 2 sent the put 2 times", "must become `ErrMaybe`"]);
     }
+}
+
+#[test]
+fn put_that_no_server_received_is_blamed_on_the_client_that_gave_up() {
+    let mut tape = single_server(&json!([["Put", ["k", "a", 0], ["OK"]]]));
+    let call = tape.invoke(CLERK, "Put", &[json!("k"), json!("b"), json!(1)]);
+    tape.lose_request();
+    tape.finish(CLERK, call, &[json!("ErrMaybe")]);
+    let call = tape.invoke(CLERK, "Put", &[json!("k"), json!("c"), json!(1)]);
+    tape.send(CLERK, SINGLE_SERVER, json!({"Key": "k", "Value": "c"}), |_| {});
+    tape.finish(CLERK, call, &[json!("OK")]);
+    tape.assert_explained(&["a client gave up", "no server received", "Look at how a client"]);
+
+    tape.operation(SINGLE_SERVER, &json!(["Get", ["k"], ["a", 1, "OK"]]));
+    tape.assert_explained(&["a read returned an old value"]);
+}
+
+#[test]
+fn changed_field_beside_a_stable_request_id_does_not_clear_the_server() {
+    let mut tape = two_groups();
+    let call = tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
+    for index in [2, 3] {
+        let args = json!({"Key": "k", "Seq": 2, "TransId": index});
+        tape.send(CLERK, 100, args, |tape| tape.apply_write(100, index, "b"));
+    }
+    tape.finish(CLERK, call, &[]);
+    tape.read_key(100, "abb");
+    tape.assert_explained(&[
+        "Look at how a server detects a repeated request, and at how a client",
+    ]);
+}
+
+#[test]
+fn replaced_entry_of_a_concurrent_put_is_not_attributed_to_a_read() {
+    let mut tape = two_groups();
+    tape.invoke(CLERK + 1, "Put", &[json!("k"), json!("b")]);
+    let call = tape.invoke(CLERK, "Get", &[json!("k")]);
+    tape.request(CLERK + 1, 110, &json!("k"), |tape| {
+        let start = tape.begin(b'X', (0, 110), "Start", &[json!("{Key:k Value:b}")]);
+        tape.end(b'x', (0, 110), start, &[json!(1), json!(1), json!(true)]);
+    });
+    tape.request(CLERK, 110, &json!("k"), |_| {});
+    tape.finish(CLERK, call, &[json!("")]);
+    tape.assert_explained(&["Look at how a server answers a read. "]);
+}
+
+#[test]
+fn write_missing_in_another_group_is_explained_if_a_new_client_reads_it() {
+    let mut tape = two_groups();
+    let call = tape.invoke(CLERK + 1, "Get", &[json!("k")]);
+    tape.request(CLERK + 1, 200, &json!("k"), |_| {});
+    tape.finish(CLERK + 1, call, &[json!("")]);
+    tape.assert_explained(&["an append was lost", "how a shard moves"]);
+}
+
+#[test]
+fn client_that_reaches_no_server_is_blamed_only_if_the_group_was_shut_down() {
+    for stopped in [&[][..], &[100, 110, 120]] {
+        let mut tape = two_groups();
+        tape.connect_endpoint();
+        tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
+        tape.request(CLERK, 100, &json!("k"), |tape| tape.apply_write(100, 2, "b"));
+        stopped.iter().for_each(|raft| _ = tape.begin(b'X', (0, *raft), "Kill", &[]));
+        (0..100).for_each(|_| tape.lose_request());
+        tape.assert_explained(&["never returned", "100 requests", "no server received"]);
+        let text = tape.explanation();
+        assert_eq!(text.contains("Look at"), !stopped.is_empty(), "{text}");
+        assert_eq!(text.contains("raft 7, which was shut down"), !stopped.is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn client_that_tries_only_one_server_is_blamed_if_another_server_leads() {
+    let mut tape = two_groups();
+    tape.connect_endpoint();
+    tape.invoke(CLERK, "Get", &[json!("k")]);
+    (0..30).for_each(|_| tape.lose_request());
+    assert_eq!(tape.explanation(), "");
+    tape.call((110, 120), "AppendEntries", json!({"Term": 1}), json!({"Term": 1}));
+    tape.assert_explained(&["tries only server 0", "must try the other servers"]);
 }
