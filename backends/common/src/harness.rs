@@ -24,6 +24,9 @@ pub const TOOL_LIMITS: Limits = Limits {
     cpu_s: Some(600),
 };
 
+/// Prefix of a note in [`Harness::notes`] that lists tests that are not in the catalogue.
+pub const UNGRADED_TESTS: &str = "some tests are not graded";
+
 /// A callback that selects the suites to run from a catalogue and returns their IDs. If a Go
 /// submission covers a whole course, only the labs of the selected suites are built.
 pub type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;

@@ -103,11 +103,12 @@ const logFatalMark = "\x00log.Fatal at "
 const testFatalMark = "\x00t.Fatal at "
 
 // readLogFatal reads the rest of either line: lab/raft/config.go:173 "apply error"
-func readLogFatal(call string) *failure {
+// The name of the function replaces an empty message.
+func readLogFatal(call, function string) *failure {
 	at, quoted, _ := strings.Cut(call, " \"")
 	message, _ := strconv.Unquote("\"" + quoted)
 	lines := strings.Split(strings.TrimSpace(message), "\n")
-	why := &failure{Kind: "check", Message: cmp.Or(headline(lines), "log.Fatal")}
+	why := &failure{Kind: "check", Message: cmp.Or(headline(lines), function)}
 	if place, ok := ofSubmission(at); ok {
 		why.Location = place
 	}
@@ -192,7 +193,7 @@ func (o *output) end() {
 func (o *output) read(line string) {
 	if before, call, ok := strings.Cut(line, logFatalMark); ok {
 		if o.logFatal == nil {
-			o.logFatal = readLogFatal(withoutLabFolder(call))
+			o.logFatal = readLogFatal(withoutLabFolder(call), "log.Fatal")
 		}
 		if line = before; line == "" {
 			return
@@ -200,7 +201,7 @@ func (o *output) read(line string) {
 	}
 	if before, call, ok := strings.Cut(line, testFatalMark); ok {
 		if o.testFatal == nil && o.fatal == nil && o.logFatal == nil {
-			o.testFatal = readLogFatal(withoutLabFolder(call))
+			o.testFatal = readLogFatal(withoutLabFolder(call), "t.Fatal")
 			o.testFatal.Location, _, _ = strings.Cut(call, " \"")
 		}
 		if line = before; line == "" {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use backend::harness::UNGRADED_TESTS;
 use jiff::Timestamp;
 use protocol::{Clock, Isolation, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
@@ -230,6 +231,10 @@ impl<'a> Grading<'a> {
                 .unwrap_or(session_note)
         };
         let mut notes: Vec<Note> = notes.iter().map(to_note).collect();
+        // A user who selects tests with `--test` does not expect the other tests to run.
+        if self.plan.selection.test_pattern.is_some() {
+            notes.retain(|note| !note.text.starts_with(UNGRADED_TESTS));
+        }
         notes.extend(self.clock_mismatch_note());
         let simulated =
             self.suites.iter().filter(|suite| suite.clock(environment.clock) == Clock::Sim);

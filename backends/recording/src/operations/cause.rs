@@ -67,8 +67,7 @@ pub(super) fn find_cause(
         Symptom::UnwrittenValue | Symptom::Unclear if search.note_replaced_read() => REPLY_MATCHING,
         Symptom::UnwrittenValue => search.examine_unwritten(),
         Symptom::Unclear if search.note_resent_rejection() => ERR_MAYBE,
-        Symptom::Unclear if read.is_versioned() => VERSION_CHECK,
-        Symptom::Unclear => ORDER_OF_CALLS,
+        Symptom::Unclear => search.examine_unclear(),
     };
     Cause {
         finding: search.finding,
@@ -249,6 +248,15 @@ impl<'s> CauseSearch<'s, '_> {
             }
             None => DUPLICATE_TABLE,
         }
+    }
+
+    /// Examines an answer that has no known symptom. In a sharded store, a faulty move of a shard
+    /// can cause any such answer.
+    fn examine_unclear(&mut self) -> Suspect {
+        if self.logs.has_several_clusters() {
+            self.other_part = Some(Part::MovingShards);
+        }
+        if self.read.is_versioned() { VERSION_CHECK } else { ORDER_OF_CALLS }
     }
 
     fn examine_abandoned(&mut self) -> Suspect {

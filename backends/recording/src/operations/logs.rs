@@ -170,6 +170,11 @@ impl<'a> Logs<'a> {
             .collect()
     }
 
+    /// Returns whether several Raft clusters have applied commands.
+    pub(super) fn has_several_clusters(&self) -> bool {
+        self.first_applied.windows(2).any(|pair| pair[0].server.cluster != pair[1].server.cluster)
+    }
+
     /// Returns the highest log index that `server` had applied or restored before `event`.
     pub(super) fn progress(&self, server: Server, event: usize) -> u64 {
         let applied = self.applied.iter().map(|entry| (entry.server, entry.event, entry.index));

@@ -497,3 +497,11 @@ fn client_that_tries_only_one_server_is_blamed_if_another_server_leads() {
     tape.call((110, 120), "AppendEntries", json!({"Term": 1}), json!({"Term": 1}));
     tape.assert_explained(&["tries only server 0", "must try the other servers"]);
 }
+
+#[test]
+fn hint_for_an_unclear_answer_of_a_sharded_store_includes_shard_moves() {
+    let mut tape = two_groups();
+    tape.replicated_write("Append", "b", &[(200, 1)]);
+    tape.read_key(200, "ba");
+    tape.assert_explained(&["an answer is wrong", "and at how a shard moves"]);
+}

@@ -110,7 +110,7 @@ fn report_shows_the_root_cause_as_the_failure_message() {
         "go/file-is-new: this run cannot be graded on the simulated clock: the test read a file's \
          timestamp, which comes from the real clock. The run was therefore repeated on the real \
          clock",
-        "go/waits-for-failed-goroutine: fails_test.go:74: 2 clients hold the lock",
+        "go/waits-for-failed-goroutine: fails_test.go:75: 2 clients hold the lock",
     ];
     assert_eq!(tests.iter().map(describe).collect::<Vec<_>>(), expected);
     assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");

@@ -105,6 +105,23 @@ fn each_assignment_can_have_a_separate_go_module_or_gopath() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
+fn run_omits_the_note_about_skipped_folders_if_the_user_selects_tests() {
+    let dir = dir_with_go_course();
+    let files = [
+        ("go.mod", "module lab\n"),
+        ("one/a_test.go", PASSING_TEST),
+        ("one/inner/a_test.go", PASSING_TEST),
+    ];
+    write_files(&dir, "top", &files);
+    for (arguments, has_note) in [("-S top/one", true), ("-S top/one --test one", false)] {
+        let report = super::run_and_read_report(&dir, arguments, 0);
+        assert_eq!(report["notes"].to_string().contains("Skipped: inner"), has_note, "{report:#}");
+    }
+}
+
+#[needs(go)]
+#[test]
+#[ignore = "slow"]
 fn list_command_prints_the_reason_for_each_skipped_folder_or_script() {
     let dir = dir_with_go_course();
     let files = [

@@ -23,7 +23,7 @@ const DEBUG_PRINT: &str = r#"fmt.Println("my log:", rf.lastIndex(), "theirs:", a
 const STABLE_FAILURE_OUTPUT: &[&str] = &[
     "4b/fail-agree: fail",
     "safety violated (",
-    "how the RequestVote handler compares logs",
+    "at the RequestVote handler",
     "later in the same run, check failed: apply error: server ",
     " --date 2027-01-01 ",
 ];
