@@ -184,6 +184,7 @@ func (left remains) complained() *failure {
 		// A script leaves the details to tools such as cmp.
 		isOwn := func(line string) bool { return strings.HasPrefix(line, "--- ") }
 		why.Details = append(why.Details, slices.DeleteFunc(left.printed.before, isOwn)...)
+		why.Details = append(why.Details, differingLines(why.Details, labFolder())...)
 	}
 	if len(complaints) == 0 || len(left.printed.fatal) > 0 && len(left.printed.complaints) == 0 {
 		left.quote(why)

@@ -4,6 +4,7 @@ package graderharness
 
 import (
 	"io"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -135,5 +136,16 @@ func TestFatalMessageWithSeveralLinesIsJoined(t *testing.T) {
 	}
 	if len(read.fatal) != 2 || read.fatal[0] != "Fatal: expected: a received: b" {
 		t.Errorf("%q", read.fatal)
+	}
+}
+
+func TestLineThatCmpReportsIsQuotedFromTheExistingFiles(t *testing.T) {
+	folder := t.TempDir()
+	if err := os.WriteFile(folder+"/expected", []byte("a 1\nb 2\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	quotes := differingLines([]string{"- expected differ: byte 7, line 2"}, folder)
+	if !reflect.DeepEqual(quotes, []string{`line 2 of expected: "b 2"`}) {
+		t.Errorf("%q", quotes)
 	}
 }

@@ -28,6 +28,7 @@ const JUDGE_SOURCES: &[(&str, &str)] = &[
     ("bubble.go", go_source!("judge/bubble.go")),
     ("clock.go", go_source!("judge/clock.go")),
     ("deadlock.go", go_source!("judge/deadlock.go")),
+    ("difference.go", go_source!("judge/difference.go")),
     ("environment.go", go_source!("judge/environment.go")),
     ("example.go", go_source!("judge/example.go")),
     ("failure.go", go_source!("judge/failure.go")),
