@@ -478,7 +478,9 @@ fn client_that_reaches_no_server_is_blamed_only_if_the_group_was_shut_down() {
         tape.connect_endpoint();
         tape.invoke(CLERK, "Append", &[json!("k"), json!("b")]);
         tape.request(CLERK, 100, &json!("k"), |tape| tape.apply_write(100, 2, "b"));
-        stopped.iter().for_each(|raft| _ = tape.begin(b'X', (0, *raft), "Kill", &[]));
+        for raft in stopped {
+            tape.begin(b'X', (0, *raft), "Kill", &[]);
+        }
         (0..100).for_each(|_| tape.lose_request());
         tape.assert_explained(&["never returned", "100 requests", "no server received"]);
         let text = tape.explanation();
