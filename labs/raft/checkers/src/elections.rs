@@ -194,7 +194,8 @@ impl Checkers {
             })
         });
         let cause = cause.or_else(|| self.explain_timing_fault(&elections));
-        Some(cause.map(|cause| self.widen_timer_hint(cause, scope)).unwrap_or_else(|| {
+        let cause = cause.map(|cause| self.widen_timer_hint(cause, scope));
+        Some(cause.unwrap_or_else(|| {
             Explanation::without_hint(match elections.0.len() {
                 1 => "one election was held, but no candidate won".to_owned(),
                 count => format!("{count} elections were held, but no candidate won"),

@@ -120,7 +120,9 @@ impl Property {
             Self::ElectionSafety => &[CountingVotes, ChangingTerms, Part::RequestingVotes],
             Self::OneVoteATerm => &[Voting, ChangingTerms, Saving],
             Self::ElectionRestriction | Self::LeaderCompleteness => &[Voting, StoringEntries],
-            Self::LeaderAppendOnly => &[AcceptingCommands, StoringEntries],
+            Self::LeaderAppendOnly | Self::NothingButMessages => {
+                &[AcceptingCommands, StoringEntries]
+            }
             Self::LogMatching => &[StoringEntries],
             Self::AcknowledgedEntriesStay => &[StoringEntries, Saving],
             Self::StateMachineSafety => &[StoringEntries, Committing, Applying],
@@ -129,7 +131,6 @@ impl Property {
             Self::NoGaps => &[Applying],
             Self::TermsNeverGoBack => &[ChangingTerms, Saving],
             Self::StaleTermsAreRefused | Self::LeadersAreFollowed => &[StoringEntries, Voting],
-            Self::NothingButMessages => &[AcceptingCommands, StoringEntries],
         }
     }
 
