@@ -46,6 +46,10 @@ impl Checkers {
         use Property::{CommitRule, LogMatching, NoGaps, NothingButMessages, StateMachineSafety};
         let property = violation.property;
         let mut hint = violation.hint_of_check();
+        if self.servers.len() == 1 && property == StateMachineSafety {
+            // A single server receives no AppendEntries.
+            hint = Hint::at([Part::AcceptingCommands, Part::Applying]);
+        }
         // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first_server = servers.clone().next();

@@ -21,6 +21,11 @@ pub(crate) struct Departures {
 }
 
 impl Departures {
+    /// Returns whether `server` has departed from `property`.
+    pub(crate) fn contains(&self, property: Property, server: ServerId) -> bool {
+        self.latest_messages.contains_key(&(property, server))
+    }
+
     /// Returns lines that describe the departures from Figure 2 by the servers involved in
     /// `violation`. Only the latest departure for each property and server is included.
     pub(crate) fn related_lines(&self, violation: &Violation) -> impl Iterator<Item = String> {

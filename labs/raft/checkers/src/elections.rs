@@ -132,8 +132,14 @@ impl Checkers {
     }
 
     /// Describes the outcome of the elections since the last election that had a winner.
+    /// Returns `None` if a follower still answers that winner, because no election is then due.
     pub fn elections_since_the_last_leader(&self) -> Option<String> {
-        self.elections_after(self.leaders.last_key_value().map_or(0, |(term, _)| *term))
+        let Some((term, leader)) = self.leaders.last_key_value() else {
+            return self.elections_after(0);
+        };
+        let followed_at = leader.sent_to.iter().map(|sent| sent.followed_at).max()?;
+        let is_followed = self.elapsed_since(followed_at) < CANDIDATE_GRACE_PERIOD;
+        self.elections_after(*term).filter(|_| !is_followed)
     }
 
     /// Describes the outcome of the elections within `scope`. Returns `None` if the outcome is

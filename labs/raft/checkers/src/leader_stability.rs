@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use protocol::hint::{Explanation, Hint, Part};
+use raft_trace::Property::StaleTermsAreRefused;
 
 use crate::elections::describe_early_candidacy;
 use crate::server::{Candidate, Leader, TimerRestart};
@@ -218,7 +219,11 @@ impl Checkers {
             let previous = self.leaders.range(..term).next_back();
             let is_silent =
                 previous.is_some_and(|(_, led)| led.sent_to[server].end_index.is_none());
-            silent_leader_hint().or_at(is_silent.then_some(Part::RequestingVotes))
+            // A leader also falls silent if an old AppendEntries makes it step down.
+            let has_yielded = self.departures.contains(StaleTermsAreRefused, leader);
+            silent_leader_hint()
+                .or_at(is_silent.then_some(Part::RequestingVotes))
+                .prefer(has_yielded.then_some(Part::StoringEntries))
         });
         Some(explanation)
     }

@@ -94,7 +94,9 @@ impl Checkers {
             "server {server} became the leader of term {term} without a majority of the votes: \
              {detail}{own_vote_note}"
         );
-        Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
+        let violation = Violation::new(ElectionSafety, message).servers([server]).terms([term]);
+        let hint = violation.hint_of_check();
+        Err(violation.hint(if own_vote_note.is_empty() { hint } else { hint.also(Part::Voting) }))
     }
 
     /// Returns the servers that voted for `candidate` in `term`.
