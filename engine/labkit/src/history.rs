@@ -284,12 +284,19 @@ impl<M: Model> Recorder<M> {
 fn hint_for(diagnosis: &Diagnosis) -> Option<Hint> {
     use Part::{AnsweringReads, AnsweringWrites, ApplyingWrites, DetectingDuplicates, Retrying};
     let may_repeat = diagnosis.repeated_write.is_some();
+    if diagnosis.is_empty_read {
+        let hint = Hint::at([AnsweringReads, DetectingDuplicates, AnsweringWrites]);
+        return Some(hint.advise("The reply to a repeated read must also contain the value"));
+    }
     let parts: &[Part] = match diagnosis.symptom {
         Some(Symptom::StaleRead) if may_repeat => {
             &[AnsweringReads, DetectingDuplicates, AnsweringWrites]
         }
         Some(Symptom::StaleRead) => &[AnsweringReads, AnsweringWrites],
         Some(Symptom::LostWrite) if may_repeat => &[DetectingDuplicates, AnsweringWrites],
+        Some(Symptom::LostWrite) if diagnosis.may_be_stale => {
+            &[AnsweringWrites, AnsweringReads, DetectingDuplicates]
+        }
         // A server also loses a write if it mistakes the write for a repeated request.
         Some(Symptom::LostWrite) => &[AnsweringWrites, DetectingDuplicates],
         Some(Symptom::RepeatedWrite | Symptom::OwnAppendReturned) => {

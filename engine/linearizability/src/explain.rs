@@ -115,6 +115,8 @@ pub(crate) fn explain<M: Model>(
         if let Some(put) = repeated_put {
             let _ =
                 write!(sentence, ", or {} was applied again", describe_with_client(history, put));
+        } else if diagnosis.may_be_stale {
+            sentence += ", or the later reads also returned an old value";
         }
     } else if mentioned.is_empty() {
         sentence += ". No order of the calls made until then can produce this result";

@@ -69,6 +69,11 @@ pub struct Diagnosis {
     pub later_read: Option<usize>,
     /// A write whose repeated effect would explain the wrong answer, whatever the symptom is.
     pub repeated_write: Option<usize>,
+    /// Whether a write only seems lost because the last read lacks it. All later reads may also
+    /// have returned an old value.
+    pub may_be_stale: bool,
+    /// Whether the read returned an empty value, although several writes had returned before.
+    pub is_empty_read: bool,
 }
 
 impl Diagnosis {
@@ -82,6 +87,8 @@ impl Diagnosis {
             earlier_read: None,
             later_read: None,
             repeated_write: None,
+            may_be_stale: false,
+            is_empty_read: false,
         }
     }
 }

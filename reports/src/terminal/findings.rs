@@ -236,27 +236,23 @@ pub(super) fn print_details(
     // Cut between two details if possible, so that a wrapped detail is not shown only in part.
     let is_detail_start =
         |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANGING_INDENT));
-    let shown_lines = match failure.kind {
-        FailureKind::Safety
-            if first_detail_lines > 0 && is_tester_message(&&failure.details[0]) =>
-        {
-            shown_lines
-        }
-        FailureKind::Safety => {
-            let starts_at_detail =
-                |line_count: &usize| is_detail_start(&lines.len().saturating_sub(*line_count));
-            (1..=shown_lines).rev().find(starts_at_detail).unwrap_or(shown_lines)
-        }
-        _ => (first_detail_lines.max(1)..=shown_lines)
-            .rev()
-            .find(is_detail_start)
-            .unwrap_or(shown_lines),
+    // The end of an event history matters most. A broken course rule also has such a history.
+    let is_history = failure.kind == FailureKind::Safety
+        || failure.details.last().is_some_and(|line| line.contains(" s  server "));
+    let shown_lines = if !is_history {
+        (first_detail_lines.max(1)..=shown_lines).rev().find(is_detail_start).unwrap_or(shown_lines)
+    } else if first_detail_lines > 0 && is_tester_message(&&failure.details[0]) {
+        shown_lines
+    } else {
+        let starts_at_detail =
+            |line_count: &usize| is_detail_start(&lines.len().saturating_sub(*line_count));
+        (1..=shown_lines).rev().find(starts_at_detail).unwrap_or(shown_lines)
     };
     // If only one line would be omitted, show that line. A note about the omission would take the
     // same space.
     let shown_lines = if lines.len() == shown_lines + 1 { lines.len() } else { shown_lines };
     let omitted = lines.len().saturating_sub(shown_lines);
-    if omitted > 0 && failure.kind == FailureKind::Safety {
+    if omitted > 0 && is_history {
         let message_lines =
             failure.details.first().filter(is_tester_message).map_or(0, |_| first_detail_lines);
         let (message_lines, left_out) =

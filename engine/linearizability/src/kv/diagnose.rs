@@ -210,7 +210,16 @@ impl<'a> KeyHistory<'a> {
             Some(&[put]) if !read.parts.start.is_empty() => Some(put),
             _ => None,
         };
+        let is_proven = |other: &Read<'_>| {
+            has_newer_append(other) && self.missing_writes(other).contains(&write)
+        };
+        let mut earlier_writes = self.numbers.iter().filter(|number| {
+            self.read_value(**number).is_none() && self.precedes(**number, read.number)
+        });
         Some(Diagnosis {
+            may_be_stale: is_lost && !has_newer_append(read) && !later.iter().any(is_proven),
+            is_empty_read: self.read_value(read.number) == Some("")
+                && earlier_writes.nth(1).is_some(),
             write: Some(write),
             visible_put,
             earlier_read,

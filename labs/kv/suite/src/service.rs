@@ -173,8 +173,8 @@ impl Service {
                         .map(|call| kv::Kv::describe_operation(&call, None))
                         .unwrap_or_default();
                     return Err(self.no_progress_failure(format!(
-                        "client {client}'s {call} has not returned for {} s, although the client \
-                         can reach a majority of the servers",
+                        "client {client}'s {call} has not returned for at least {} s, although the \
+                         client can reach a majority of the servers",
                         PROGRESS_TIMEOUT.value()
                     )));
                 }
@@ -241,15 +241,17 @@ impl Service {
             return failure;
         };
         // A snapshot can lose writes, or the table that detects duplicates.
-        let may_have_lost_state =
-            hint.parts()[0] != Part::AnsweringReads || target == Some(Part::ServiceSnapshots);
+        let is_stale_read = hint.parts() == [Part::AnsweringReads, Part::AnsweringWrites];
+        let may_have_lost_state = !is_stale_read || target == Some(Part::ServiceSnapshots);
         if may_have_lost_state && self.takes_snapshots && self.raft.may_have_restored() {
             hint = hint.also(Part::ServiceSnapshots);
         }
-        let fitting_target = target.filter(|target| hint.parts().contains(target));
+        let fitting_target =
+            target.filter(|target| !is_stale_read && hint.parts().contains(target));
         let hint = hint.prefer(fitting_target);
-        let advice = advice_for(hint.parts()[0]);
-        failure.with_hint(hint.advise(advice))
+        let for_client = hint.parts()[1..].contains(&Part::Retrying).then_some(Part::Retrying);
+        let advice = [hint.parts()[0]].into_iter().chain(for_client).filter_map(advice_for);
+        failure.with_hint(advice.fold(hint, Hint::advise))
     }
 
     /// Returns the leader with the highest term among the servers that are running and not paused,
@@ -295,9 +297,9 @@ impl Service {
     }
 }
 
-/// Returns the rule that `part` of a key/value service must follow, or an empty string.
-fn advice_for(part: Part) -> &'static str {
-    match part {
+/// Returns the rule that `part` of a key/value service must follow.
+fn advice_for(part: Part) -> Option<&'static str> {
+    Some(match part {
         Part::AnsweringReads => {
             "A server that answers a read must still be the leader, have a valid lease (if any), \
              and have applied all committed writes"
@@ -313,8 +315,9 @@ fn advice_for(part: Part) -> &'static str {
         Part::AnsweringWrites => {
             "A handler may report success only after its own command is committed and applied"
         }
-        _ => "",
-    }
+        Part::Retrying => "A client must repeat a request with the same sequence number",
+        _ => return None,
+    })
 }
 
 /// Sleeps for a random time between a tenth of `max_ms` and `max_ms` milliseconds.

@@ -153,6 +153,8 @@ impl Checkers {
             // A vote request may describe the log wrongly, or may have been created too early.
             Hint::from(Part::StoringEntries).or_at(was_requested.then_some(Part::RequestingVotes))
         };
+        let has_lost_snapshot = state.received_snapshot.is_some_and(|end| last.index < end);
+        let hint = if has_lost_snapshot { hint.also(Part::InstallingSnapshots) } else { hint };
         let violation = Violation::new(AcknowledgedEntriesStay, message).hint(hint);
         Err(violation.servers([server]).terms([held.term, term]).index(held.index))
     }

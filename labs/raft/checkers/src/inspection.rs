@@ -108,7 +108,7 @@ impl Checkers {
         let end = Position { index: base.index + inner.log.len() as LogIndex, term };
         self.check_reported_term(server, before.term, inner.current_term)?;
         self.check_inner_vote(server, &before, inner)?;
-        self.check_snapshot_end(server, base)?;
+        self.check_snapshot_end(server, base, false)?;
         self.check_inner_log(server, &before, base..=end, inner)?;
         if inner.leads {
             self.check_inner_leader(server, &before, inner.current_term, end)?;

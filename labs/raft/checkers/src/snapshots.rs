@@ -43,7 +43,7 @@ impl Checkers {
         to: ServerId,
         install: Install,
     ) -> SafetyResult {
-        self.check_snapshot_end(server, install.last)?;
+        self.check_snapshot_end(server, install.last, true)?;
         let append = self.snapshot_as_append(install);
         self.check_leader_claims(server, &append)?;
         self.record_sent_append(to, &append);
@@ -97,12 +97,19 @@ impl Checkers {
     }
 
     /// Checks that `last`, the last entry in a snapshot of `server`, is a committed entry.
-    pub(crate) fn check_snapshot_end(&mut self, server: ServerId, last: Position) -> SafetyResult {
+    /// `is_sent` tells whether `last` was seen in a request, rather than in the server's state.
+    pub(crate) fn check_snapshot_end(
+        &mut self,
+        server: ServerId,
+        last: Position,
+        is_sent: bool,
+    ) -> SafetyResult {
         if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
             return Ok(());
         }
         self.allow_early_commit(server, last.index);
-        let claim = format!("server {server} has a snapshot that ends with {last}");
+        let verb = if is_sent { "sent" } else { "has" };
+        let claim = format!("server {server} {verb} a snapshot that ends with {last}");
         let violation = match self.commits.term_at(last.index) {
             Some(term) if term == last.term => return Ok(()),
             Some(term) => {
@@ -110,7 +117,8 @@ impl Checkers {
                     "{claim}, but a majority stores an entry of term {term} at that index \
                      (§7)"
                 );
-                let hint = Hint::at([Part::TakingSnapshots, Part::SendingSnapshots])
+                let hint = Hint::from(Part::TakingSnapshots)
+                    .prefer(is_sent.then_some(Part::SendingSnapshots))
                     .advise("Check where the snapshot's last included term comes from");
                 let violation = Violation::new(LogMatching, message).hint(hint);
                 violation.terms([last.term, term]).index(last.index)

@@ -254,7 +254,10 @@ impl<'a> Aggregation<'a> {
         } else {
             return String::new();
         };
-        Explanation::new(format!(", {fact}"), Part::EndingBatches.advise(advice)).into()
+        let may_be_blocked = is_late && follows_answer(Duration::ZERO);
+        let hint =
+            Part::EndingBatches.advise(advice).or_at(may_be_blocked.then_some(Part::Locking));
+        Explanation::new(format!(", {fact}"), hint).into()
     }
 
     /// Checks that `report` belongs to the next batch, that every station was called for that

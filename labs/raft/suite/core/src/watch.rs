@@ -270,7 +270,7 @@ impl AppliedState {
                       to the snapshot's index"
                     .to_owned(),
             };
-            let hint = Hint::at([Part::Saving, Part::TakingSnapshots])
+            let hint = Hint::at([Part::TakingSnapshots, Part::Saving])
                 .advise("A snapshot's data must always stay together with its index");
             return violation(Property::StateMachineSafety, detail)
                 .map_err(|error| error.hint(hint));
