@@ -75,8 +75,13 @@ pub(crate) fn explain(
         .or_else(|| writes::find_mishandled_write(&operations, &logs, event_log));
     // A handler cannot answer a committed write if the client's requests no longer reach it.
     if finding.as_ref().is_none_or(|finding| finding.symptom == Symptom::NeverReturned) {
-        let search =
-            StuckClientSearch { event_log, requests: &requests, lanes: &lanes, names: &names };
+        let search = StuckClientSearch {
+            event_log,
+            requests: &requests,
+            lanes: &lanes,
+            names: &names,
+            is_last_resort: finding.is_none(),
+        };
         if let Some(explanation) = search.find() {
             return Some(explanation);
         }

@@ -33,6 +33,8 @@ const LOST_TASK: &str = "If a task is not finished in time, the coordinator must
     another worker";
 const AFTER_ERR_MAYBE: &str = "A `Put` that returns `ErrMaybe` may have been applied, so the \
     client may be waiting for its own value to go away";
+const AFTER_REFUSAL: &str = "A refused `Put` changes nothing, so check which version the client \
+    sends";
 
 /// A description of the last change in a run, and of what the clients did afterwards.
 #[doc(hidden)]
@@ -107,6 +109,11 @@ pub(crate) fn find(
         if writes.iter().all(is_waiting) {
             headline.hint = Some(Part::UsingResults.advise(AFTER_ERR_MAYBE));
         }
+        if let Some(refused) = refused_write_after(first, earlier) {
+            lines.push(format!("later refused: {}", refused.describe(event_log)));
+            let hint = Part::UsingResults.advise(AFTER_REFUSAL).or_at([Part::ApplyingWrites]);
+            headline.hint = Some(hint);
+        }
         first.start_event
     } else {
         lines.push(format!("last change: {}", last_change.describe(event_log)));
@@ -146,6 +153,20 @@ fn last_writes<'e, 'a>(
         Some(applied) => vec![applied],
         None => equal_writes.take(MAX_LISTED).collect(),
     }
+}
+
+/// Returns the last attempt of the author of `write` to replace the value, if the store refused it.
+fn refused_write_after<'e, 'a>(
+    write: &Exchange<'_>,
+    earlier: &'e [Exchange<'a>],
+) -> Option<&'e Exchange<'a>> {
+    let attempt = earlier.iter().rfind(|other| match (other.texts, write.texts) {
+        ([key, value], [old_key, old_value]) => {
+            other.node == write.node && key == old_key && value != old_value
+        }
+        _ => false,
+    })?;
+    (attempt.start_event > write.end_event && attempt.has_code("ErrVersion")).then_some(attempt)
 }
 
 /// Returns a line for each of the most frequent calls among `repeats`.

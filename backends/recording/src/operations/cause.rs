@@ -3,6 +3,7 @@
 //! The clients' answers alone often cannot tell a lost write from a stale read. The logs can, since
 //! they show whether the server that answered the read had applied the write.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use protocol::hint::{Hint, Part};
@@ -13,12 +14,14 @@ use super::logs::{Entry, Logs, Restore};
 use super::requests::Requests;
 use super::suspects::{
     CHANGED_REQUEST, DATA_IN_SHARD, DATA_IN_SNAPSHOT, DUPLICATE_TABLE, DUPLICATE_WAKE_UP,
-    EARLY_REPLY, ENTRIES_AFTER_SNAPSHOT, ERR_MAYBE, GIVING_UP, ORDER_OF_CALLS, READ_WITHOUT_LOG,
-    REPEATED_REPLY, REPLY_MATCHING, SAVED_REPLY, SHARD_NEVER_READY, SHARED_IDENTITY, SKIPPED_WRITE,
-    Suspect, TABLE_IN_SHARD, TABLE_IN_SNAPSHOT, VALUE_SOURCE, VERSION_CHECK, WAKE_UP,
+    EARLY_REPLY, ENTRIES_AFTER_SNAPSHOT, ERR_MAYBE, GIVING_UP, IGNORED_ERROR, ORDER_OF_CALLS,
+    READ_WITHOUT_LOG, REPEATED_REPLY, REPLY_MATCHING, REUSED_NUMBER, SAVED_REPLY,
+    SHARD_NEVER_READY, SHARED_IDENTITY, SKIPPED_WRITE, Suspect, TABLE_IN_SHARD, TABLE_IN_SNAPSHOT,
+    VALUE_SOURCE, VERSION_CHECK, WAKE_UP,
 };
 use super::versioned;
 use super::wording::Names;
+use crate::values::normalize_name;
 
 /// A wrong answer, with what the recording shows about its cause.
 pub(super) struct Cause {
@@ -69,11 +72,12 @@ pub(super) fn find_cause(
         Symptom::Unclear if search.note_resent_rejection() => ERR_MAYBE,
         Symptom::Unclear => search.examine_unclear(),
     };
-    Cause {
-        finding: search.finding,
-        facts: search.facts,
-        hint: part.advise(advice).or_at(search.other_part),
-    }
+    let hint = if search.note_ignored_error() {
+        IGNORED_ERROR.0.advise(IGNORED_ERROR.1).or_at([part])
+    } else {
+        part.advise(advice)
+    };
+    Cause { finding: search.finding, facts: search.facts, hint: hint.or_at(search.other_part) }
 }
 
 /// The state of the search for the cause of a wrong answer. Each `examine_*` method adds its
@@ -127,6 +131,48 @@ impl<'s> CauseSearch<'s, '_> {
         sent > 1
     }
 
+    /// Returns whether the wrong read or the missing write returned after a reply that seems to
+    /// report an error. If so, adds a line about that reply to `facts`.
+    ///
+    /// Students define their own error codes. A code seems to be an error if it is rare at the end
+    /// of a call, and has never answered a read of a key that did not exist.
+    fn note_ignored_error(&mut self) -> bool {
+        let status = |operation: &Operation<'_>| {
+            let Operation { client_node, key, .. } = *operation;
+            operation.outcome.as_ref().filter(|_| !operation.is_versioned())?;
+            self.requests.last_status(client_node, key, Self::events_of(operation))
+        };
+        let (mut counts, mut written_keys, mut results) =
+            (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
+        for operation in self.operations {
+            if operation.method != Method::Get {
+                written_keys.insert(operation.key);
+            }
+            let Some(status) = status(operation) else { continue };
+            if !written_keys.contains(operation.key) {
+                results.insert(status.clone());
+            }
+            *counts.entry((operation.method == Method::Get, status)).or_insert(0_usize) += 1;
+        }
+        let missing_write = self.finding.write().map(|write| &self.operations[write]);
+        let fact = [self.read].into_iter().chain(missing_write).find_map(|operation| {
+            let (is_read, own) = (operation.method == Method::Get, status(operation)?);
+            let similar = counts.iter().filter(|((reads, _), _)| *reads == is_read);
+            let ((_, usual), _) = similar.max_by_key(|(_, count)| **count)?;
+            let is_result = results.contains(&own)
+                || ["nokey", "dup"].iter().any(|word| normalize_name(&own).contains(word));
+            (own != *usual && !is_result).then(|| {
+                format!(
+                    "client {}'s {} returned after a reply with {own}, but most calls ended with \
+                     {usual}",
+                    operation.client,
+                    operation.noun()
+                )
+            })
+        });
+        fact.inspect(|fact| self.facts.insert(0, fact.clone())).is_some()
+    }
+
     /// Returns whether a resent put that returned `ErrVersion` can explain the wrong answer. If so,
     /// adds that put to the listed operations, and a line about its retries to `facts`.
     fn note_resent_rejection(&mut self) -> bool {
@@ -178,20 +224,28 @@ impl<'s> CauseSearch<'s, '_> {
         true
     }
 
-    /// Examines a `write` that reported success but had no effect. Checks whether another client
-    /// sent a write with the same IDs, so that the server mistook `write` for a duplicate.
+    /// Examines a `write` that reported success but had no effect. Checks whether another write
+    /// had the same IDs, so that the server mistook `write` for a duplicate.
     fn examine_skipped(&mut self, write: &Operation<'_>) -> Suspect {
         let identity = |operation: &Operation<'_>| {
             self.requests.identity(operation.client_node, operation.key, Self::events_of(operation))
         };
         let Some(own_identity) = identity(write) else { return SKIPPED_WRITE };
         let twin = self.operations.iter().find(|other| {
-            other.client != write.client
+            other.start_event != write.start_event
                 && other.method != Method::Get
                 && !write.precedes(other)
                 && identity(other).as_ref() == Some(&own_identity)
         });
         let Some(twin) = twin else { return SKIPPED_WRITE };
+        if twin.client == write.client {
+            let fact =
+                format!("client {} sent two different writes with {own_identity}", twin.client);
+            self.facts.insert(0, fact);
+            // The server may detect duplicates by other means than these fields.
+            self.other_part = Some(Part::ApplyingWrites);
+            return REUSED_NUMBER;
+        }
         let fact = format!(
             "clients {} and {} both sent a write with {own_identity}",
             twin.client, write.client

@@ -50,6 +50,19 @@ fn may_change(name: &str) -> bool {
     name == "num" || WORDS.iter().any(|word| name.contains(word))
 }
 
+/// Returns whether the field `name` of a request contains the key, the value or the kind of the
+/// operation. Such a field does not identify the request.
+fn is_payload(name: &str) -> bool {
+    let name = name.to_lowercase();
+    ["key", "val", "op", "type"].iter().any(|word| name.starts_with(word))
+        && !["id", "seq", "num", "index"].iter().any(|word| name.ends_with(word))
+}
+
+fn format_fields(fields: &Map<String, Value>) -> String {
+    let texts: Vec<_> = fields.iter().map(|(name, value)| format!("{name}:{value}")).collect();
+    texts.join(" ")
+}
+
 /// The RPCs of a run, indexed by their sender.
 pub(super) struct Requests<'a> {
     event_log: &'a EventLog,
@@ -101,7 +114,7 @@ impl<'a> Requests<'a> {
         &all[position(events.start)..position(events.end)]
     }
 
-    fn mentions(&self, call: usize, key: &str) -> bool {
+    pub(super) fn mentions(&self, call: usize, key: &str) -> bool {
         str::from_utf8(&self.event_log.calls[call].arguments).is_ok_and(|json| has_field(json, key))
     }
 
@@ -163,13 +176,7 @@ impl<'a> Requests<'a> {
         let mut all_fields = attempts.iter().filter_map(|call| self.fields(*call));
         let mut stable = all_fields.next().unwrap_or_default();
         all_fields.for_each(|fields| stable.retain(|name, value| fields.get(name) == Some(value)));
-        stable.retain(|name, value| {
-            let name = name.to_lowercase();
-            !value.is_string()
-                || !["key", "val", "op", "type"]
-                    .iter()
-                    .any(|word| name.starts_with(word) && !name.ends_with("id"))
-        });
+        stable.retain(|name, _| !is_payload(name));
         let earlier = self.sent_by(client, 0..events.start).iter().rev().take(MAX_SEARCHED_CALLS);
         let later = self.sent_by(client, events.end..usize::MAX).iter().take(MAX_SEARCHED_CALLS);
         let others: Vec<_> =
@@ -208,12 +215,31 @@ impl<'a> Requests<'a> {
         let names_client =
             |name: &str| ["client", "clerk"].iter().any(|word| name.to_lowercase().contains(word));
         let mut fields = self.fields(*self.attempts(client, key, events).first()?)?;
-        // Drop all string fields except the client's ID. They contain the key, the value or the
-        // name of the operation, so they do not identify the request.
-        fields
-            .retain(|name, value| !may_change(name) && (!value.is_string() || names_client(name)));
-        let texts: Vec<_> = fields.iter().map(|(name, value)| format!("{name}:{value}")).collect();
-        fields.keys().any(|name| names_client(name)).then(|| texts.join(" "))
+        fields.retain(|name, _| !may_change(name) && !is_payload(name));
+        fields.keys().any(|name| names_client(name)).then(|| format_fields(&fields))
+    }
+
+    /// Formats the error fields of the last reply about `key` that `client` received during
+    /// `events`, such as `Err:3`. Returns `None` if there is no reply with such a field.
+    pub(super) fn last_status(
+        &self,
+        client: Option<NodeId>,
+        key: &str,
+        events: Range<usize>,
+    ) -> Option<String> {
+        let calls = self.sent_by(client, events.clone()).iter().rev().take(MAX_SEARCHED_CALLS);
+        let replies = calls.filter_map(|&(_, call)| match &self.event_log.calls[call].returned {
+            Some((event, Some(reply))) if *event < events.end && self.mentions(call, key) => {
+                Some((*event, reply))
+            }
+            _ => None,
+        });
+        let mut fields: Map<String, Value> = parse_json(replies.max()?.1)?;
+        fields.retain(|name, _| {
+            let name = name.to_lowercase();
+            ["err", "status", "success", "wrong"].iter().any(|word| name.starts_with(word))
+        });
+        (!fields.is_empty()).then(|| format_fields(&fields))
     }
 
     fn fields(&self, call: usize) -> Option<Map<String, Value>> {

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::LogFocus;
-use protocol::hint::Explanation as Headline;
+use protocol::hint::{Explanation as Headline, Part};
 
 use super::Explanation;
 use super::requests::{Requests, Server};
-use super::suspects::{ONE_SERVER, STOPPED_GROUP};
+use super::suspects::{ONE_SERVER, SHARD_NEVER_READY, STOPPED_GROUP};
 use super::wording::Names;
 use crate::event_log::{ClientCall, EventKind, EventLog};
 use crate::lanes::Lanes;
@@ -28,6 +28,8 @@ pub(super) struct StuckClientSearch<'a> {
     pub(super) requests: &'a Requests<'a>,
     pub(super) lanes: &'a Lanes,
     pub(super) names: &'a Names<'a>,
+    /// Whether no other explanation exists. Only then is a client that gets replies described.
+    pub(super) is_last_resort: bool,
 }
 
 impl StuckClientSearch<'_> {
@@ -67,6 +69,13 @@ impl StuckClientSearch<'_> {
         let EventKind::ClientCall(text) = &start.kind else { return None };
         let ns = |event: usize| event_log.events[event].ns;
         let mut sent = requests.sent_by(start.node, operation.start_event..usize::MAX);
+        // Ignore the client's other requests, such as its queries for the configuration.
+        let key = operation.texts.first()?;
+        let about_key: Vec<_> =
+            sent.iter().copied().filter(|(_, call)| requests.mentions(*call, key)).collect();
+        if !about_key.is_empty() {
+            sent = &about_key;
+        }
         // The end of the run may have interrupted the last request.
         if event_log.calls[sent.last()?.1].returned.is_none() {
             sent = &sent[..sent.len() - 1];
@@ -98,8 +107,9 @@ impl StuckClientSearch<'_> {
             });
             let behavior = format!("tries only {}", names.server(*server));
             (tail, behavior, Some(ONE_SERVER), result)
-        } else {
-            let tail = last_requests(MIN_UNRECEIVED_NS, &|call| !requests.is_handled(call))?;
+        } else if let Some(tail) =
+            last_requests(MIN_UNRECEIVED_NS, &|call| !requests.is_handled(call))
+        {
             // The cluster and the stop event of each server that the client tries.
             let stops: Option<BTreeSet<_>> = (tail.iter().rev().take(MIN_REQUESTS))
                 .map(|(_, call)| target(*call).and_then(|(server, stop)| stop.zip(server.cluster)))
@@ -120,13 +130,21 @@ impl StuckClientSearch<'_> {
                 }
                 None => (tail, "reaches no server".to_owned(), None, result),
             }
+        } else {
+            let tail = last_requests(MIN_UNRECEIVED_NS, &|_| self.is_last_resort)?;
+            let replies = requests.last_replies(start.node, key, tail[0].0..usize::MAX).join(", ");
+            if !normalize_name(&replies).contains("wronggroup") {
+                return None;
+            }
+            let behavior = "finds no group that serves the key".to_owned();
+            (tail, behavior, Some(SHARD_NEVER_READY), format!("the last replies were {replies}"))
         };
         let client = self.lanes.node_lane(start.node)?;
         let mut headline = Headline::without_hint(format!(
             "client {client}'s {text}, called at {}, never returned, and the client {behavior}",
             names.time(operation.start_event)
         ));
-        headline.hint = suspect.map(|(part, advice)| part.advise(advice));
+        headline.hint = suspect.map(|(part, advice)| part.advise(advice).or_at([Part::Retrying]));
         let repeats = format!(
             "from {} to {}, the client sent {} requests. The last request was {}",
             names.time(tail[0].0),
@@ -138,7 +156,7 @@ impl StuckClientSearch<'_> {
         Some(Explanation {
             lines: vec![headline.into(), repeats, result],
             listed_start_events: vec![operation.start_event],
-            log_focus: LogFocus::new(operation.texts.first()?, from_ns, ns(last_event)),
+            log_focus: LogFocus::new(key, from_ns, ns(last_event)),
         })
     }
 

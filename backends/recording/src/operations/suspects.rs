@@ -63,6 +63,12 @@ pub(super) const SHARED_IDENTITY: Suspect = (
     "Each clerk needs a unique ID, or the server takes a new request for a repetition and skips \
      it",
 );
+pub(super) const REUSED_NUMBER: Suspect = (
+    Part::Retrying,
+    "Each new request needs a new sequence number, or the server takes it for a repetition",
+);
+pub(super) const IGNORED_ERROR: Suspect =
+    (Part::Retrying, "If a reply reports an error, the clerk must repeat the request");
 pub(super) const SKIPPED_WRITE: Suspect = (
     Part::ApplyingWrites,
     "The server may skip a write only if the same request was applied before. A write that is \
@@ -102,6 +108,6 @@ pub(super) const ONE_SERVER: Suspect = (
 );
 pub(super) const STOPPED_GROUP: Suspect = (
     Part::Retrying,
-    "If no server of a group replies, the group may have left, so the clerk must read the \
-     configuration again",
+    "If no server of a group replies, the group may have left, so the clerk must ask for the \
+     latest configuration",
 );

@@ -46,7 +46,17 @@ impl RecordingBuilder {
 
     /// Records a request with `args`, during which `work` runs at `server`.
     fn send(&mut self, clerk: u64, server: u64, args: Value, work: impl FnOnce(&mut Self)) {
-        let reply = json!({"Err": "OK"});
+        self.exchange((clerk, server), args, json!({"Err": "OK"}), work);
+    }
+
+    /// Like [`send`](Self::send), with the given `reply`.
+    fn exchange(
+        &mut self,
+        (clerk, server): (u64, u64),
+        args: Value,
+        reply: Value,
+        work: impl FnOnce(&mut Self),
+    ) {
         self.class = Some(Class::Client);
         let call = self.begin(b'C', (clerk, 1), "Call", &[json!("KV.Serve"), args.clone()]);
         self.class = Some(Class::Server);
@@ -267,6 +277,48 @@ fn skipped_write_is_blamed_on_the_client_only_if_two_clients_share_an_id() {
         }
         tape.read_key(100, "ab");
         tape.assert_explained(&[&format!("Look at {hint}")]);
+    }
+}
+
+#[test]
+fn skipped_write_is_blamed_on_a_client_that_reuses_its_sequence_number() {
+    for (second_number, hint) in [(1, "how a client identifies"), (2, "how a server applies")] {
+        let mut tape = two_groups();
+        for (number, index, text) in [(1, 2, "b"), (second_number, 3, "c")] {
+            let call = tape.invoke(CLERK, "Append", &[json!("k"), json!(text)]);
+            let args = json!({"Key": "k", "Value": text, "ClientID": 7, "Seq": number});
+            tape.send(CLERK, 100, args, |tape| tape.apply_write(100, index, text));
+            tape.finish(CLERK, call, &[]);
+        }
+        tape.read_key(100, "ab");
+        tape.assert_explained(&[&format!("Look at {hint}")]);
+    }
+}
+
+#[test]
+fn wrong_read_is_blamed_on_a_client_that_returns_after_an_error() {
+    for (code, is_error) in [("ErrTimeout", true), ("ErrNoKey", false), ("OK", false)] {
+        let mut tape = two_groups();
+        (0..2).for_each(|_| tape.read_key(100, "a"));
+        let call = tape.invoke(CLERK, "Get", &[json!("k")]);
+        tape.exchange((CLERK, 100), json!({"Key": "k"}), json!({"Err": code}), |_| {});
+        tape.finish(CLERK, call, &[json!("")]);
+        let text = tape.explanation();
+        assert_eq!(text.contains("Look at how a client"), is_error, "{text}");
+    }
+}
+
+#[test]
+fn read_that_no_group_serves_is_blamed_on_the_move_of_a_shard() {
+    for (code, is_explained) in [("ErrWrongGroup", true), ("ErrTimeout", false)] {
+        let mut tape = two_groups();
+        tape.invoke(CLERK, "Get", &[json!("k")]);
+        for _ in 0..40 {
+            tape.send(CLERK, SINGLE_SERVER, json!({"Num": -1}), |_| {});
+            tape.exchange((CLERK, 100), json!({"Key": "k"}), json!({"Err": code}), |_| {});
+        }
+        let text = tape.explanation();
+        assert_eq!(text.contains("Look at how a shard moves"), is_explained, "{text}");
     }
 }
 

@@ -120,13 +120,23 @@ fn standstill_of_a_store_shows_the_last_write_that_was_not_rejected() {
     for code in ["OK", "ErrMaybe"] {
         let mut tape = RecordingBuilder::default();
         tape.operation(800, &json!(["Put", ["k", "a", 0], [code]]));
-        tape.operation(800, &json!(["Put", ["k", "b", 0], ["ErrVersion"]]));
+        tape.operation(800, &json!(["Put", ["k", "a", 5], ["ErrVersion"]]));
         assert_eq!(tape.standstill(), "");
         (0..40).for_each(|_| tape.operation(800, &json!(["Get", ["k"], ["a", 1, "OK"]])));
         let text = tape.standstill();
         assert!(text.contains(r#"last write: client 1 at 0.403 s: Put("k", "a", 0)"#), "{text}");
         assert_eq!(text.contains("Look at"), code == "ErrMaybe", "{text}");
     }
+}
+
+#[test]
+fn standstill_of_a_store_shows_a_refused_attempt_to_replace_the_last_write() {
+    let mut tape = RecordingBuilder::default();
+    tape.operation(800, &json!(["Put", ["k", "a", 0], ["OK"]]));
+    tape.operation(800, &json!(["Put", ["k", "b", 0], ["ErrVersion"]]));
+    (0..40).for_each(|_| tape.operation(800, &json!(["Get", ["k"], ["a", 1, "OK"]])));
+    let text = tape.standstill();
+    assert!(text.contains("later refused") && text.contains(r#"Put("k", "b", 0)"#), "{text}");
 }
 
 #[test]
