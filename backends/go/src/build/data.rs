@@ -1,7 +1,7 @@
 //! Collects the data files of a lab, which are the files other than source code. Tests read these
 //! files at run time, or `//go:embed` includes them in the program.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
@@ -38,14 +38,37 @@ pub(super) struct DataFiles {
     pub(super) files: BTreeMap<PathBuf, Vec<u8>>,
     /// Paths of the data files that were skipped because of the size or count limit.
     pub(super) left_out: Vec<String>,
+    /// Whether the methods that add files skip those for which [`looks_like_output`] is true.
+    skips_outputs: bool,
 }
 
 impl DataFiles {
     /// Reads the data files of the package in `folder`, up to a total of `max_bytes`.
+    pub(super) fn read(folder: &Path, max_bytes: u64) -> Self {
+        let mut data = Self::default();
+        data.add_package(folder, Path::new(""), max_bytes);
+        data
+    }
+
+    /// Returns the files that `add_all` adds. If not all files fit, the files that look like the
+    /// output of an earlier run are left out first. Otherwise, the many small intermediate files of
+    /// a MapReduce job would displace the job's larger inputs.
+    pub(super) fn collect(add_all: impl Fn(&mut Self)) -> Self {
+        let mut data = Self { skips_outputs: true, ..Self::default() };
+        add_all(&mut data);
+        let mut data = Self { files: data.files, ..Self::default() };
+        add_all(&mut data);
+        data.left_out.sort();
+        data.left_out.dedup();
+        data
+    }
+
+    /// Adds the data files of the package in `folder`, up to a total of `max_bytes`. Their paths
+    /// start with `prefix` instead of `folder`.
     ///
     /// If not all files fit, files in `testdata` have priority, and then small files. Files that
     /// were left in the folder by accident are often large.
-    pub(super) fn read(folder: &Path, max_bytes: u64) -> Self {
+    pub(super) fn add_package(&mut self, folder: &Path, prefix: &Path, max_bytes: u64) {
         // Skip subfolders that contain Go files, because each of them is a separate package.
         let accepts = |entry: &Entry| {
             if entry.kind.is_dir() {
@@ -55,9 +78,7 @@ impl DataFiles {
                 entry.depth() > 1 || !has_source_extension(&entry.relative)
             }
         };
-        let mut data = Self::default();
-        data.add_files(folder, Path::new(""), max_bytes, &accepts);
-        data
+        self.add_files(folder, prefix, max_bytes, &accepts);
     }
 
     /// Prepends `folder` to the path of each data file.
@@ -74,16 +95,15 @@ impl DataFiles {
         prefix: &Path,
         is_wanted: impl Fn(&Path) -> bool,
     ) {
-        let existing_paths: BTreeSet<PathBuf> = self.files.keys().cloned().collect();
         let accepts = |entry: &Entry| {
             let path = prefix.join(&entry.relative);
-            let is_new = || !has_source_extension(&path) && !existing_paths.contains(&path);
             entry.name() != "vendor"
                 && (entry.kind.is_dir()
-                    || (is_new() && is_wanted(&path) && !is_executable(&entry.path)))
+                    || (!has_source_extension(&path)
+                        && is_wanted(&path)
+                        && !is_executable(&entry.path)))
         };
-        let used_bytes: usize = self.files.values().map(Vec::len).sum();
-        self.add_files(root, prefix, MAX_BYTES.saturating_sub(used_bytes as u64), &accepts);
+        self.add_files(root, prefix, MAX_BYTES, &accepts);
     }
 
     /// Adds the files below `folder` that pass the filter `accepts`, up to a total of `max_bytes`.
@@ -102,11 +122,15 @@ impl DataFiles {
             let is_setup_file =
                 GRADER_SETUP_FILES.iter().any(|suffix| entry.path.ends_with(suffix));
             let is_plain = entry.kind.is_dir() || entry.kind.is_file();
-            is_plain && !entry.is_hidden() && !is_setup_file && accepts(entry)
+            let is_skipped = entry.kind.is_file()
+                && (self.files.contains_key(&prefix.join(&entry.relative))
+                    || (self.skips_outputs && looks_like_output(&entry.relative)));
+            is_plain && !entry.is_hidden() && !is_setup_file && !is_skipped && accepts(entry)
         };
+        let used_bytes: usize = self.files.values().map(Vec::len).sum();
         let mut rules = Rules::default();
         (rules.takes, rules.prefers) = (&is_included, &|path: &Path| path.starts_with(TESTDATA));
-        (rules.links, rules.bytes) = (Links::Refused, max_bytes);
+        (rules.links, rules.bytes) = (Links::Refused, max_bytes.saturating_sub(used_bytes as u64));
         rules.files = MAX_FILES.saturating_sub(self.files.len());
         let Files { taken, left_out, .. } = Files::read(folder, rules);
         self.files.extend(taken.into_iter().map(|(path, file)| (prefix.join(path), file.bytes)));
@@ -133,6 +157,14 @@ pub(super) fn has_source_extension(file: &Path) -> bool {
         .is_some_and(|extension| SOURCE_EXTENSIONS.iter().any(|candidate| extension == *candidate))
 }
 
+/// Returns whether `file` is outside `testdata` and has at least two numbers in its name, such as
+/// `mr-3-7`.
+fn looks_like_output(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().as_encoded_bytes();
+    let numbers = name.split(|byte| !byte.is_ascii_digit()).filter(|digits| !digits.is_empty());
+    numbers.count() > 1 && !file.iter().any(|folder| folder == TESTDATA)
+}
+
 fn is_executable(file: &Path) -> bool {
     let mut magic = [0; 4];
     let read = fs::File::open(file).and_then(|mut file| file.read_exact(&mut magic));
@@ -143,14 +175,32 @@ fn is_executable(file: &Path) -> bool {
 mod tests {
     use super::*;
 
+    fn write(folder: &Path, path: &str, bytes: u64) {
+        let path = folder.join(path);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("made");
+        fs::File::create(path).and_then(|file| file.set_len(bytes)).expect("written");
+    }
+
+    #[test]
+    fn outputs_of_an_earlier_run_do_not_displace_larger_inputs() {
+        let lab = tempfile::tempdir().expect("a folder");
+        for path in ["mr/mr-0-0", "mr/mr-0-1", "main/mr-1-0", "main/mr-1-1"] {
+            write(lab.path(), path, 4 << 20);
+        }
+        write(lab.path(), "main/pg-tale.txt", 5 << 20);
+        let data = DataFiles::collect(|data| {
+            data.add_package(&lab.path().join("mr"), Path::new("mr"), MAX_BYTES);
+            data.add_matching(lab.path(), Path::new(""), |_| true);
+        });
+        let paths: Vec<_> = data.files.keys().filter_map(|path| path.to_str()).collect();
+        assert_eq!(paths, ["main/pg-tale.txt", "mr/mr-0-0", "mr/mr-0-1"]);
+        assert_eq!(data.left_out, ["main/mr-1-0", "main/mr-1-1"]);
+    }
+
     #[test]
     fn data_files_exclude_source_code_and_oversized_logs() {
         let folder = tempfile::tempdir().expect("a folder");
-        let write = |path: &str, bytes: u64| {
-            let path = folder.path().join(path);
-            fs::create_dir_all(path.parent().expect("a folder")).expect("made");
-            fs::File::create(path).and_then(|file| file.set_len(bytes)).expect("written");
-        };
+        let write = |path, bytes| write(folder.path(), path, bytes);
         let included = ["data/deep/a.txt", "notes.txt", "testdata/large", "testdata/main.go"];
         let skipped = ["raft.go", "raft.s", ".git/config", "other/other.go", "other/b.txt"];
         for path in included.into_iter().chain(skipped) {

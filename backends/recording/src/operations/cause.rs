@@ -72,7 +72,11 @@ pub(super) fn find_cause(
         Symptom::Unclear if search.note_resent_rejection() => ERR_MAYBE,
         Symptom::Unclear => search.examine_unclear(),
     };
-    let hint = if search.note_ignored_error() {
+    let hint = if let Some(call) = search.note_ignored_error() {
+        if call == search.finding.wrong_operation {
+            // A read that failed does not show that a write was lost.
+            search.finding.symptom = symptom;
+        }
         IGNORED_ERROR.0.advise(IGNORED_ERROR.1).or_at([part])
     } else {
         part.advise(advice)
@@ -131,12 +135,12 @@ impl<'s> CauseSearch<'s, '_> {
         sent > 1
     }
 
-    /// Returns whether the wrong read or the missing write returned after a reply that seems to
-    /// report an error. If so, adds a line about that reply to `facts`.
+    /// Returns the wrong read or the missing write, if that call returned after a reply that seems
+    /// to report an error. Also adds a line about that reply to `facts`.
     ///
     /// Students define their own error codes. A code seems to be an error if it is rare at the end
     /// of a call, and has never answered a read of a key that did not exist.
-    fn note_ignored_error(&mut self) -> bool {
+    fn note_ignored_error(&mut self) -> Option<usize> {
         let status = |operation: &Operation<'_>| {
             let Operation { client_node, key, .. } = *operation;
             operation.outcome.as_ref().filter(|_| !operation.is_versioned())?;
@@ -154,23 +158,26 @@ impl<'s> CauseSearch<'s, '_> {
             }
             *counts.entry((operation.method == Method::Get, status)).or_insert(0_usize) += 1;
         }
-        let missing_write = self.finding.write().map(|write| &self.operations[write]);
-        let fact = [self.read].into_iter().chain(missing_write).find_map(|operation| {
+        let mut calls = [self.finding.wrong_operation].into_iter().chain(self.finding.write());
+        let (call, fact) = calls.find_map(|call| {
+            let operation = &self.operations[call];
             let (is_read, own) = (operation.method == Method::Get, status(operation)?);
             let similar = counts.iter().filter(|((reads, _), _)| *reads == is_read);
             let ((_, usual), _) = similar.max_by_key(|(_, count)| **count)?;
             let is_result = results.contains(&own)
                 || ["nokey", "dup"].iter().any(|word| normalize_name(&own).contains(word));
             (own != *usual && !is_result).then(|| {
-                format!(
+                let fact = format!(
                     "client {}'s {} returned after a reply with {own}, but most calls ended with \
                      {usual}",
                     operation.client,
                     operation.noun()
-                )
+                );
+                (call, fact)
             })
-        });
-        fact.inspect(|fact| self.facts.insert(0, fact.clone())).is_some()
+        })?;
+        self.facts.insert(0, fact);
+        Some(call)
     }
 
     /// Returns whether a resent put that returned `ErrVersion` can explain the wrong answer. If so,

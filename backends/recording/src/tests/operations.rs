@@ -305,6 +305,7 @@ fn wrong_read_is_blamed_on_a_client_that_returns_after_an_error() {
         tape.finish(CLERK, call, &[json!("")]);
         let text = tape.explanation();
         assert_eq!(text.contains("Look at how a client"), is_error, "{text}");
+        assert!(!(is_error && text.contains("was lost")), "{text}");
     }
 }
 

@@ -56,7 +56,8 @@ fn latency(service: &Service) -> Result {
         expect::check(mean_ms <= MAX_MEAN_LATENCY.value(), || {
             format!(
                 "a client call took {mean_ms:.0} ms on average, but the limit is {} ms. Check \
-                 whether your code sleeps, polls, or waits for the next heartbeat during a call",
+                 whether your code sleeps, polls, or waits for the next heartbeat during a call. \
+                 Also check that a client remembers the leader",
                 MAX_MEAN_LATENCY.value()
             )
         })?;

@@ -249,9 +249,8 @@ impl Service {
         let fitting_target =
             target.filter(|target| !is_stale_read && hint.parts().contains(target));
         let hint = hint.prefer(fitting_target);
-        let for_client = hint.parts()[1..].contains(&Part::Retrying).then_some(Part::Retrying);
-        let advice = [hint.parts()[0]].into_iter().chain(for_client).filter_map(advice_for);
-        failure.with_hint(advice.fold(hint, Hint::advise))
+        let advice: Vec<_> = hint.parts().iter().copied().filter_map(advice_for).collect();
+        failure.with_hint(advice.into_iter().fold(hint, Hint::advise))
     }
 
     /// Returns the leader with the highest term among the servers that are running and not paused,

@@ -8,8 +8,10 @@ use labkit::{Failure, Test};
 use labrt::thread::sleep;
 use labrt::time::Duration;
 use mapreduce_api::{bucket, output_file};
+use protocol::hint::Part;
 
 use super::app::App;
+use super::diagnosis::Diagnosis;
 use super::job::{JOB_TIMEOUT, REDUCES, TestJob};
 use super::probe::{Phase, started_calls};
 use super::texts::add_numbered_texts;
@@ -66,7 +68,8 @@ pub(super) const ATOMIC_OUTPUT: Test = test(
                 );
                 let advice = "No file may have this name until the output is complete. Write the \
                               output under another name, and rename the file as the last step";
-                return Err(job.unfinished_file_failure(&symptom, advice, &app));
+                let fallback = Diagnosis::new(&[Part::TaskFiles], advice);
+                return Err(job.unfinished_file_failure(&symptom, fallback, &app));
             }
             Ok(())
         })?;

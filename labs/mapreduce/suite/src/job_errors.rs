@@ -6,8 +6,10 @@ use std::fs;
 use labkit::suite::test;
 use labkit::{Context, Failure, Test};
 use mapreduce_api::process::CoordinatorConfig;
+use protocol::hint::Part;
 
 use super::app::App;
+use super::diagnosis::Diagnosis;
 use super::job::{JOB_TIMEOUT, SHORT_TIMEOUT, TestJob};
 use super::probe::{Phase, ProbeAction};
 use super::process::Process;
@@ -220,6 +222,7 @@ impl TestJob<'_> {
         let advice = "A file may get its final name only after every `reduce` call, every write \
                       and the final `flush` have succeeded. A `BufWriter` that is dropped without \
                       `flush` ignores write errors";
-        Err(self.unfinished_file_failure(&symptom, advice, app))
+        let fallback = Diagnosis::new(&[Part::HandlingErrors, Part::TaskFiles], advice);
+        Err(self.unfinished_file_failure(&symptom, fallback, app))
     }
 }

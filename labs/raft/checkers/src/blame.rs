@@ -98,7 +98,7 @@ impl Checkers {
             let taken = state.snapshot_index;
             let may_have_shifted = is_about_entries
                 && taken >= state.restored_index.unwrap_or(1)
-                && (taken + 1..=state.log_len_at_snapshot + 1).contains(&index);
+                && (taken..=state.log_len_at_snapshot + 1).contains(&index);
             boundary.filter(|_| is_about_terms).or(may_have_shifted.then_some(taken))
         })
     }

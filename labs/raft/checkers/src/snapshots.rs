@@ -9,7 +9,7 @@
 //! servers install a snapshot only after they have replied. No commit depends on the reply, because
 //! the entries of a snapshot are already committed.
 
-use protocol::hint::{Hint, Part};
+use protocol::hint::{Explanation, Hint, Part};
 
 use crate::{LogIndex, ServerId, Term, range};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -19,6 +19,7 @@ use super::history::EventKind;
 use super::server::StorageProof;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Placement, Position};
+use crate::transfers::DISCARD_CONFLICTING_LOG;
 
 impl Checkers {
     /// Converts an InstallSnapshot request to the equivalent AppendEntries request. The result
@@ -167,14 +168,26 @@ impl Checkers {
         // A delayed vote request may have been created before the snapshot arrived.
         let is_recent = term > self.servers[server].received_term && self.sees_votes_and_entries();
         if let Some(end) = self.snapshot_in_conflict(server, last).filter(|_| is_recent) {
-            let message = format!(
+            let facts = format!(
                 "server {server} restored a snapshot up to {end}, and then requested votes with a \
-                 log that {}. The InstallSnapshot handler must discard a log that conflicts with \
-                 the snapshot (§7)",
+                 log that {}",
                 last.as_end()
             );
+            let message = format!(
+                "{facts}. The InstallSnapshot handler must discard a log that conflicts with the \
+                 snapshot (§7)"
+            );
+            self.servers[server].kept_conflict = Some(facts);
             self.record_departure(Violation::new(LogMatching, message).servers([server]));
         }
+    }
+
+    /// Describes the entries that `server` has kept although they conflict with its snapshot, if
+    /// the server has revealed such entries.
+    #[doc(hidden)]
+    pub fn describe_kept_conflict(&self, server: ServerId) -> Option<Explanation> {
+        let facts = self.servers.get(server)?.kept_conflict.clone()?;
+        Some(Explanation::new(facts, Part::InstallingSnapshots.advise(DISCARD_CONFLICTING_LOG)))
     }
 
     /// Returns whether `server` may have discarded the entry at `index` for a snapshot. If so, the

@@ -64,12 +64,15 @@ impl LabReader<'_> {
     /// If `include_all` is true, all data files of the lab are included, even if no source file
     /// mentions them.
     pub(super) fn collect_data_files(&self, include_all: bool) -> DataFiles {
+        DataFiles::collect(|data| self.add_data_files(data, include_all))
+    }
+
+    fn add_data_files(&self, data: &mut DataFiles, include_all: bool) {
         let course = self.package.course.as_ref();
         let root = course.map(|course| &course.folder).or(self.package.root.as_ref());
         let package_folder = course
             .map_or(self.package.folder.clone(), |course| course.folder.join(&self.tested_folder));
-        let mut data =
-            DataFiles::read(&package_folder, data::MAX_BYTES).with_prefix(&self.tested_folder);
+        data.add_package(&package_folder, &self.tested_folder, data::MAX_BYTES);
         let paths = mentioned_paths(self.files.values());
         let path_parts: BTreeSet<&OsStr> =
             paths.iter().flat_map(|path| Path::new(path).iter()).collect();
@@ -78,7 +81,7 @@ impl LabReader<'_> {
             PATH_FUNCTIONS.iter().any(|function| find_word_line(text, function).is_some())
         };
         let may_leave = goes_up || self.files.values().any(|file| uses_path_function(&file.text));
-        let Some(root) = root.filter(|_| may_leave) else { return data };
+        let Some(root) = root.filter(|_| may_leave) else { return };
         // Copy all of `root` only if it is known to be a lab. Otherwise `root` may be just the
         // package's parent folder, such as a user's home directory.
         let is_lab = include_all || course.is_some() || root.join("go.mod").is_file();
@@ -106,6 +109,5 @@ impl LabReader<'_> {
             };
             data.add_matching(parent, Path::new(".."), is_mentioned);
         }
-        data
     }
 }

@@ -2,7 +2,7 @@
 
 use mapreduce_api::output_file;
 
-use protocol::hint::Part::{Application, FinishingTasks, GroupingPairs, TaskFiles};
+use protocol::hint::Part::{Application, AssigningTasks, FinishingTasks, GroupingPairs, TaskFiles};
 
 use super::{Diagnosis, Observations, PRIVATE_FILES_ADVICE};
 use crate::comparison::{Comparison, OutputLine, WrongKey, shorten};
@@ -35,6 +35,18 @@ pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
             format!("A line has the wrong format. {FORMAT_ADVICE}{colon_note}"),
         ))
     })
+}
+
+/// Finds the output file of a reduce task that the job does not have.
+pub(super) fn extra_file(observed: &Observations) -> Option<Diagnosis> {
+    let (reduces, extra) = (observed.reduces, output_file(observed.reduces));
+    // Without `mr-out-0`, the tasks are probably counted from 1, which other rules explain.
+    let has_both = [&output_file(0), &extra].iter().all(|name| observed.file_names.contains(*name));
+    let cause = "The job has more output files than reduce tasks. Check that the coordinator and \
+                 the workers take the number of reduce tasks from `job.reduces`";
+    let evidence = format!("`{extra}` exists, although `job.reduces` is {reduces}");
+    has_both
+        .then(|| Diagnosis::new(&[AssigningTasks, GroupingPairs], cause).with_evidence(evidence))
 }
 
 /// Finds a key whose line is in the output file of another reduce task.

@@ -33,6 +33,8 @@ pub(super) struct Observations {
     pub(super) app: Option<App>,
     /// The path and the contents of each input file.
     pub(super) inputs: Vec<(String, String)>,
+    /// Number of reduce tasks.
+    pub(super) reduces: u32,
     /// All map and reduce calls, in the order in which they began.
     pub(super) calls: Vec<Call>,
     pub(super) wrong_values: Vec<WrongValues>,
@@ -108,6 +110,7 @@ pub(super) fn find_cause_in_unfinished_job(
     comparison: &Comparison,
 ) -> Option<Diagnosis> {
     order::early_reduce(observed)
+        .or_else(|| lines::extra_file(observed))
         .or_else(|| lines::wrong_format(comparison))
         .or_else(|| lines::wrong_file(comparison))
         .or_else(|| lines::dropped_key(observed, comparison))

@@ -38,6 +38,7 @@ impl Job {
         let observed = Observations {
             app: Some(app),
             inputs,
+            reduces: REDUCES,
             calls,
             done_at: Some(Duration::from_millis(100)),
             file_names: ["mr-0-0".to_owned()].into(),
@@ -173,6 +174,10 @@ fn diagnosis_explains_malformed_misplaced_or_duplicate_output_lines() {
         job.actual.files.entry(REDUCES).or_default().push(line);
     });
     assert_cause("once for each key", |job| job.lines().push("alpha 1 0".into()));
+    assert_cause("more output files than reduce tasks", |job| {
+        job.lines().clear();
+        job.observed.file_names.extend([0, REDUCES].map(mapreduce_api::output_file));
+    });
 }
 
 #[test]

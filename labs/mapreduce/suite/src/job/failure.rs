@@ -5,7 +5,7 @@ use std::fs;
 
 use labkit::Failure;
 use labrt::time::Duration;
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Explanation, Hint};
 
 use super::TestJob;
 use crate::app::App;
@@ -44,23 +44,18 @@ impl TestJob<'_> {
     }
 
     /// Returns a failure for an output file that is wrong before the job has ended. The message
-    /// ends with the diagnosed cause. If no cause is found, the message ends with `advice`, which
-    /// explains how to write output files.
+    /// ends with the diagnosed cause. If no cause is found, the message ends with `fallback`.
     pub(crate) fn unfinished_file_failure(
         &mut self,
         symptom: &str,
-        advice: &str,
+        fallback: Diagnosis,
         app: &App,
     ) -> Failure {
         let observed = self.observe();
         let comparison = self.compare_output(app).ok();
         let diagnosis = comparison
             .and_then(|comparison| diagnosis::find_cause_in_unfinished_job(&observed, &comparison));
-        self.build_failure(
-            symptom,
-            diagnosis.unwrap_or_else(|| Diagnosis::new(&[Part::TaskFiles], advice)),
-            Vec::new(),
-        )
+        self.build_failure(symptom, diagnosis.unwrap_or(fallback), Vec::new())
     }
 
     /// Finds the calls for a file or key that no worker has finished processing. Marks the first
@@ -128,6 +123,7 @@ impl TestJob<'_> {
             done_at: self.done_time(),
             app: self.app.clone(),
             inputs: self.inputs.clone(),
+            reduces: self.reduces,
             calls: self.journal.calls(),
             wrong_values: self.journal.wrong_values(),
             process_names: self.activity.process_names(),

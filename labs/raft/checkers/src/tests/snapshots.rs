@@ -102,6 +102,8 @@ fn candidate_whose_log_conflicts_with_its_restored_snapshot_gets_a_warning() {
     cluster.assert_no_warnings();
     cluster.request_votes(2, 3, position(3, 1)).unwrap();
     cluster.assert_warning("must discard a log that conflicts with the snapshot");
+    assert!(cluster.0.describe_kept_conflict(2).is_some());
+    assert_eq!(cluster.0.describe_kept_conflict(1), None);
 }
 
 #[test]

@@ -194,6 +194,12 @@ fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Res
         cluster.connect(old_leader);
     }
     let is_log_shown = cluster.await_election(old_leader, cluster.latest_term());
+    let safety = &cluster.lab().observers.safety;
+    if let Some(conflict) =
+        safety.with_checkers(|checkers| checkers.describe_kept_conflict(old_leader))
+    {
+        return Err(cluster.ctx().failure(String::from(conflict)));
+    }
 
     cluster.step(4);
     held_appends.discard();
