@@ -252,10 +252,10 @@ impl AppliedState {
         // of such a lab may apply and save entries after its server has crashed. The checkers do
         // not see those entries.
         if data.is_some() && index > 0 && self.log.at(index).is_none() {
-            return violation(
-                Property::CommitRule,
-                ", but no server has applied the snapshot's index yet".to_owned(),
-            );
+            let detail = ", but no server has applied the snapshot's index yet".to_owned();
+            let hint = Hint::at([Part::TakingSnapshots, Part::SendingSnapshots])
+                .advise("A snapshot must keep the index that the service passed with its data");
+            return violation(Property::CommitRule, detail).map_err(|error| error.hint(hint));
         }
         let commands = || self.log.commands().take(index as usize);
         if let Some(data) = data.filter(|_| index > 0)
