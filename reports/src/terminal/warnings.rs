@@ -103,7 +103,7 @@ fn format_test_names(tests: &[&TestReport]) -> String {
         .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
     let seed = seed.map(|seed| format!(" with seed {seed}")).unwrap_or_default();
     match (others, &*seed) {
-        ([], "") => first.id.to_string(),
+        ([], "") => first.id.clone(),
         ([], _) => format!("{}, for example{seed}", first.id),
         _ => format!("{} tests, for example {}{seed}", tests.len(), first.id),
     }

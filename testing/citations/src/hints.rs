@@ -35,7 +35,7 @@ impl HintScore {
     pub fn check(&mut self, name: &str, faulty: &[Part], failure: &Failure) {
         let Explanation { hint, .. } = reports::hint::explain(failure.violated(), &failure.message);
         let description = format!("{name}, {faulty:?}: {}", failure.headline());
-        match hint.as_ref().map(|hint| hint.parts()) {
+        match hint.as_ref().map(protocol::hint::Hint::parts) {
             None => self.missing.push(description),
             Some(parts) if parts.iter().any(|part| faulty.contains(part)) => {
                 self.right += 1;
@@ -49,7 +49,9 @@ impl HintScore {
     #[track_caller]
     pub fn assert_right(&self, min_right: usize) {
         let Self { right, missing, wrong } = self;
-        missing.iter().for_each(|failure| println!("no hint: {failure}"));
+        for failure in missing {
+            println!("no hint: {failure}");
+        }
         println!("hints: {right} right, {} wrong, {} missing", wrong.len(), missing.len());
         assert!(wrong.is_empty(), "wrong hints:\n{}", wrong.join("\n"));
         assert!(*right >= min_right, "only {right} failures have a hint");

@@ -130,18 +130,18 @@ impl SimCore {
         // deadlock can also occur because a reader of an `RwLock` is queued behind a waiting
         // writer.
         let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
-        let message = match &names[..] {
-            [name] => format!("{name} called `join` on itself, so the thread waits forever"),
-            _ => {
-                let mut explanation = Explanation::without_hint(format!(
-                    "{} wait for each other, so none of these threads can continue",
-                    names.join(" and ")
-                ));
-                explanation.hint = cycle_tasks.iter().all(holds_and_waits).then(|| {
-                    Part::Locking.advise("All threads must take the locks in the same order")
-                });
-                explanation.into()
-            }
+        let message = if let [name] = &names[..] {
+            format!("{name} called `join` on itself, so the thread waits forever")
+        } else {
+            let mut explanation = Explanation::without_hint(format!(
+                "{} wait for each other, so none of these threads can continue",
+                names.join(" and ")
+            ));
+            explanation.hint = cycle_tasks
+                .iter()
+                .all(holds_and_waits)
+                .then(|| Part::Locking.advise("All threads must take the locks in the same order"));
+            explanation.into()
         };
         Some(deadlock(message).with_details(details).with_hidden_backtrace(&Frames::capture()))
     }
