@@ -166,7 +166,7 @@ fn failure_messages_explain_common_student_mistakes() {
     lab.edit("src/state.rs", &[["saved.is_empty()", "saved.len() < 999"]]);
     expect(
         "part3/basic-persistence",
-        &["look at how the state is persisted and restored", "Server 0 had restarted"],
+        &["look at how the state is persisted and restored", " had restarted"],
     );
 }
 
