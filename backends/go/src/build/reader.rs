@@ -507,8 +507,9 @@ impl<'a> LabReader<'a> {
         {
             return BTreeMap::new();
         }
-        let entries = walk::entries(folder_on_disk).take(MAX_FILES);
-        let sources = entries.filter(|entry| is_wanted(&entry.relative));
+        let sources = walk::entries(folder_on_disk).filter(|entry| is_wanted(&entry.relative));
+        // Read one file more than the limit, so that `add_package` reports the excess.
+        let sources = sources.take(MAX_FILES + 1);
         let text = |file: &Path| files::text(file, MAX_BYTES as u64, Links::Refused).ok();
         sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
     }

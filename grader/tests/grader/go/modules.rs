@@ -165,6 +165,10 @@ fn go_tests_find_data_files_and_programs_by_relative_path() {
         ("data/more.txt", " and more"),
     ];
     write_files(&dir, "mit", &files);
+    // The many outputs of an earlier job must displace neither source files nor inputs.
+    for task in 0..1100 {
+        dir.write(&format!("mit/src/lab/a-{task}-0"), "x");
+    }
     run_and_read_report(&dir, "-S mit/src/lab --count 2", 0);
     dir.write("mit/src/main/show.go", &show.replace("Stdout", "Out"));
     let broken = run_for_stderr(&dir, "run -S mit/src/lab", "nowhere", BUILD_FAILED);
