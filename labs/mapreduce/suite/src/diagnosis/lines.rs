@@ -39,14 +39,18 @@ pub(super) fn wrong_format(comparison: &Comparison) -> Option<Diagnosis> {
 
 /// Finds the output file of a reduce task that the job does not have.
 pub(super) fn extra_file(observed: &Observations) -> Option<Diagnosis> {
-    let (reduces, extra) = (observed.reduces, output_file(observed.reduces));
+    let reduce_count = observed.reduces;
+    // Reduce tasks are numbered from 0, so no task has the number `reduce_count`.
+    let extra_file = output_file(reduce_count);
     // Without `mr-out-0`, the tasks are probably counted from 1, which other rules explain.
-    let has_both = [&output_file(0), &extra].iter().all(|name| observed.file_names.contains(*name));
+    if !observed.file_names.contains(&extra_file) || !observed.file_names.contains(&output_file(0))
+    {
+        return None;
+    }
     let cause = "The job has more output files than reduce tasks. Check that the coordinator and \
                  the workers take the number of reduce tasks from `job.reduces`";
-    let evidence = format!("`{extra}` exists, although `job.reduces` is {reduces}");
-    has_both
-        .then(|| Diagnosis::new(&[AssigningTasks, GroupingPairs], cause).with_evidence(evidence))
+    let evidence = format!("`{extra_file}` exists, although `job.reduces` is {reduce_count}");
+    Some(Diagnosis::new(&[AssigningTasks, GroupingPairs], cause).with_evidence(evidence))
 }
 
 /// Finds a key whose line is in the output file of another reduce task.
