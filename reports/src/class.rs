@@ -71,6 +71,9 @@ pub struct Class {
     /// deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    /// The maximum score of the lab, if the course states one with the setting `maximum`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub maximum: Option<f64>,
     /// The assignment on the course platform that the grades are exported to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub assignment: Option<String>,
@@ -173,6 +176,9 @@ pub struct Row {
     /// late penalty. `None` if the score was not adjusted.
     #[serde(default)]
     pub earned: Option<f64>,
+    /// The points for the part of the lab that the course grades by hand, before any late penalty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hand_graded: Option<f64>,
     /// Number of days by which the submission was late, rounded up. `None` if there is no deadline
     /// or the upload time is unknown.
     #[serde(default)]
@@ -262,6 +268,7 @@ impl Row {
             score: Score::default(),
             unrounded: None,
             earned: None,
+            hand_graded: None,
             days_late: None,
             grace: None,
             hand_ins: Vec::new(),

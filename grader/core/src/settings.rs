@@ -316,6 +316,8 @@ impl Settings {
             &mut self.proof.starter,
             &mut class.out,
             &mut class.list,
+            &mut class.groups,
+            &mut class.late_report,
             &mut class.exceptions,
         ];
         let lists = self.reports.0.values_mut().chain(&mut self.labs).chain(&mut class.earlier);

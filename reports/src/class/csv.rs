@@ -31,6 +31,8 @@ pub fn render(class: &Class) -> String {
     let has_grace = class.submissions.iter().any(|row| row.grace.is_some());
     headings
         .extend(GRACE_HEADINGS.iter().filter(|_| has_grace).map(|heading| (*heading).to_owned()));
+    let has_hand_graded = class.submissions.iter().any(|row| row.hand_graded.is_some());
+    headings.extend(has_hand_graded.then(|| "hand_graded".to_owned()));
     // Prefix a column of the student list with `list:` if its name collides with a built-in
     // heading, so that a lookup by heading finds the built-in column.
     let list_heading = |&column: &&str| {
@@ -53,6 +55,8 @@ pub fn render(class: &Class) -> String {
         cells.extend(has_notes.then(|| safe(&row.notes.join("; "))));
         let grace = row.grace.map(|days| [days.used, days.left].map(|days| days.to_string()));
         cells.extend(grace.unwrap_or_default().into_iter().filter(|_| has_grace));
+        let hand_graded = row.hand_graded.map(|points| points.to_string());
+        cells.extend(has_hand_graded.then(|| hand_graded.unwrap_or_default()));
         write_row(&mut writer, &cells);
     }
     let bytes = writer.into_inner().expect("a vector takes everything");

@@ -59,7 +59,7 @@ pub enum Topic {
     /// It is unclear how late the work is. This question applies only if the submission's tests
     /// awarded points.
     Late,
-    /// The instructor set the points manually, but the submission's files have changed since then.
+    /// The points that the instructor enters by hand are missing, or may be outdated.
     Exception,
 }
 
@@ -69,6 +69,9 @@ pub enum Topic {
 pub struct Answer {
     /// The value that selects this answer. It follows the `=` in the option `--answer`.
     pub choice: String,
+    /// A more descriptive value that also selects this answer, such as `one-day-late` for `accept`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// A short description of the effect of this answer.
     pub meaning: String,
     /// The shell command that submits this answer. It is set only in a class summary.
@@ -83,6 +86,13 @@ pub struct Answer {
     /// relative to the class's reports folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
+}
+
+impl Answer {
+    /// Returns the value that the suggested commands use to select this answer.
+    pub fn shown_choice(&self) -> &str {
+        self.name.as_ref().unwrap_or(&self.choice)
+    }
 }
 
 impl Question {

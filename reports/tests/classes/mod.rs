@@ -22,6 +22,7 @@ pub(crate) fn submission_row(id: &str, points: f64, status: Status, reason: Opti
     let score = Score { points, of: 33.0 };
     let graded = status == Status::Graded;
     Row {
+        hand_graded: None,
         provisional: None,
         questions: Vec::new(),
         is_outdated: false,
@@ -63,6 +64,7 @@ pub(crate) fn sample_class() -> Class {
     let reason = "`raft` in /class/bob does not build: mismatched types, which is a line that is a \
                good deal longer than a window is wide, so that it has to be broken somewhere";
     Class {
+        maximum: None,
         time_zone: None,
         assignment: None,
         list: None,

@@ -1,15 +1,37 @@
 //! Applies the instructor's answers to the uncertain facts (`Doubt`) that came up when the grades
 //! were computed.
 
-use class_import_export::answers::Answers;
+use class_import_export::answers::{Answers, choice_named};
 use class_ledger::branch_answer::{BranchAnswer, Line};
 use class_ledger::decide::Decision;
 use class_ledger::doubt::{ACCEPT, Doubt};
 use class_ledger::grade::Grade;
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
+use reports::class::Answer;
+use reports::replay;
 
-use crate::upgrade;
+use crate::{terminal, upgrade};
+
+/// Warns about each choice between several answers that `--answer all=accept` has made. The
+/// provisional answer is not always the right one, for example after a list of teams was corrected.
+pub(crate) fn warn_about_default_choices(answers: &Answers) {
+    for question in answers.chosen_by_default() {
+        let (chosen, others): (Vec<_>, Vec<_>) =
+            question.answers.iter().partition(|answer| answer.choice == ACCEPT);
+        let Some(chosen) = chosen.first() else { continue };
+        let option = |answer: &&Answer| {
+            let value = format!("{}={}", question.id, answer.shown_choice());
+            format!("`{}`", replay::line(["--answer", &value]))
+        };
+        terminal::warn(&format!(
+            "`--answer all=accept` chose the answer `{}` ({}). To choose differently, add {}",
+            chosen.shown_choice(),
+            chosen.meaning,
+            others.iter().map(option).collect::<Vec<_>>().join(" or ")
+        ));
+    }
+}
 
 /// Records in `ledger` how the instructor answered the uncertain facts (`Doubt`) in `decision`.
 /// Returns whether any answer was new.
@@ -72,9 +94,10 @@ fn chosen_line(
     // The stored choice of a branch came from an earlier answer, and the instructor may have edited
     // that answer since. If the edited answer is `accept`, select the branch or commit that is
     // graded by default.
+    let question = doubt.question();
     if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
-        && let Some(new_answer) =
-            answers.typed(id).filter(|new_answer| *new_answer != stored_answer)
+        && let Some(new_answer) = answers.typed(id).map(|typed| choice_named(&question, typed))
+        && new_answer != stored_answer
     {
         let line = match &offer.configured_branch {
             _ if new_answer != ACCEPT => doubt.line_for(new_answer),

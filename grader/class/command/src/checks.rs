@@ -7,6 +7,7 @@ use std::path::Path;
 use class_import_export::member::Member;
 use class_import_export::names;
 use class_import_export::roster::{NO_UPLOAD_MESSAGE, Roster};
+use class_late_work::lateness::days_after;
 use class_late_work::time;
 use class_ledger::decide::Decision;
 use class_ledger::download;
@@ -15,6 +16,8 @@ use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
 use protocol::cut;
+use reports::class::HandedIn;
+use reports::units::rounded;
 
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
@@ -204,14 +207,49 @@ pub(crate) fn check_late_rules(
                 time::shown(due)
             ));
         }
-        let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
-        if points > policy.full_score {
+        let hand_graded = student.hand_graded.unwrap_or(0.0);
+        let points = exception.points.unwrap_or(hand_graded) + exception.bonus.unwrap_or(0.0);
+        let maximum = policy.lab_maximum();
+        let beyond_tests = maximum - policy.full_score;
+        if points > maximum {
             terminal::warn(&format!(
                 "the exception for student `{}` gives {points} points, but the maximum score is \
-                 {}. Check the columns `points` and `bonus` in the exceptions file",
-                student.id, policy.full_score
+                 {maximum}. Check the student's line in the exceptions file",
+                student.id
+            ));
+        } else if beyond_tests > 0.0 && hand_graded > beyond_tests + 0.005 {
+            terminal::warn(&format!(
+                "student `{}` has {hand_graded} hand-graded points, but `maximum` is only {} \
+                 points above the points of the tests. The rest counts as extra credit",
+                student.id,
+                rounded(beyond_tests, 2)
             ));
         }
     }
+    warn_about_cancelled_marks(decision, policy);
     Ok(())
+}
+
+/// Warns if a submission time in the exceptions table is before the deadline, although the platform
+/// marks the upload as late. The instructor may have waived the penalty, or mistyped the date.
+fn warn_about_cancelled_marks(decision: &Decision, policy: &Policy) {
+    let Some(late) = &policy.late else { return };
+    for grade in &decision.grades {
+        let (Some(counted), student) = (&grade.counted, &policy.students[grade.student]) else {
+            continue;
+        };
+        if let Some(submitted) = &student.exception.submitted
+            && days_after(submitted.timestamp(), &late.due) == 0
+            && let HandedIn { is_late: Some(true), platform: Some(platform), .. } =
+                &counted.handed_in
+        {
+            terminal::warn(&format!(
+                "{platform} marks the upload of `{}` as late, but the exceptions file says that it \
+                 was submitted on time, at {}. No late penalty applies. If that is a mistake, \
+                 correct the column `submitted`",
+                student.id,
+                time::shown(submitted)
+            ));
+        }
+    }
 }

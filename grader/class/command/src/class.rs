@@ -24,7 +24,9 @@ use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
 use crate::upgrade::{self, Conversion};
-use crate::{answers, checks, downloads, export, policy, rulings, terminal};
+use crate::{
+    answers, canvas_files, checks, downloads, export, other_folders, policy, rulings, terminal,
+};
 
 /// A class whose downloaded submissions have been read and recorded in the ledger (the stored
 /// record of all submissions).
@@ -39,8 +41,10 @@ pub struct LoadedClass {
 
 /// Information about the tests that is needed to compute the grades.
 #[derive(Clone, Copy)]
-pub(crate) struct TestInfo {
+pub(crate) struct TestInfo<'a> {
     pub(crate) full_score: f64,
+    /// The IDs of the selected suites. Empty if the tests have not been built.
+    pub(crate) suites: &'a [String],
     /// Whether more submissions can be tested. This is false if another version of the grader
     /// graded the class.
     pub(crate) can_run: bool,
@@ -64,15 +68,18 @@ impl LoadedClass {
     ///
     /// If `check_all_edits` is true, first checks all previously unpacked folders for manual edits.
     /// Otherwise, checks only the folders that must be unpacked again.
-    pub(crate) fn load(plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
+    pub(crate) fn load(mut plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
+        canvas_files::read(&mut plan)?;
         let mut state = ClassState::open(&plan)?;
         downloads::upgrade_ledger(&plan, &mut state.ledger);
+        let groups_question = canvas_files::restore_groups(&mut plan, &mut state);
         rulings::apply_to_downloads(&plan, &mut state.ledger)?;
         // A preview (`--no-run`) normally does not save the ledger. With `--take-over`, it must
         // save the imported ledger. The instructor passes that flag only once, and the answers from
         // the old grades folder have already been copied.
         if plan.is_preview && plan.take_over.is_some() {
             state.save(&plan.out_folder)?;
+            plan.canvas_files.store(&plan.out_folder)?;
         }
         let starters = Starters::new(plan.starter.as_deref())?;
         let finder =
@@ -92,6 +99,9 @@ impl LoadedClass {
             answers: &state.answers,
         };
         let mut roster = reader.read(plan.list.as_ref())?;
+        for member in roster.members.iter_mut().filter(|member| member.group.is_some()) {
+            member.questions.extend(groups_question.clone());
+        }
         recorder.inboxes = std::mem::take(&mut roster.inboxes);
         recorder.folder.clone_from(&roster.download.folder);
         recorder.has_deadline = plan.late.is_some();
@@ -127,7 +137,7 @@ impl LoadedClass {
     pub(crate) fn decide(
         self,
         grades: &mut RecordedGrades,
-        tests: TestInfo,
+        tests: TestInfo<'_>,
     ) -> Result<DecidedClass> {
         let Self { plan, mut state, recorder, mut roster, .. } = self;
         // Free the uploads, because they are already in the ledger and use much memory in a large
@@ -148,6 +158,7 @@ impl LoadedClass {
         }
         upgrade::take_over_removed_commits(&plan, &roster.members, &mut state.ledger);
         let mut repairs = Repairs::open(&plan)?;
+        let mut download_doubt = None;
         let mut update_and_decide =
             |roster: &mut Roster, state: &mut ClassState, grades: &RecordedGrades| -> Result<_> {
                 policy::assign_accounts(roster, &in_download, &mut state.ledger, grades, &plan);
@@ -156,8 +167,11 @@ impl LoadedClass {
                     policy::withdraw_missing(&roster.members, &mut state.ledger);
                 }
                 let policy = policy::build(&plan, &roster.members, state, grades)?;
-                let policy =
-                    Policy { full_score: tests.full_score, takes_runs: tests.can_run, ..policy };
+                let download_doubt = download_doubt
+                    .get_or_insert_with(|| other_folders::check(&plan, state, tests.suites))
+                    .clone();
+                let (full_score, takes_runs) = (tests.full_score, tests.can_run);
+                let policy = Policy { full_score, takes_runs, download_doubt, ..policy };
                 grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
                 if !tests.can_run {
                     state.ledger.keep_tested_uploads();
@@ -207,6 +221,10 @@ impl LoadedClass {
         )?;
         class.save_answers()?;
         class.save()?;
+        if !class.plan.is_preview {
+            class.plan.canvas_files.store(&class.plan.out_folder)?;
+        }
+        other_folders::warn_if_unanswered(&class.policy, &class.state.ledger);
         Ok(class)
     }
 }
@@ -239,8 +257,15 @@ impl DecidedClass {
     /// Saves the answers that were passed with `--answer`. Fails if an answer is invalid, for
     /// example because it refers to an unknown question.
     fn save_answers(&mut self) -> Result<()> {
-        let ClassState { answers, facts, .. } = &mut self.state;
+        let ClassState { answers, facts, ledger, .. } = &mut self.state;
         export::repeat_export_questions(&self.plan, facts, answers);
+        // The instructor has just confirmed the assignment, so the export must not ask again.
+        if let Some(id) = &self.decision.assignment_doubt
+            && ledger.answers.contains_key(id)
+            && !answers.stored().contains_key(id)
+        {
+            facts.forget_exported_uploads();
+        }
         let previous_rows = self.plan.summary.iter().flat_map(|class| &class.submissions);
         for answer in answers.drop_lapsed(previous_rows.flat_map(|row| &row.questions)) {
             terminal::warn(&format!(
@@ -248,6 +273,7 @@ impl DecidedClass {
                  another answer or a new upload"
             ));
         }
+        answers::warn_about_default_choices(answers);
         answers.note_shared(self.decision.shared.clone());
         Ok(answers.keep(&self.plan.out_folder)?)
     }

@@ -92,11 +92,12 @@ pub(super) fn print_instructions(
         lines.push('\n');
     }
     if feedback.zip.is_some() {
-        let readers = plural(feedback.readers, "student");
+        let (readers, files) =
+            (plural(feedback.readers, "student"), plural(feedback.files, "file"));
         let _ = writeln!(
             lines,
-            "wrote feedback for {readers} to `{}`. Upload this file to the platform with \
-             \"{button}\"",
+            "wrote feedback for {readers} to `{}`, which contains {files}. Upload it to the \
+             platform with \"{button}\"",
             path(&zip_file_name(importer))
         );
     }

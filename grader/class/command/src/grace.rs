@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use class_import_export::member::Member;
-use class_import_export::names;
 use class_ledger::policy::{GraceDoubt, GraceProblem, GraceSpent};
 use protocol::cut;
 use reports::Shard;
@@ -166,14 +165,6 @@ fn is_outdated(student: &StudentRows<'_>, lab: &EarlierLab, history: &GraceHisto
     student.has_late_work() && (then.used != now.used || has_other_extra_days)
 }
 
-/// Returns the extra grace days that the exceptions table grants to the student `id`. The keys of
-/// `extra_days` are the IDs in that table. An entry for one of the student's packages, such as
-/// `ann/raft`, also applies to the student.
-pub(crate) fn stated_extra_days(extra_days: &BTreeMap<String, u64>, id: &str) -> Option<u64> {
-    let is_for_student = |name: &str| names::means(name, id) || names::is_in(name, id);
-    extra_days.iter().filter(|(name, _)| is_for_student(name)).map(|(_, days)| *days).max()
-}
-
 /// Returns the text about grace days that is printed before grading. It states how many grace days
 /// each student has, and from which earlier labs the used days are subtracted. Returns `None` if
 /// the course has no grace days.
@@ -185,7 +176,9 @@ pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
     }
     let counted = term.labs.iter().filter(|lab| lab.has_grace_days);
     let names: Vec<String> = counted.map(|lab| format!("`{}`", lab.display_name)).collect();
-    if names.is_empty() {
+    if names.is_empty() && term.stored.states_earlier_labs() {
+        text += ". No earlier lab is counted\n";
+    } else if names.is_empty() {
         text += ". No earlier lab is counted. If students could use grace days before this lab, \
                  pass the grades folder of the previous lab with `--earlier`\n";
     } else {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use anstream::adapter::strip_str;
-use class_import_export::answers::doubt;
+use class_import_export::answers::confirmation;
 use grader_core::plan::submission::Source;
 use protocol::harmless;
 use reports::Report;
@@ -85,10 +85,11 @@ impl SubmissionGrader<'_> {
                     };
                     let facts = [&*job.student_id, &job.digest, stored_keys::DOES_NOT_START];
                     let to_question = |text: String| {
-                        doubt(
+                        confirmation(
                             Topic::Undetermined,
                             &facts,
                             &text,
+                            "keep-score",
                             "keep the submission's current score",
                         )
                     };

@@ -63,7 +63,7 @@ fn decide_without_runs(class: LoadedClass) -> Result<(DecidedClass, RecordedGrad
     let mut grades = journal::read_grades(&class.plan.out_folder)?;
     let full_score = known_full_score(&class.plan, &grades).unwrap_or(UNKNOWN_FULL_SCORE);
     let can_run = class.state.ledger.pins.is_empty();
-    Ok((class.decide(&mut grades, TestInfo { full_score, can_run })?, grades))
+    Ok((class.decide(&mut grades, TestInfo { full_score, suites: &[], can_run })?, grades))
 }
 
 /// Prints the open questions for the instructor without building anything. Returns the exit code.
@@ -127,7 +127,10 @@ impl Invocation<'_> {
         let full_score = known_full_score(&class.plan, &journal.grades)
             .filter(|_| !can_run)
             .unwrap_or(full_score);
-        let mut class = class.decide(&mut journal.grades, TestInfo { full_score, can_run })?;
+        let suites = class.plan.tests.selection.apply(catalogue)?;
+        let suites: &Vec<String> = &suites.into_iter().map(|suite| suite.id).collect();
+        let mut class =
+            class.decide(&mut journal.grades, TestInfo { full_score, suites, can_run })?;
         class.recorder.workspace.take_inventory();
         Screen::Stdout.print(&rulings::describe_all(&class.plan, &class.state.ledger))?;
         let redactor = &self.path_redactor(&class);
@@ -500,8 +503,9 @@ fn opening_message(
         ),
     };
     let tests = &class.plan.tests;
+    let maximum = overview::describe_maximum(&class.policy).unwrap_or_default();
     format!(
-        "the class has {}{details}; grading uses {} of each test, {} at a time, and seed {}\n\
+        "{maximum}the class has {}{details}; grading uses {} of each test, {} at a time, and seed {}\n\
          {rescored}",
         plural(grades.len() as u64, "submission"),
         plural(tests.count, "run"),

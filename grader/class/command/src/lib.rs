@@ -25,6 +25,8 @@
 //! | [`former_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
+//! | [`canvas_files`] | Canvas's roster of groups, and its report on late assignments |
+//! | [`other_folders`] | recognizes a download that another grades folder has graded |
 //! | [`copy_conversion`] | converts the stored copies of version 1.3 |
 //! | [`record`] | records uploads and commits in the ledger |
 //! | [`earlier_rows`] | matches the students to their rows in an earlier lab |
@@ -58,6 +60,7 @@
 )]
 
 mod answers;
+mod canvas_files;
 mod checks;
 pub mod class;
 mod copies;
@@ -76,6 +79,7 @@ pub mod invocation;
 pub mod journal;
 pub mod lock;
 mod merge;
+mod other_folders;
 mod overview;
 pub mod plan;
 mod point_changes;

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use class_ledger::policy::Policy;
 use reports::class::Platform;
-use reports::units::plural;
+use reports::units::{plural, rounded};
 
 use crate::exit::Result;
 use crate::grace;
@@ -54,6 +55,7 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
         }
     }
     warnings.iter().chain(&plan.exceptions.remarks).for_each(|warning| terminal::warn(warning));
+    plan.canvas_files.warn_about_unused(&roster.members);
 }
 
 /// Prints the format of the download, how the columns of the student list are used, the due date,
@@ -101,6 +103,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
         }
         text.push('\n');
     }
+    text += &plan.canvas_files.describe();
     if let (Some(late), Some(zone)) = (&plan.late, plan.time_zone()) {
         let due = time::shown(&late.due);
         let _ = writeln!(
@@ -111,6 +114,18 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
     }
     text.extend(grace::describe_rules(plan, term));
     Screen::Stdout.print(&text)
+}
+
+/// Returns a line that says how the lab's maximum relates to the points of the tests. Returns
+/// `None` if the course states no maximum.
+pub(crate) fn describe_maximum(policy: &Policy) -> Option<String> {
+    let (maximum, tests) = (policy.maximum?, rounded(policy.full_score, 2));
+    let rest = match rounded(maximum - tests, 2) {
+        0.0 => String::new(),
+        extra @ ..0.0 => format!(", so {} points are extra credit", -extra),
+        by_hand => format!(", which leaves {by_hand} points to be graded by hand"),
+    };
+    Some(format!("the lab's maximum is {maximum} points. The tests give up to {tests}{rest}\n"))
 }
 
 /// The form in which an upload arrived. The overview lists the forms in this order.

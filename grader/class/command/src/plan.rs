@@ -21,6 +21,7 @@ use protocol::Isolation;
 use reports::Shard;
 use reports::class::Class;
 
+use crate::canvas_files::CanvasFiles;
 use crate::cli::values::TimeSpan;
 use crate::cli::{self, ClassArgs};
 use crate::exit::{Result, SETUP, Stop};
@@ -75,6 +76,7 @@ pub struct ClassPlan {
     pub is_preview: bool,
     /// The student list, if one was given or stored by an earlier invocation.
     pub list: Option<List>,
+    pub(crate) canvas_files: CanvasFiles,
     /// The class summary that the previous invocation wrote. Falls back to the summary of the
     /// `--take-over` folder.
     pub summary: Option<Class>,
@@ -110,6 +112,10 @@ pub struct ClassPlan {
     pub accept_missing: bool,
     /// The grades folder, to which all reports are written.
     pub out_folder: PathBuf,
+    /// The grades folder that is used without `--out`.
+    pub(crate) default_out_folder: PathBuf,
+    /// Whether `--out` or the settings specify the grades folder.
+    pub(crate) is_out_chosen: bool,
     _lock: FolderLock,
     /// The tests to run, the number of runs, and the options for running them.
     pub tests: TestPlan,
@@ -119,6 +125,8 @@ pub struct ClassPlan {
     pub(crate) seed_given: bool,
     /// The scoring rules, and the tests that are hidden from students.
     pub scoring: ScoringRules,
+    /// The maximum score of the lab, if the course states one.
+    pub(crate) maximum: Option<f64>,
     /// Whether HTML reports are written in addition to the text reports.
     pub html: bool,
     /// Wall-clock time limit for the tests of one submission.
@@ -181,6 +189,19 @@ fn grace_days(
     Ok(days)
 }
 
+fn maximum(settings: &Settings, exceptions: Option<&Exceptions>) -> Result<Option<f64>> {
+    match settings.points.maximum.map(|points| points.0) {
+        Some(0.0) => Err(Stop::usage(
+            "the setting `maximum` under [points] is 0. Set it to the points that the lab is worth",
+        )),
+        None if exceptions.is_some_and(Exceptions::has_hand_graded_column) => Err(Stop::usage(
+            "the exceptions file has hand-graded points, but the lab's maximum is unknown. Set \
+             `maximum` under [points] in grader.toml to the points of the whole lab",
+        )),
+        maximum => Ok(maximum),
+    }
+}
+
 impl ClassPlan {
     /// Combines the flags with the settings, and locks the grades folder.
     pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
@@ -202,7 +223,14 @@ impl ClassPlan {
         let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
         let list = args.list.or_else(|| class.list.clone());
         let out = args.out.or_else(|| class.out.clone());
-        let out = out.unwrap_or_else(|| default_out_folder(&args.folder, shard));
+        let (is_out_chosen, default_out_folder) =
+            (out.is_some(), default_out_folder(&args.folder, shard));
+        let out = out.unwrap_or_else(|| default_out_folder.clone());
+        let canvas_files = CanvasFiles::find(
+            args.groups.or_else(|| class.groups.clone()),
+            args.late_report.or_else(|| class.late_report.clone()),
+            &[&out].into_iter().chain(&args.take_over).chain(&args.merge),
+        );
         let lock = FolderLock::acquire(&out)?;
         let lab = lab_from_settings(settings)?;
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
@@ -215,6 +243,7 @@ impl ClassPlan {
             .into_iter()
             .flatten()
             .chain([&out])
+            .chain(canvas_files.paths())
             .filter_map(|path| path.canonicalize().ok())
             .collect();
         let zones =
@@ -232,6 +261,7 @@ impl ClassPlan {
         };
         let earlier_labs = earlier_labs(args.earlier, settings);
         let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
+        let maximum = maximum(settings, exceptions.as_ref())?;
         Ok(Self {
             _lock: lock,
             download: args.folder,
@@ -253,7 +283,10 @@ impl ClassPlan {
             is_preview,
             list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
             summary: summary.or_else(|| taken_over.clone()),
+            canvas_files,
             out_folder: out,
+            default_out_folder,
+            is_out_chosen,
             exports: match args.export.export {
                 from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
                 from_flags => importers(&from_flags),
@@ -275,6 +308,7 @@ impl ClassPlan {
             tests,
             seed_given,
             scoring,
+            maximum,
             html: args.html.unwrap_or(class.html),
             submission_time: args
                 .submission_time

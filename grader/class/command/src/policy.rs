@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use class_import_export::exceptions::{self, Exception};
+use class_import_export::exceptions::{self, Exception, Extras};
 use class_import_export::lookup::key;
 use class_import_export::member::Member;
 use class_import_export::roster::Roster;
@@ -123,7 +123,7 @@ pub(crate) fn build(
     state: &mut ClassState,
     grades: &RecordedGrades,
 ) -> Result<Policy> {
-    let (exceptions, extra_days) = checked_exceptions(plan, members, state, grades)?;
+    let (exceptions, extras) = checked_exceptions(plan, members, state, grades)?;
     let columns: Vec<_> =
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
     let listings =
@@ -140,13 +140,17 @@ pub(crate) fn build(
     let earlier_by_id: BTreeMap<&str, &Row> =
         earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row)).collect();
     let mut students = Vec::with_capacity(members.len());
-    for (member, listing) in members.iter().zip(listings) {
+    for (member, mut listing) in members.iter().zip(listings) {
+        if let Some(report) = &plan.canvas_files.late_uploads {
+            report.complete(member, &mut listing);
+        }
         let id_prefix = format!("{}/", member.id);
         let folder_exceptions =
             exceptions.range(id_prefix.clone()..).map_while(|(id, exception)| {
                 Some((id.strip_prefix(&id_prefix)?.to_owned(), exception.clone()))
             });
         let has_clone = member.accounts.iter().any(|name| state.ledger.history(name).is_some());
+        let extras = || extras_of(&extras, &member.id);
         students.push(Student {
             id: member.id.clone(),
             accounts: member.accounts.clone(),
@@ -160,7 +164,8 @@ pub(crate) fn build(
             has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
             grace: used_grace.next().unwrap_or_default(),
-            extra_grace_days: grace::stated_extra_days(&extra_days, &member.id),
+            extra_grace_days: extras().filter_map(|extras| extras.grace_days).max(),
+            hand_graded: extras().find_map(|extras| extras.hand_graded),
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
@@ -181,6 +186,9 @@ pub(crate) fn build(
     Ok(Policy {
         scheme: plan.scoring.scheme.clone(),
         full_score: 0.0,
+        maximum: plan.maximum,
+        has_hand_graded_column: plan.exceptions.has_hand_graded_column(),
+        has_group_roster: plan.canvas_files.groups.is_some(),
         late: plan.late.clone(),
         grace_days: plan.grace_days,
         grace_days_per_lab: plan.grace_days_per_lab,
@@ -191,9 +199,23 @@ pub(crate) fn build(
         now: Timestamp::now(),
         takes_runs: true,
         accepts_missing: plan.accept_missing,
+        has_late_report: plan.canvas_files.late_uploads.is_some(),
+        download_doubt: None,
         doubts: skeleton_doubts(plan),
         students: state.ledger.assign_teams(students),
     })
+}
+
+/// Returns the entries of `extras` for the student `id`. An entry for one of the student's
+/// packages, such as `ann/raft`, also applies to the student.
+fn extras_of<'a>(
+    extras: &'a BTreeMap<String, Extras>,
+    id: &'a str,
+) -> impl Iterator<Item = &'a Extras> {
+    let entries = extras.iter();
+    entries
+        .filter(|(name, _)| names::means(name, id) || names::is_in(name, id))
+        .map(|entry| entry.1)
 }
 
 /// For each grade that the instructor set by hand, records in `ledger` the maximum score that
@@ -226,20 +248,20 @@ pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
              new folder with `--out`."
         );
         Doubt::new(Topic::Class, &["skeleton", &file, &content], &text)
-            .with_accept("use your file instead of each student's own version")
+            .with_accept("use-my-file", "use your file instead of each student's own version")
     };
     labs.iter().flat_map(Course::skeletons).map(doubt).collect()
 }
 
 /// Returns the exceptions that the instructor has granted to students (such as a later due date),
-/// and the extra grace days, both keyed by row ID. Fails if an exception matches no student, or if
-/// an exception that was applied earlier is missing.
+/// and the other values in the table, both keyed by row ID. Fails if an exception matches no
+/// student, or if an exception that was applied earlier is missing.
 fn checked_exceptions(
     plan: &ClassPlan,
     members: &[Member],
     state: &ClassState,
     grades: &RecordedGrades,
-) -> Result<(BTreeMap<String, Exception>, BTreeMap<String, u64>)> {
+) -> Result<(BTreeMap<String, Exception>, BTreeMap<String, Extras>)> {
     let current_ids: names::Ids<'_> = members.iter().map(|member| &*member.id).collect();
     let leavers = state.facts.leavers();
     let leaver_ids: names::Ids<'_> = leavers.iter().map(|leaver| &*leaver.id).collect();
@@ -263,8 +285,8 @@ fn checked_exceptions(
         members.iter().chain(without_row).cloned().collect()
     };
     let exceptions = plan.exceptions.by_id(&students, &ids)?;
-    let extra_days = plan.exceptions.extra_grace_days_by_id(&students, &ids)?;
-    if plan.grace_days.is_none() && extra_days.values().any(|days| *days > 0) {
+    let extras = plan.exceptions.extras_by_id(&students, &ids)?;
+    if plan.grace_days.is_none() && extras.values().any(|extras| extras.grace_days > Some(0)) {
         return Err(Stop::usage(
             "the exceptions file gives extra grace days, but the class has no grace days. Set \
              `grace-days` under [late] in grader.toml. The value may be 0",
@@ -294,5 +316,5 @@ fn checked_exceptions(
     };
     let required_ids: BTreeSet<String> = exception_ids.filter(is_needed).cloned().collect();
     exceptions::check_kept(&exceptions, &Vec::from_iter(required_ids))?;
-    Ok((exceptions, extra_days))
+    Ok((exceptions, extras))
 }

@@ -49,6 +49,7 @@ impl<'a> Publisher<'a> {
             html: plan.html,
             folders: self.folders,
             full_score: policy.full_score,
+            maximum: policy.maximum,
             adjustment,
             is_provisional: grade.questions.iter().any(|question| !question.is_tentative),
             overrules_real_clock: grade
@@ -143,7 +144,8 @@ impl<'a> Publisher<'a> {
         let student = &policy.students[grade.student];
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
         entry.is_exception = exceptions.any(|exception| *exception != Exception::default())
-            || student.extra_grace_days.is_some();
+            || student.extra_grace_days.is_some()
+            || student.hand_graded.is_some();
         entry.graded_version = GradedVersion::from_grade(self.class, grade);
         let counted = grade.counted.as_deref();
         let mut handed_in = submission_metadata(member, counted, old_entry);
@@ -204,8 +206,9 @@ impl<'a> Publisher<'a> {
         let deadline = Deadline { late: self.class.policy.late.as_ref(), due: None, grace_left };
         let when = entry.row.days_late.map_or(When::Unknown, When::DaysLate);
         let timing = Timing { deadline, when, platform: "", saves_grace_days: false };
-        let adjustment =
-            Adjustment::new(&deadline, when, exception).explained(Some(&timing), exception);
+        let hand_graded = grade.adjustment.hand_graded;
+        let adjustment = Adjustment { hand_graded, ..Adjustment::new(&deadline, when, exception) }
+            .explained(Some(&timing), exception);
         let publisher: Publisher<'_> = *self;
         let writer = publisher.writer(grade, &adjustment);
         if entry.marked.starts_with(&writer.settings_hash())

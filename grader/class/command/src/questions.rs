@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 
-use class_import_export::answers::{answer, doubt};
+use class_import_export::answers::{confirmation, named_answer};
 use reports::class::{Question, Row, Topic};
 use reports::units::plural;
 use reports::{Report, replay};
@@ -27,7 +27,8 @@ const SIMULATED_ANSWER: &str = "simulated";
 pub(crate) fn attach_to_row(row: Row, mut questions: Vec<Question>) -> Row {
     for Question { id, answers, .. } in &mut questions {
         for answer in answers {
-            let answer_args = ["--answer".into(), format!("{id}={}", answer.choice).into()];
+            let value = format!("{id}={}", answer.shown_choice());
+            let answer_args = ["--answer".into(), value.into()];
             answer.line = replay::line(repeatable_args().into_iter().chain(answer_args));
         }
     }
@@ -65,7 +66,13 @@ fn unchecked_raft_question(student: &str, digest: &str, report: &Report) -> Opti
         report.unchecked_raft()?
     );
     let facts = ["unchecked raft", student, digest];
-    Some(doubt(Topic::Unchecked, &facts, &text, "keep the submission's current score"))
+    Some(confirmation(
+        Topic::Unchecked,
+        &facts,
+        &text,
+        "keep-score",
+        "keep the submission's current score",
+    ))
 }
 
 fn disputed_question(student: &str, digest: &str, report: &Report) -> Option<Question> {
@@ -77,14 +84,16 @@ fn disputed_question(student: &str, digest: &str, report: &Report) -> Option<Que
     let disputed_tests = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
     let tests = disputed_tests.map(|test| test.id.as_str());
     let facts: Vec<&str> = ["disputed", student, digest].into_iter().chain(tests).collect();
-    let mut question = doubt(
+    let mut question = confirmation(
         Topic::Disputed,
         &facts,
         &text,
+        "real-clock",
         "use the real clock, so each test that passed on the real clock gets its points",
     );
-    question.answers.push(answer(
+    question.answers.push(named_answer(
         SIMULATED_ANSWER,
+        "simulated-clock",
         "use the simulated clock, so the submission loses points for the simulated failures",
     ));
     Some(question)
@@ -109,10 +118,11 @@ fn undetermined_question(student: &str, digest: &str, report: &Report) -> Option
     );
     let tests = report.not_judged().map(|test| test.id.as_str());
     let facts: Vec<&str> = [student, digest].into_iter().chain(tests).collect();
-    Some(doubt(
+    Some(confirmation(
         Topic::Undetermined,
         &facts,
         &text,
+        "keep-score",
         "keep the current score, without the points for tests that gave no verdict",
     ))
 }

@@ -273,9 +273,10 @@ impl Recorder {
                 ..Work::default()
             }],
             doubts: vec![
-                doubt
-                    .with_possibility(Role::IfBetter)
-                    .with_accept("keep the current score, without grading that commit"),
+                doubt.with_possibility(Role::IfBetter).with_accept(
+                    "keep-score",
+                    "keep the current score, without grading that commit",
+                ),
             ],
             ..Reading::default()
         })

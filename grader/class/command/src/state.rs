@@ -10,6 +10,7 @@ use class_import_export::roster::UNPACKED;
 use class_import_export::stored;
 use class_import_export::unpack::workspace::Workspace;
 use class_ledger::ledger::Ledger;
+use jiff::Timestamp;
 use reports::Writer;
 use reports::class::{self, Class};
 use serde::{Deserialize, Serialize};
@@ -88,6 +89,16 @@ impl ClassState {
         self.facts.contents.given.clone_from(&self.ledger.statements);
         Ok(self.facts.keep()?)
     }
+}
+
+/// Returns the ledger and the deadline of the class in another grades folder. Returns `None` if the
+/// ledger cannot be read, because that must not prevent the grading of this class.
+pub(crate) fn read_other_ledger(folder: &Path) -> Option<(Ledger, Option<Timestamp>)> {
+    let LedgerFile { mut ledger, term, .. } = read_ledger_file(folder).ok()?;
+    if ledger.downloads.is_empty() {
+        ledger.reconstruct_downloads();
+    }
+    Some((ledger, term.due))
 }
 
 /// Reads the ledger file in the grades folder `out`. Returns an empty ledger if the file does not

@@ -96,7 +96,9 @@ impl Course {
     fn decide(&self, args: &str) -> DecidedClass {
         let class = LoadedClass::load(self.plan(args), false).expect("a class");
         let mut grades = journal::read_grades(&class.plan.out_folder).expect("a journal");
-        class.decide(&mut grades, TestInfo { full_score: 2.0, can_run: true }).expect("grades")
+        class
+            .decide(&mut grades, TestInfo { full_score: 2.0, suites: &[], can_run: true })
+            .expect("grades")
     }
 
     /// Returns the IDs of the roster's questions and of all doubts. Each ID of a doubt is followed
@@ -171,6 +173,7 @@ impl Course {
         let mut hashes = Vec::new();
         for grade in &class.decision.grades {
             let writer = ReportWriter {
+                maximum: None,
                 scoring: &ScoringRules::default(),
                 html: false,
                 folders: &ReportFolders::prepare(&self.path("reports")).expect("a folder"),
@@ -294,10 +297,9 @@ const GRADING_CASES: &[Case] = &[
     ("many foreign grades", |course| course.export(1, ["1", "1"])),
     ("another assignment", |course| {
         course.export(1, ["", ""]);
-        // The question about the download comes before the question about the export.
-        let about_download = course.export(3, ["", ""]);
-        course
-            .grade(&format!("--answer {}=accept --export canvas --assignment 1", about_download[0]))
+        // Without the ledger, only the export can notice that the uploads have changed.
+        fs::remove_file(course.path("class-grades/ledger.json")).expect("removed");
+        course.export(3, ["", ""])
     }),
 ];
 

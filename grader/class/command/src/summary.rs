@@ -147,6 +147,7 @@ pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>
         count: plan.tests.count,
         flaky: plan.scoring.scheme.flaky,
         time_zone: plan.time_zone(),
+        maximum: plan.maximum,
         assignment: plan.assignment.clone().or(assignment),
         list: roster.list.clone().or(list),
         waiting: 0,

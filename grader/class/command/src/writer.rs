@@ -31,8 +31,10 @@ pub(crate) struct ReportWriter<'a> {
     pub html: bool,
     /// The grades folder, to which the reports are written.
     pub folders: &'a ReportFolders,
-    /// The maximum score of a submission.
+    /// The points of all tests together.
     pub full_score: f64,
+    /// The maximum score of the lab, if the course states one.
+    pub maximum: Option<f64>,
     /// The changes to the points from the tests: the late penalty, and any exception that the
     /// instructor made for this student, such as bonus points.
     pub adjustment: &'a Adjustment,
@@ -53,6 +55,11 @@ pub(crate) struct ReportWriter<'a> {
 /// the instructor, because a question may mention other students or hidden tests.
 const PROVISIONAL_NOTICE: &str =
     "these points may still change, because the submission is under review by the instructor";
+
+const HAND_GRADED_NOTICE: &str = "the grade includes a hand-graded part";
+
+/// Describes the tests in a report that omits hidden tests.
+const SHOWN_TESTS: &str = "the tests shown in this report";
 
 /// Line width of the text reports, in columns.
 const REPORT_WIDTH: usize = 100;
@@ -83,18 +90,23 @@ impl ReportWriter<'_> {
         let adjustment = self.adjustment;
         let earned = entry.row.score;
         let points = adjustment.apply(earned.points);
-        entry.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
-        let exact = if entry.counts.is_empty() { earned } else { scheme.score(&counts) };
+        let final_score = |tests: Score| Score {
+            points: adjustment.apply(tests.points).unwrap_or(tests.points),
+            of: self.maximum.unwrap_or(tests.of),
+        };
+        entry.row.score = final_score(earned).rounded();
         let exact =
-            Score { points: adjustment.apply(exact.points).unwrap_or(exact.points), ..exact };
+            final_score(if entry.counts.is_empty() { earned } else { scheme.score(&counts) });
         let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
         let is_round =
-            is_same(exact.points, entry.row.score.points) && is_same(exact.of, earned.of);
+            is_same(exact.points, entry.row.score.points) && is_same(exact.of, entry.row.score.of);
         entry.row.unrounded = (!is_round).then_some(exact);
         entry.row.earned = points.map(|_| earned.points);
+        entry.row.hand_graded = adjustment.hand_graded.map(|part| part.points);
         entry.row.days_late = adjustment.days_late;
 
         entry.time_zone.clone_from(&self.time_zone);
+        reasons.extend(adjustment.hand_graded.and(adjustment.describe_parts(earned, "the tests")));
         reasons.extend(adjustment.why.clone());
         reasons.extend(entry.row.handed_in.notes.iter().cloned());
         entry.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
@@ -103,11 +115,10 @@ impl ReportWriter<'_> {
 
     /// Returns a hash of the settings that determine the points and the hidden tests.
     pub(crate) fn settings_hash(&self) -> String {
-        hash_json(&json!([
-            self.scoring.points_key(),
-            self.scoring.hidden_tests.as_strings(),
-            self.full_score
-        ]))
+        let hidden_tests = self.scoring.hidden_tests.as_strings();
+        let settings = json!([self.scoring.points_key(), hidden_tests, self.full_score]);
+        // Without a maximum, the hash must equal the hash that earlier versions stored.
+        hash_json(&self.maximum.map_or(settings.clone(), |maximum| json!([settings, maximum])))
     }
 
     /// Returns a hash that shows whether the points and reports of `entry` are outdated. It
@@ -191,7 +202,10 @@ impl ReportWriter<'_> {
         self.scoring.scheme.mark(&mut full_report);
         if let Some(marks) = &mut full_report.score {
             let points = entry.row.earned.map(|_| entry.row.score.points);
-            marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
+            let hand_graded = self.adjustment.hand_graded.map(|_| HAND_GRADED_NOTICE.to_owned());
+            let why = self.adjustment.why.clone().into_iter().chain(hand_graded);
+            let why = why.reduce(|first, second| format!("{first}; {second}"));
+            marks.adjusted = why.map(|why| Adjusted { points, why });
         }
         let student_report = student_view::for_student(&full_report, |test| {
             self.scoring.hidden_tests.is_match(test)
@@ -300,16 +314,20 @@ impl ReportWriter<'_> {
     }
 
     /// Returns the heading of the student's report. If the report omits hidden tests, the heading
-    /// gives the points only for the tests shown. The total score and its explanation would reveal
-    /// information about the hidden tests.
+    /// counts only the tests shown. The total score and its explanation would reveal information
+    /// about the hidden tests.
     fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
         let row = &entry.row;
         let has_hidden_tests = !self.scoring.hidden_tests.is_empty();
+        let mut parts = None;
         let points = match visible_marks {
-            Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
-                Some(format!("{points} of {full_score} points for the tests shown in this report"))
+            Some(Marks { score, partial: true, .. }) => {
+                parts = self.adjustment.describe_parts(*score, SHOWN_TESTS);
+                Some(self.points_without_hidden_tests(*score))
             }
             None if has_hidden_tests && row.score.points > 0.0 => {
+                let hand_graded = self.adjustment.hand_graded;
+                parts = hand_graded.map(|part| format!("{} for the hand-graded part", part.points));
                 Some(format!("{} points", row.score.points))
             }
             None if has_hidden_tests => Some("no points".to_owned()),
@@ -324,6 +342,7 @@ impl ReportWriter<'_> {
             let adjustment_reason = self.adjustment.why.clone();
             let reasons = cause
                 .into_iter()
+                .chain(parts)
                 .chain(adjustment_reason)
                 .chain(row.handed_in.notes.iter().cloned());
             let reasons = reasons.chain(row.grace.map(|days| days.to_string()));
@@ -338,22 +357,39 @@ impl ReportWriter<'_> {
         heading
     }
 
-    /// Returns the heading of the report for a whole group. It contains the points from the tests,
+    /// Describes the student's points if only the tests with the score `shown` are counted.
+    fn points_without_hidden_tests(&self, shown: Score) -> String {
+        let Some(points) = self.adjustment.apply(shown.points) else {
+            return format!("{} of {} points for {SHOWN_TESTS}", shown.points, shown.of);
+        };
+        let points = Score { points, ..shown }.rounded().points;
+        match self.adjustment.by_hand {
+            Some(_) => format!("{points} points"),
+            None => format!("{points} points without the tests that this report does not show"),
+        }
+    }
+
+    /// Returns the heading of the report for a whole group. It contains the points of the team,
     /// and nothing that applies to only one member.
     fn heading_for_group(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
         let row = &entry.row;
-        let points =
-            visible_marks.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
-                let tests = if *partial { "the tests shown in this report" } else { "the tests" };
+        let points = visible_marks.map_or(
+            "no points for the tests".to_owned(),
+            |Marks { score, partial, .. }| {
+                let tests = if *partial { SHOWN_TESTS } else { "the tests" };
                 format!("{} of {} points for {tests}", score.points, score.of)
-            });
+            },
+        );
         let cause = entry.cause.iter().filter(|_| row.status != Status::Graded);
         let reasons =
             cause.chain(&row.handed_in.notes).map(|reason| self.redactor.redact(reason, row));
+        let hand_graded = self.adjustment.hand_graded.filter(|part| part.is_same_for_team);
+        let hand_graded =
+            hand_graded.map(|part| format!(" + {} for the hand-graded part", part.points));
         Heading {
             id: "your upload".to_owned(),
             name: None,
-            points,
+            points: points + &hand_graded.unwrap_or_default(),
             status: row.status,
             reasons: reasons.chain([student_view::GROUP_REPORT_NOTICE.to_owned()]).collect(),
         }

@@ -44,6 +44,34 @@ pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Que
     Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
 }
 
+/// Creates an answer that is stored as `choice`, and is shown under the more descriptive `name`.
+pub fn named_answer(choice: &str, name: &str, meaning: &str) -> Answer {
+    Answer { name: Some(name.to_owned()), ..answer(choice, meaning) }
+}
+
+/// Creates a question like [`doubt`], and shows its answer `accept` as `name`.
+pub fn confirmation(
+    topic: Topic,
+    facts: &[&str],
+    text: &str,
+    name: &str,
+    if_accepted: &str,
+) -> Question {
+    let answers = vec![named_answer(ACCEPT, name, if_accepted)];
+    Question { answers, ..question(topic, facts, text) }
+}
+
+/// Returns the choice that is stored if the instructor answers `question` with `typed`.
+pub fn choice_named<'a>(question: &'a Question, typed: &'a str) -> &'a str {
+    let named = question.answers.iter().find(|answer| answer.shown_choice() == typed);
+    named.map_or(typed, |answer| &answer.choice)
+}
+
+/// Returns the descriptive name of the answer `choice`, if that answer has a name.
+fn name_of(question: &Question, choice: &str) -> Option<String> {
+    question.answers.iter().find(|answer| answer.choice == choice)?.name.clone()
+}
+
 /// Maps the ID of a combined question to the IDs of its parts. A combined question is shown instead
 /// of many similar questions (the parts), each of which is about one student.
 type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
@@ -89,6 +117,9 @@ struct AnswerRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     asked_as: Option<String>,
     choice: String,
+    /// The name under which `choice` was offered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
     /// Set only if the instructor answered that an upload belongs to nobody on the student list.
     /// Contains one hash for each student who was on the list at that time, separated by spaces.
     /// The answer expires if a student is added to the list.
@@ -128,6 +159,8 @@ struct QuestionLog {
     /// The answers that will be stored, keyed by the current question ID.
     records: BTreeMap<String, AnswerRecord>,
     open_combined_questions: PartIdsByQuestion,
+    /// The questions that `--answer all=accept` has answered.
+    accepted_by_all: Vec<Question>,
     /// Restricts `--answer all=accept` to the questions with these IDs. If `None`, that argument
     /// applies to all unanswered questions.
     shown_ids: Option<BTreeSet<String>>,
@@ -156,7 +189,15 @@ impl Answers {
                      one of the commands that are printed below each question"
                 ))
             })?;
-            answers.typed_choices.insert(id.to_lowercase(), names::plain(choice));
+            let choice = names::plain(choice);
+            let earlier = answers.typed_choices.insert(id.to_lowercase(), choice.clone());
+            if let Some(earlier) = earlier.filter(|earlier| *earlier != choice) {
+                return Err(Error::input(format!(
+                    "--answer: question {} has two different answers, `{earlier}` and `{choice}`. \
+                     Pass only one of them",
+                    harmless::line(id)
+                )));
+            }
         }
         Ok(answers)
     }
@@ -230,9 +271,13 @@ impl Answers {
             self.typed_choices.get_key_value(ALL).filter(|_| stored_record.is_none() && is_shown);
         let choice = match typed_by_id.or(typed_for_all) {
             Some((id, typed_choice)) => {
+                let typed_choice = choice_named(question, typed_choice);
+                if id == ALL && is_valid(typed_choice) {
+                    log.accepted_by_all.push(question.clone());
+                }
                 log.used_ids
                     .insert(id.clone(), (!is_valid(typed_choice)).then(|| question.clone()));
-                is_valid(typed_choice).then(|| typed_choice.clone())?
+                is_valid(typed_choice).then(|| typed_choice.to_owned())?
             }
             None => stored_record?.choice.clone(),
         };
@@ -242,6 +287,7 @@ impl Answers {
             question: text,
             asked_as,
             choice: choice.clone(),
+            name: name_of(question, &choice),
             rests_on,
             decision: None,
         };
@@ -323,6 +369,20 @@ impl Answers {
         dropped.map(|(id, choice)| format!("{id}={choice}")).collect()
     }
 
+    /// Returns the questions that offered several answers, and that `--answer all=accept` has
+    /// answered. Each question has the ID under which the instructor saw it, and appears once.
+    #[doc(hidden)]
+    pub fn chosen_by_default(&self) -> Vec<Question> {
+        let log = self.lock_log();
+        let mut by_id = BTreeMap::new();
+        for question in log.accepted_by_all.iter().filter(|question| question.answers.len() > 1) {
+            let asked_as = log.records.get(&question.id).and_then(|record| record.asked_as.clone());
+            let id = asked_as.unwrap_or_else(|| question.id.clone());
+            by_id.insert(id.clone(), Question { id, ..question.clone() });
+        }
+        by_id.into_values().collect()
+    }
+
     /// Stores the answers of this invocation in the output folder `out`.
     ///
     /// Before calling this method, look up the answer to every question that the instructor may
@@ -335,7 +395,7 @@ impl Answers {
         {
             let is_repeated = |(stored_id, record): (&String, &AnswerRecord)| {
                 (stored_id == id || record.asked_as.as_ref() == Some(id))
-                    && record.choice == *choice
+                    && (record.choice == *choice || record.name.as_ref() == Some(choice))
             };
             let reason = match log.used_ids.get(id) {
                 Some(None) => continue,
@@ -343,8 +403,10 @@ impl Answers {
                 // the argument after its question has disappeared.
                 None if self.stored_records.iter().any(is_repeated) => continue,
                 Some(Some(question)) => {
-                    let choices =
-                        question.answers.iter().map(|answer| format!("`{}`", answer.choice));
+                    let choices = question
+                        .answers
+                        .iter()
+                        .map(|answer| format!("`{}`", answer.shown_choice()));
                     let choices = choices.collect::<Vec<_>>().join(" or ");
                     format!("`{choice}` is not a valid answer to question {id}. Choose {choices}")
                 }

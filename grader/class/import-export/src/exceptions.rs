@@ -1,5 +1,6 @@
 //! Reads the table of exceptions, in which a course gives individual students a different deadline,
-//! submission time or score, or more grace days. The table has one line per student.
+//! submission time or score, hand-graded points, or more grace days. The table has one line per
+//! student.
 //!
 //! A line applies to all submissions of its student, but not to the student's partners. A line is
 //! rejected if it matches no student. It is also rejected if it matches several students, unless it
@@ -29,6 +30,7 @@ use reports::suggest::hint;
 pub struct Exceptions {
     file: PathBuf,
     lines: Vec<ExceptionLine>,
+    has_hand_graded_column: bool,
     /// Warnings about the table, for example about lines and columns that were ignored.
     pub remarks: Vec<String>,
 }
@@ -45,20 +47,29 @@ struct ExceptionLine {
     /// name is only a check. It is an error if the name belongs to a different student.
     person_name: Option<String>,
     exception: Exception,
-    /// Additional days by which the student may be late without a penalty. This value is not in
-    /// `Exception`, because adding a field to that public struct would be a breaking change.
-    extra_grace_days: Option<u64>,
+    extras: Extras,
 }
 
-/// The columns of the table that can change a grade. The column for extra grace days (late days
-/// without a penalty) can do so too, but is handled separately.
+/// The values in a student's line that are not in [`Exception`], because adding a field to that
+/// public struct would be a breaking change.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Extras {
+    /// Additional days by which the student may be late without a penalty.
+    pub grace_days: Option<u64>,
+    /// The points for the part of the lab that is graded by hand.
+    pub hand_graded: Option<f64>,
+}
+
+/// The columns of the table that fill an [`Exception`], and can change a grade.
 const EXCEPTION_COLUMNS: [Column; 4] =
     [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
 
 /// Returns the standard headings of all columns that can change a grade. A table of exceptions must
 /// have at least one such column.
 fn standard_headings() -> Vec<&'static str> {
-    EXCEPTION_COLUMNS.map(Column::heading).into_iter().chain([column::EXTRA_GRACE_DAYS]).collect()
+    let extras = [column::HAND_GRADED, column::EXTRA_GRACE_DAYS];
+    EXCEPTION_COLUMNS.map(Column::heading).into_iter().chain(extras).collect()
 }
 
 /// If a column heading contains one of these substrings, the author of the table probably expects
@@ -93,6 +104,7 @@ impl Exceptions {
         calendar: &Calendar,
         class_due: Option<&Zoned>,
     ) -> anyhow::Result<Self> {
+        table.reject_late_report()?;
         // The instructor may have made this table by copying the grader's summary. The column
         // `score` then contains the computed score, and must not be read as points that the
         // instructor set. In such a table, accept only the standard headings and not their
@@ -104,13 +116,13 @@ impl Exceptions {
             |column| if is_summary { table.exactly(column) } else { table.first(column) };
         let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
         let reason = find_column(Column::Reason);
-        let extra_grace_days = table.extra_grace_days();
-        let used_columns = [submitted, due, points, bonus, extra_grace_days, reason];
+        let (extra_grace_days, hand_graded) = (table.extra_grace_days(), table.hand_graded());
+        let used_columns = [submitted, due, points, bonus, extra_grace_days, hand_graded, reason];
         let mut remarks = table.remarks.clone();
         remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);
         let standard = standard_headings().join("`, `");
         ensure!(
-            used_columns[..5].iter().any(Option::is_some),
+            used_columns[..6].iter().any(Option::is_some),
             "the table has none of the columns `{standard}`. Add at least one of these columns"
         );
         let cells = |index| {
@@ -139,6 +151,17 @@ impl Exceptions {
                 (Some((bonus, true)), None) => (None, Some(bonus)),
                 _ => (points_cell.map(|parsed| parsed.0), bonus_cell.map(|parsed| parsed.0)),
             };
+            let extras = Extras {
+                grace_days: parse_days(located_cell(table, row, extra_grace_days))?,
+                hand_graded: parse_hand_graded(located_cell(table, row, hand_graded))?,
+            };
+            ensure!(
+                points.is_none() || extras.hand_graded.is_none(),
+                "line {} has both `points` and `{}`, but `points` sets the whole grade. Include \
+                 the hand-graded part in `points`, and clear the other cell",
+                row.line,
+                column::HAND_GRADED
+            );
             let reason = Some(harmless::line(located_cell(table, row, reason).1))
                 .filter(|text| !text.is_empty());
             let (ids, has_id) = (id_cells(table, row), table.cell(row, Column::Id).is_some());
@@ -149,11 +172,12 @@ impl Exceptions {
                 has_id_cell: has_id,
                 person_name: table.name(row),
                 exception,
-                extra_grace_days: parse_days(located_cell(table, row, extra_grace_days))?,
+                extras,
             })
         };
         let lines = table.rows.iter().zip(times).map(parse_line).collect::<anyhow::Result<_>>()?;
-        Ok(Self { file: PathBuf::new(), lines, remarks })
+        let has_hand_graded_column = hand_graded.is_some();
+        Ok(Self { file: PathBuf::new(), lines, has_hand_graded_column, remarks })
     }
 
     /// Matches each line of the table with the students in `entries`. Returns the exceptions, keyed
@@ -172,19 +196,25 @@ impl Exceptions {
         Ok(lines.map(|(id, line)| (id, line.exception.clone())).collect())
     }
 
-    /// Returns each student's extra grace days, which are additional late days without a penalty.
-    /// The keys of the result and the possible errors are the same as for [`by_id`](Self::by_id).
+    /// Returns each student's extra grace days and hand-graded points. The keys of the result and
+    /// the possible errors are the same as for [`by_id`](Self::by_id).
     #[doc(hidden)]
-    pub fn extra_grace_days_by_id(
+    pub fn extras_by_id(
         &self,
         members: &[Member],
         ids: &[String],
-    ) -> Result<BTreeMap<String, u64>> {
-        if self.lines.iter().all(|line| line.extra_grace_days.is_none()) {
+    ) -> Result<BTreeMap<String, Extras>> {
+        if self.lines.iter().all(|line| line.extras == Extras::default()) {
             return Ok(BTreeMap::new());
         }
         let lines = self.lines_by_id(members, ids)?.into_iter();
-        Ok(lines.filter_map(|(id, line)| Some((id, line.extra_grace_days?))).collect())
+        Ok(lines.map(|(id, line)| (id, line.extras)).collect())
+    }
+
+    /// Returns whether the table has a column for hand-graded points, even an empty one.
+    #[doc(hidden)]
+    pub fn has_hand_graded_column(&self) -> bool {
+        self.has_hand_graded_column
     }
 
     fn lines_by_id<S>(
@@ -369,6 +399,7 @@ fn check_unused_columns(
     for index in (0..table.headings.len()).filter(is_unused) {
         let (heading, lower) = (&table.headings[index], table.headings[index].to_lowercase());
         let may_affect_grade = GRADE_KEYWORDS.iter().any(|part| lower.contains(part))
+            || column::is_hand_graded(heading)
             || standard
                 .iter()
                 .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
@@ -410,6 +441,16 @@ fn parse_points(
     let Points(points) = points?;
     let is_negative = signed.starts_with(['-', '\u{2212}']);
     Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
+}
+
+fn parse_hand_graded((location, text): (String, &str)) -> anyhow::Result<Option<f64>> {
+    let points = parse_points((location.clone(), text), " (0 or more)")?.map(|(points, _)| points);
+    ensure!(
+        points.is_none_or(|points| points >= 0.0),
+        "{location}: the number of points must be 0 or more. To subtract points, put a negative \
+         number in the column `bonus`"
+    );
+    Ok(points)
 }
 
 /// Parses a whole number of days, such as `2`, `+2 days` or a spreadsheet's `2.0`. Returns `None`
@@ -504,7 +545,7 @@ mod tests {
             let table = Table::from_lines(&["id".into(), heading.into()], lines).expect("a table");
             let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
             match (Exceptions::from_table(&table, &calendar, None), expected) {
-                (Ok(read), Ok(days)) => assert_eq!(read.lines[0].extra_grace_days, days),
+                (Ok(read), Ok(days)) => assert_eq!(read.lines[0].extras.grace_days, days),
                 (Err(error), Err(part)) => assert!(error.to_string().contains(part), "{error}"),
                 (read, _) => panic!("{heading}, {cell}: {read:?}"),
             }

@@ -94,6 +94,14 @@ pub struct Leaver {
 }
 
 impl Facts {
+    /// Forgets which uploads the past exports were for. The next export then does not ask whether
+    /// the uploads belong to another assignment.
+    #[doc(hidden)]
+    pub fn forget_exported_uploads(&mut self) {
+        let histories = self.contents.exports.values_mut().flat_map(BTreeMap::values_mut);
+        histories.for_each(|history| history.uploads.clear());
+    }
+
     /// Reads `facts.json` from the output folder `out`, and adds the data from the folders in
     /// `merged`. Those folders contain the results for parts of the class that were graded
     /// separately.

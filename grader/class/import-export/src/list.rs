@@ -53,6 +53,7 @@ impl List {
     pub fn read(file: &Path) -> Result<Self> {
         let mut list = Self { file: file.to_owned(), table: Table::default() };
         list.table = Table::read(file).map_err(|reason| list.input_error(reason))?;
+        list.table.reject_late_report().map_err(|reason| list.input_error(reason))?;
         if list.table.rows.is_empty() {
             return Err(list.input_error("the file contains no students or submissions"));
         }
@@ -222,7 +223,7 @@ impl List {
     }
 }
 
-fn is_id_heading(heading: &str) -> bool {
+pub(crate) fn is_id_heading(heading: &str) -> bool {
     !matches!(Column::of(heading), Some(Column::Name | Column::FirstName | Column::LastName))
 }
 

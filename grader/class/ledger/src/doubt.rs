@@ -10,7 +10,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::branch_answer::{BranchAnswer, Line};
 
-/// The answer that confirms the provisional grade. Every question offers this answer.
+/// The answer that confirms the provisional grade. Every question accepts this answer, but shows it
+/// under a [name](Choice::name) that says what it does.
 pub const ACCEPT: &str = "accept";
 
 /// Computes the ID of a question by hashing the `facts` that the question is about.
@@ -64,6 +65,10 @@ pub struct Choice {
     /// The word that follows the `=` in `--answer`. Empty if the instructor cannot answer with this
     /// choice, and must correct the files, the settings or the exceptions instead.
     pub answer: String,
+    /// A descriptive word that the instructor sees, and may type instead of `answer`. Only `answer`
+    /// is stored as the instructor's decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// A second word that selects this choice. It is the same for all students who share the
     /// question.
     #[serde(skip)]
@@ -160,6 +165,7 @@ impl Doubt {
     pub fn with_answer(mut self, answer: &str, meaning: &str, role: Role) -> Self {
         self.choices.push(Choice {
             answer: answer.to_owned(),
+            name: None,
             alias: None,
             meaning: harmless::line(meaning),
             key: Some(String::new()),
@@ -177,9 +183,15 @@ impl Doubt {
         self.with_answer("", "", role)
     }
 
-    /// Adds the provisional choice, which has the answer [`ACCEPT`].
-    pub fn with_accept(self, meaning: &str) -> Self {
-        self.with_answer(ACCEPT, meaning, Role::Provisional)
+    /// Sets the [`name`](Choice::name) of the choice that was added last.
+    pub fn named(mut self, name: &str) -> Self {
+        self.choices.last_mut().expect("a choice was added").name = Some(name.to_owned());
+        self
+    }
+
+    /// Adds the provisional choice, which has the answer [`ACCEPT`] and is shown as `name`.
+    pub fn with_accept(self, name: &str, meaning: &str) -> Self {
+        self.with_answer(ACCEPT, meaning, Role::Provisional).named(name)
     }
 
     /// Adds the ID that this doubt had in an earlier release, which computed the ID from `facts`.
@@ -223,9 +235,10 @@ impl Doubt {
         if answer.is_empty() {
             return None;
         }
-        self.choices
-            .iter()
-            .position(|choice| choice.answer == answer || choice.alias.as_deref() == Some(answer))
+        let has_other_word = |choice: &Choice| {
+            [&choice.name, &choice.alias].into_iter().flatten().any(|word| word == answer)
+        };
+        self.choices.iter().position(|choice| choice.answer == answer || has_other_word(choice))
     }
 
     /// Returns the branch, tag or working tree that `answer` selects. Returns `None` unless this
@@ -237,11 +250,15 @@ impl Doubt {
     /// Converts the doubt to the question that the instructor sees.
     pub fn question(&self) -> Question {
         let answerable = self.choices.iter().filter(|choice| !choice.answer.is_empty());
+        let to_answer = |choice: &Choice| Answer {
+            name: choice.name.clone(),
+            ..answer(&choice.answer, &choice.meaning)
+        };
         Question {
             id: self.id.clone(),
             topic: self.topic,
             text: self.text.clone(),
-            answers: answerable.map(|choice| answer(&choice.answer, &choice.meaning)).collect(),
+            answers: answerable.map(to_answer).collect(),
             files: self.files.clone(),
             is_tentative: false,
         }

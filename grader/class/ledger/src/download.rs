@@ -191,6 +191,6 @@ impl Ledger {
     }
 }
 
-fn is_submitted_solution(hand_in: &HandIn) -> bool {
+pub(crate) fn is_submitted_solution(hand_in: &HandIn) -> bool {
     matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.work().is_solution()
 }

@@ -12,6 +12,7 @@ use crate::download::Download;
 use crate::grade::Grade;
 use crate::hand_in::{HandIn, HandInId, Kind, Reading, Source, Work};
 use crate::history::History;
+use crate::overlap::first_use;
 use crate::policy::Student;
 use crate::ruling::Ruling;
 use crate::team::SharedWork;
@@ -241,8 +242,12 @@ impl Ledger {
             }
         }
         for download in other.downloads {
-            if self.download_index(&download.id).is_none() {
-                self.downloads.push(download);
+            match self.downloads.iter_mut().find(|known| known.id == download.id) {
+                None => self.downloads.push(download),
+                Some(known) if first_use(&download) < first_use(known) => {
+                    known.first_use = download.first_use;
+                }
+                Some(_) => {}
             }
         }
         self.absorb_rulings(other.rulings);

@@ -29,6 +29,7 @@
 //! | --- | --- |
 //! | [`hand_in`], [`history`], [`ledger`] | what was submitted |
 //! | [`download`], [`team`] | which download and which team each hand-in came from |
+//! | [`overlap`] | the work that a download shares with another grades folder |
 //! | [`ruling`] | the instructor's rulings |
 //! | [`policy`], [`penalty`] | the course's rules, and the cost of late work |
 //! | [`doubt`], [`branch_answer`] | uncertain facts, and answers to them |
@@ -51,6 +52,7 @@ pub mod grade;
 pub mod hand_in;
 pub mod history;
 pub mod ledger;
+pub mod overlap;
 pub mod penalty;
 pub mod policy;
 mod questions;

@@ -1,9 +1,13 @@
-//! Converts the points from the tests to the final points. This applies the late penalty, grace
-//! days, manual grades and bonuses. The penalty per day is computed in `class-late-work`.
+//! Converts the points from the tests to the final points. This applies hand-graded points, the
+//! late penalty, grace days, manual grades and bonuses. The penalty per day is computed in
+//! `class-late-work`.
+
+use std::fmt::Write;
 
 use class_late_work::lateness::{Late, days_after};
 use class_late_work::time;
 use jiff::{Timestamp, Zoned};
+use reports::score::Score;
 use reports::units::{percent, plural};
 
 use crate::policy::Exception;
@@ -167,14 +171,24 @@ impl Timing<'_> {
     }
 }
 
+/// The points for the part of a lab that the course grades by hand, such as a design document.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct HandGraded {
+    pub points: f64,
+    /// Whether all members of the student's team get these points.
+    pub is_same_for_team: bool,
+}
+
 /// The difference between the points from the tests and the final points.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
     /// The number of late days, if known.
     pub days_late: Option<u64>,
     pub cost: Cost,
-    /// The points, if the instructor set them manually.
+    /// The whole grade, if the instructor set it manually.
     pub by_hand: Option<f64>,
+    /// The points that are added to the points from the tests, before the late penalty.
+    pub hand_graded: Option<HandGraded>,
     pub bonus: Option<f64>,
     /// A one-line explanation. `None` if there is nothing to explain.
     pub why: Option<String>,
@@ -190,6 +204,7 @@ impl Adjustment {
             days_late: deadline.days_late(when),
             cost: deadline.cost(when),
             by_hand: exception.points,
+            hand_graded: None,
             bonus: exception.bonus,
             why: None,
             why_key: None,
@@ -221,6 +236,8 @@ impl Adjustment {
             Some(format!("the instructor adjusted the grade by {bonus:+}{reason}"))
         } else if exception.bonus.is_some() {
             Some("the bonus applies only if the student has a submission".to_owned())
+        } else if self.hand_graded.is_some() && exception.due.is_none() {
+            exception.reason.as_ref().map(|_| format!("the instructor's remark{reason}"))
         } else if exception.reason.is_some() {
             Some(format!("the instructor made an exception{reason}"))
         } else {
@@ -231,11 +248,37 @@ impl Adjustment {
     /// Returns the final points. `earned` is the number of points from the tests. Returns `None` if
     /// the adjustment has no effect.
     pub fn apply(&self, earned: f64) -> Option<f64> {
-        let off = self.cost.off;
-        let before_bonus = self.by_hand.or((off > 0.0).then_some(earned * (1.0 - off)));
+        let has_effect = self.cost.off > 0.0 || self.hand_graded.is_some();
+        let after_penalty = self.before_penalty(earned) * (1.0 - self.cost.off);
+        let before_bonus = self.by_hand.or(has_effect.then_some(after_penalty));
         match self.bonus {
             Some(bonus) => Some((before_bonus.unwrap_or(earned) + bonus).max(0.0)),
             None => before_bonus,
         }
+    }
+
+    fn before_penalty(&self, earned: f64) -> f64 {
+        earned + self.hand_graded.map_or(0.0, |part| part.points)
+    }
+
+    /// Lists the parts of the final points, as in "80 of 80 points for the tests, +18 for the
+    /// hand-graded part, -9.8 for the late penalty". `earned` is the score of the tests that
+    /// `tests` describes. Returns `None` if the grade was set manually, or has no other parts.
+    pub fn describe_parts(&self, earned: Score, tests: &str) -> Option<String> {
+        self.apply(earned.points).filter(|_| self.by_hand.is_none())?;
+        let penalty = self.before_penalty(earned.points) * self.cost.off;
+        let parts = [
+            (self.hand_graded.map(|part| part.points), "the hand-graded part"),
+            ((penalty > 0.0).then_some(-penalty), "the late penalty"),
+            (self.bonus, "the instructor's adjustment"),
+        ];
+        let mut text = format!("{} of {} points for {tests}", earned.points, earned.of);
+        for (points, part) in parts {
+            if let Some(points) = points {
+                let points = Score { points, ..earned }.rounded().points;
+                let _ = write!(text, ", {points:+} for {part}");
+            }
+        }
+        Some(text)
     }
 }

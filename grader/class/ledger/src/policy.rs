@@ -21,8 +21,13 @@ pub const UNKNOWN_FULL_SCORE: f64 = 1e9;
 #[derive(Clone, Debug)]
 pub struct Policy {
     pub scheme: Scheme,
-    /// The maximum score.
+    /// The points of all tests together.
     pub full_score: f64,
+    /// The maximum score of the lab, if the course states one. It is higher than `full_score` if a
+    /// part of the lab is graded by hand, and lower if some tests give extra credit.
+    pub maximum: Option<f64>,
+    /// Whether the table of exceptions has a column for hand-graded points.
+    pub has_hand_graded_column: bool,
     pub late: Option<Late>,
     /// The number of free late days that each student has for the whole term.
     pub grace_days: Option<u64>,
@@ -41,6 +46,12 @@ pub struct Policy {
     pub takes_runs: bool,
     /// Whether the instructor confirmed that students without work have submitted nothing.
     pub accepts_missing: bool,
+    /// Whether the groups come from a platform's roster of groups, and not from the student list.
+    pub has_group_roster: bool,
+    /// Whether the times of late uploads come from a platform's report.
+    pub has_late_report: bool,
+    /// Set if another grades folder has already graded the uploads in the current download.
+    pub download_doubt: Option<Doubt>,
     /// Possible problems with the course's own files, such as a skeleton file among the tests. The
     /// instructor may be asked about them. They affect every student who has submitted work.
     pub doubts: Vec<Doubt>,
@@ -94,6 +105,8 @@ pub struct Student {
     /// The student's extra grace days according to this lab's table of exceptions. This number
     /// replaces any number from earlier labs.
     pub extra_grace_days: Option<u64>,
+    /// The hand-graded points in the student's own line of the table of exceptions.
+    pub hand_graded: Option<f64>,
     /// The student's score in the earlier grades folder that was passed with `--take-over`. `None`
     /// if the student had no work there.
     pub earlier_score: Option<Score>,
@@ -182,6 +195,16 @@ pub enum GraceProblem {
 }
 
 impl Policy {
+    /// Returns the maximum score of the lab.
+    pub fn lab_maximum(&self) -> f64 {
+        self.maximum.unwrap_or(self.full_score)
+    }
+
+    /// Returns whether a part of the lab is graded by hand.
+    pub(crate) fn has_hand_graded_part(&self) -> bool {
+        self.has_hand_graded_column || self.lab_maximum() > self.full_score + 0.005
+    }
+
     /// Returns the grace days that `student` has left for the term. `spent` is the number of days
     /// that are already used.
     pub(crate) fn grace_left_in_term(&self, student: &Student, spent: u64) -> u64 {

@@ -204,12 +204,15 @@ impl ListedTime {
 /// The journal of graded submissions stores a hash of this text, to detect when the adjustment
 /// changes.
 pub fn adjustment(adjustment: &Adjustment) -> String {
-    let Adjustment { days_late, cost, by_hand, bonus, why: _, why_key } = adjustment;
+    let Adjustment { days_late, cost, by_hand, hand_graded, bonus, why: _, why_key } = adjustment;
     let Cost { off, grace_days, is_late } = cost;
+    let hand_graded =
+        hand_graded.map(|part| format!(" hand-graded {} {}", part.points, part.is_same_for_team));
     format!(
         "Adjustment {{ days_late: {days_late:?}, cost: Cost {{ off: {off:?}, grace_days: \
          {grace_days}, is_late: {is_late} }}, by_hand: {by_hand:?}, bonus: {bonus:?}, why: \
-         {why_key:?} }}"
+         {why_key:?} }}{}",
+        hand_graded.unwrap_or_default()
     )
 }
 

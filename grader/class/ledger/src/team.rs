@@ -83,6 +83,14 @@ impl Ledger {
         }
     }
 
+    /// Forgets all teams, after the instructor has confirmed that the students worked alone.
+    pub fn forget_teams(&mut self) {
+        self.shared_work.clear();
+        for account in self.accounts.values_mut() {
+            account.hand_ins.values_mut().for_each(|hand_in| hand_in.team = None);
+        }
+    }
+
     fn forget_provisional_teams(&mut self) {
         for account in self.accounts.values_mut() {
             for hand_in in account.hand_ins.values_mut() {

@@ -43,12 +43,27 @@ pub struct ClassArgs {
     /// `path` with the path of each submission. Other columns are copied to the summary.
     #[arg(long, env = "GRADER_LIST", value_name = "FILE", hide_env_values = true)]
     pub list: Option<PathBuf>,
-    /// Table of extensions and manual grades, as a CSV or .xlsx file
+    /// Canvas's roster of a group set, which lists the students' teams
+    ///
+    /// Download the roster from the group set's tab under People. `grader` keeps a copy in the
+    /// grades folder, so you need this option again only if the teams change.
+    #[arg(long, value_name = "FILE")]
+    pub groups: Option<PathBuf>,
+
+    /// Canvas's report on late assignments, which lists the times of late uploads
+    ///
+    /// Download the report from Course Analytics, under Reports. `grader` keeps a copy in the
+    /// grades folder. Pass a new report whenever you download the submissions again.
+    #[arg(long, value_name = "FILE")]
+    pub late_report: Option<PathBuf>,
+
+    /// Table of extensions and manual points, as a CSV or .xlsx file
     ///
     /// The table needs a column that identifies the student, such as `id`. The optional columns are
-    /// `submitted` (the time of submission), `due` (an extended deadline), `points` (a final grade
-    /// that you set), `bonus` (extra points), `extra-grace-days` (more grace days for the term) and
-    /// `reason` (a remark that the student sees).
+    /// `submitted` (the time of submission), `due` (an extended deadline), `hand-graded` (points
+    /// for a part that the tests do not grade), `points` (a final grade that you set), `bonus`
+    /// (extra points), `extra-grace-days` (more grace days for the term) and `reason` (a remark
+    /// that the student sees).
     #[arg(long, env = "GRADER_EXCEPTIONS", value_name = "FILE", hide_env_values = true)]
     pub exceptions: Option<PathBuf>,
     /// Grade only these submissions

@@ -6,6 +6,7 @@ use jiff::Zoned;
 
 use crate::exit::{Result, Stop};
 use crate::settings::LateSettings;
+use crate::terminal;
 
 impl LateSettings {
     /// Resolves the `due` setting to a point in time, using `calendar`. Returns `None` if `due` is
@@ -22,6 +23,14 @@ impl LateSettings {
     /// Returns the late-penalty rules for the deadline `due`, or `None` if there is no deadline.
     /// Returns an error if `days` or `penalty` is set without a deadline.
     pub fn rules(&self, due: Option<Zoned>) -> Result<Option<Late>> {
-        Ok(Late::new(due, self.days, self.penalty.map(|percent| percent.0))?)
+        let penalty = self.penalty.map(|percent| percent.0);
+        if let Some(percent) = penalty.filter(|percent| *percent > 0.0 && *percent < 1.0) {
+            let intended = reports::units::rounded(percent * 100.0, 6);
+            terminal::warn(&format!(
+                "`penalty = {percent}` under [late] deducts only {percent} % per day. To deduct \
+                 {intended} %, set `penalty = {intended}`"
+            ));
+        }
+        Ok(Late::new(due, self.days, penalty)?)
     }
 }

@@ -125,6 +125,10 @@ pub struct PointSettings {
     /// Whether a safety violation in `raft-plus`, `snapshots` or `kv` always costs points, even in
     /// a test without points. Default: `true`.
     pub deduct_for_violations: Option<bool>,
+    /// The maximum score of the lab in `grader class`. Set it above the points of the tests if a
+    /// part of the lab is graded by hand, and below them if some tests give extra credit. Default:
+    /// the points of the tests.
+    pub maximum: Option<Points>,
     /// Points for each suite, by suite ID.
     pub suites: BTreeMap<String, Points>,
     /// Points for each test, by full test ID.
@@ -270,6 +274,10 @@ pub struct ClassSettings {
     pub out: Option<PathBuf>,
     /// See `--list`.
     pub list: Option<PathBuf>,
+    /// See `--groups`.
+    pub groups: Option<PathBuf>,
+    /// See `--late-report`.
+    pub late_report: Option<PathBuf>,
     /// See `--exceptions`.
     pub exceptions: Option<PathBuf>,
     /// See `--export`.

@@ -104,6 +104,7 @@ impl QuestionView {
             choices: answers.iter().map(|answer| Choice::new(id, answer, links)).collect(),
             takes_students: has_list
                 && question.topic == Topic::Student
+                && (rows.len() < 3 || answers.len() > 1)
                 && answers.iter().all(|answer| answer.choice != OTHER_UPLOAD_CHOICE),
         }
     }
@@ -116,7 +117,7 @@ impl Choice {
         Self {
             meaning: sanitize_line(&answer.meaning),
             line: harmless::line(&answer.line),
-            flag: replay::line(["--answer", &format!("{question}={}", answer.choice)]),
+            flag: replay::line(["--answer", &format!("{question}={}", answer.shown_choice())]),
             links: report.into_iter().chain(work).collect(),
         }
     }

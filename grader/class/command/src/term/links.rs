@@ -23,6 +23,9 @@ pub(crate) struct StoredTerm {
     /// is graded again into a new folder with `--take-over`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) lab_id: Option<String>,
+    /// The deadline with which the lab was last graded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) due: Option<jiff::Timestamp>,
     /// The labs that were named with `--earlier` or in the settings. `None` if there was never such
     /// a list.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -99,7 +102,7 @@ impl StoredTerm {
             Ok(header) if SCHEMAS.contains(&&*header.schema) => {
                 let Header { lab_id, earlier_labs, grace_before_lab, .. } = header;
                 let lab_id = lab_id.or_else(|| id_from_summary(folder));
-                return Ok(Self { lab_id, earlier_labs, grace_before_lab });
+                return Ok(Self { lab_id, earlier_labs, grace_before_lab, due: None });
             }
             Ok(_) => "this version of `grader` does not know the file's format".to_owned(),
             Err(reason) => reason,

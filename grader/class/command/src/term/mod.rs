@@ -90,7 +90,8 @@ impl Term {
         if plan.grace_days.is_some() {
             search.follow(links.unwrap_or_default())?;
         }
-        search.into_term(StoredTerm { lab_id, earlier_labs, grace_before_lab: None })
+        let due = plan.late.as_ref().map(|late| late.due.timestamp());
+        search.into_term(StoredTerm { lab_id, due, earlier_labs, grace_before_lab: None })
     }
 }
 

@@ -7,6 +7,7 @@ use std::process::Command;
 use reports::class::Class;
 use serde_json::{Value, json};
 
+use super::canvas_course::assert_contains;
 use crate::class::LoadedClass;
 use crate::exit::Result;
 use crate::grace;
@@ -108,11 +109,6 @@ impl Course {
             json!({"schema": "lab-class-ledger/1", "earlier_labs": paths, "ledger": old["ledger"]});
         self.write(&file, &new.to_string());
     }
-}
-
-#[track_caller]
-fn assert_contains(text: &str, part: &str) {
-    assert!(text.contains(part), "`{part}` is missing from: {text}");
 }
 
 const BOTH_LABS: &str = "are counted: `1/grades`, `2/grades`\n";

@@ -1,7 +1,11 @@
 //! Quick tests of `grader class` with real files. Only the test runs are faked.
 
+mod canvas_course;
+mod canvas_files;
 mod copies;
 mod grace;
+mod hand_graded;
+mod other_folders;
 mod rows;
 mod rulings;
 mod test_class;

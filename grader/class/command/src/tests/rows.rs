@@ -116,7 +116,8 @@ fn warning_lists_students_whose_points_changed_after_a_grader_upgrade() {
         class.run("--out @/grades");
         let loaded = LoadedClass::load(class.plan("--out @/grades"), false).expect("a class");
         let mut grades = read_grades();
-        let decided = loaded.decide(&mut grades, TestInfo { full_score: 1.0, can_run: false });
+        let decided =
+            loaded.decide(&mut grades, TestInfo { full_score: 1.0, suites: &[], can_run: false });
         earlier_scores.warning(&decided.expect("grades"), &grades)
     };
     assert_eq!(warning(), None);

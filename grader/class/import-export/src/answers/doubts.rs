@@ -6,7 +6,7 @@ use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::doubt::Doubt;
 use reports::class::Question;
 
-use super::{ALL, AnswerRecord, Answers};
+use super::{ALL, AnswerRecord, Answers, name_of};
 
 #[doc(hidden)]
 impl Answers {
@@ -97,6 +97,7 @@ impl Answers {
         let record = AnswerRecord {
             question: question.text.clone(),
             choice: choice.to_owned(),
+            name: name_of(question, choice),
             asked_as,
             decision: Some(branch_answer),
             rests_on: None,

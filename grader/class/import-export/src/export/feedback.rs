@@ -34,6 +34,11 @@ pub const GROUP_PAGE: &str = "group";
 /// Maximum size in bytes of a report file, including the timeline diagrams of test runs in it.
 const MAX_PAGE_BYTES: u64 = 256 << 20;
 
+/// The reasons why a student gets no feedback file.
+const PARTNER_UPLOADED: &str = "a partner uploaded the work under the partner's own name, so the \
+                                platform sends feedback only to that partner";
+const NOT_EXPORTED: &str = "the grade is left out of the export";
+
 /// The feedback files that accompany an export of grades.
 #[derive(Debug, Default)]
 #[non_exhaustive]
@@ -42,7 +47,9 @@ pub struct Feedback {
     pub zip: Option<Vec<u8>>,
     /// The number of students who receive a report from the zip file.
     pub readers: u64,
-    /// The students who have an exported grade but receive no report, grouped by reason.
+    /// The number of files in the zip file.
+    pub files: u64,
+    /// The students on the platform's list who receive no report, grouped by reason.
     pub left_out: BTreeMap<&'static str, Vec<String>>,
     /// A second CSV file to import, with the grades and the generated comments. It omits the
     /// students in `kept_comments`, so that importing it does not overwrite their comments. `None`
@@ -104,7 +111,17 @@ pub(crate) fn pack(
     let mut feedback = Feedback::default();
     let mut entries = Vec::new();
     let router = FeedbackRouter::new(export, class, recipients);
-    for members in router.audiences(recipients).into_values() {
+    for mut members in router.audiences(recipients).into_values() {
+        if let Some(owner) = router.personal_owner(members[0].row) {
+            let partners = members.extract_if(.., |member| member.platform_id != owner);
+            let ids: Vec<String> = partners.map(|member| member.list_line.id.clone()).collect();
+            if !ids.is_empty() {
+                feedback.left_out.entry(PARTNER_UPLOADED).or_default().extend(ids);
+            }
+            if members.is_empty() {
+                continue;
+            }
+        }
         match router.delivery_for(&members).and_then(|delivery| delivery.files(out)) {
             Ok(files) => {
                 entries.extend(files);
@@ -116,6 +133,12 @@ pub(crate) fn pack(
             }
         }
     }
+    let exported: BTreeSet<&str> =
+        recipients.iter().map(|recipient| &*recipient.list_line.id).collect();
+    for line in export.sheet.list.lines.iter().filter(|line| !exported.contains(&*line.id)) {
+        feedback.left_out.entry(NOT_EXPORTED).or_default().push(line.id.clone());
+    }
+    feedback.files = entries.len() as u64;
     feedback.zip = (!entries.is_empty()).then(|| archives::zip(&entries));
     feedback
 }
@@ -221,6 +244,15 @@ impl<'a> FeedbackRouter<'a> {
         (self.importer.upload_number)(self.origin(row)?)
     }
 
+    /// Returns the platform ID of the student who made the upload in `row`, if the platform regards
+    /// it as that student's personal upload. Partners then cannot get feedback on the upload.
+    fn personal_owner(&self, row: &Row) -> Option<u64> {
+        let rows = &self.rows_by_upload[&self.upload_id(row)?];
+        let is_personal =
+            group_ids(row) == GroupIds::OfMember && rows.iter().any(|row| !is_shared(row));
+        self.origin(row)?.owner_id.parse().ok().filter(|_| is_personal)
+    }
+
     /// Groups the `recipients` by the feedback file that they would receive.
     fn audiences<'r>(
         &self,
@@ -264,7 +296,7 @@ impl<'a> FeedbackRouter<'a> {
         }
         let is_exported =
             |row: &&Row| members.iter().any(|member| names::is_in(&row.id, &member.list_line.id));
-        if !rows.iter().all(is_exported) {
+        if self.personal_owner(row).is_none() && !rows.iter().all(is_exported) {
             return Err("the file would also reach a group member who is left out of the export");
         }
         if members.iter().any(|member| member.row.suites != row.suites) {

@@ -8,6 +8,7 @@ mod archives;
 mod comments;
 pub mod feedback;
 mod record;
+mod scaling;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -175,6 +176,11 @@ impl Importer {
                 Err(reason) => left_out.push(format!("{id} ({reason})")),
             }
         }
+        let scaled =
+            ((sheet.max_points - class_max).abs() > 0.005).then_some((class_max, sheet.max_points));
+        let guessed_scale = scaled.filter(|_| class.maximum.is_none());
+        let scale_question = guessed_scale
+            .and_then(|scale| scaling::check(class, scale, &sheet, answers, &mut warnings));
         let CheckedChanges {
             lines,
             omitted: refused,
@@ -182,8 +188,8 @@ impl Importer {
             new_zeros: zeros,
             questions,
             history,
-        } = CheckedChanges::check(self, &sheet, changes, facts, answers);
-        let Sheet { ref list, grade_column, max_points: maximum, .. } = sheet;
+        } = CheckedChanges::check(self, &sheet, changes, scale_question, facts, answers);
+        let Sheet { ref list, grade_column, .. } = sheet;
         left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's student list)")));
         if !left_out.is_empty() {
@@ -214,7 +220,7 @@ impl Importer {
             text: to_csv(&list.headings, points_line.into_iter().chain(&lines)),
             grades: lines.len() as u64,
             column: list.headings[grade_column].clone(),
-            scaled: ((maximum - class_max).abs() > 0.005).then_some((class_max, maximum)),
+            scaled,
             warnings,
             questions,
             importer: self,
@@ -257,8 +263,8 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
         () if fraction > MAX_SCORE_FRACTION => {
             let (points, max_points) = (first.score.points, first.score.of);
             return Err(format!(
-                "{points} of {max_points} points is too high; the exceptions file must use the \
-                 tests' point scale, not the platform's"
+                "{points} of {max_points} points is too high; check the exceptions file, and \
+                 `maximum` under [points] in grader.toml"
             ));
         }
         () => return Ok(fraction),

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reports::class::{Line, Question, Row, Topic};
 
-use crate::answers::{ACCEPT, Answers, answer, doubt, id_of};
+use crate::answers::{ACCEPT, Answers, confirmation, id_of, named_answer};
 use crate::facts::{ExportHistory, Facts, GradesById};
 use crate::files::{self, Links, MAX_LIST_BYTES};
 use crate::names::Ids;
@@ -51,19 +51,26 @@ pub(crate) struct CheckedChanges {
 
 impl CheckedChanges {
     /// Compares the `wanted` changes with the grades on the platform, and decides which changes are
-    /// exported.
+    /// exported. Nothing is exported if there is a `scale_question`.
     pub(crate) fn check(
         importer: &Importer,
         sheet: &Sheet,
         wanted: Vec<GradeChange<'_>>,
+        scale_question: Option<Question>,
         facts: &Facts,
         answers: &Answers,
     ) -> Self {
         let mut history = ExportHistory::load(importer, sheet, facts);
-        let column_question = history.ask_about_assignment(sheet, facts, answers);
+        let final_rows = wanted.iter().flat_map(|change| &change.rows).map(|row| &row.id).collect();
+        let column_question = history.ask_about_assignment(sheet, &final_rows, facts, answers);
         if column_question.is_none() {
-            history.uploads.clone_from(&facts.contents.uploads);
+            history.record_uploads(&final_rows, &facts.contents.uploads);
         }
+        let column_problem = match column_question {
+            Some(_) => "the uploads may belong to another assignment",
+            None => "the scale of the points is uncertain",
+        };
+        let column_question = column_question.or(scale_question);
         let foreign = wanted.iter().filter(|change| history.replaces_foreign_grade(sheet, change));
         let foreign = foreign.filter(|change| !change.is_absent && column_question.is_none());
         let mut decisions =
@@ -78,7 +85,7 @@ impl CheckedChanges {
             match column_question.clone().map(Err).or_else(|| decisions.remove(&**id)) {
                 Some(Err(question)) => {
                     let reason = if column_question.is_some() {
-                        "the uploads may belong to another assignment".to_owned()
+                        column_problem.to_owned()
                     } else {
                         format!("the platform already has the grade {existing}")
                     };
@@ -187,12 +194,27 @@ impl ExportHistory {
         !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
     }
 
+    /// Records the `current` uploads of the `final_rows`. A row under review keeps its old upload,
+    /// because its current upload may come from a wrong download.
+    fn record_uploads(
+        &mut self,
+        final_rows: &BTreeSet<&String>,
+        current: &BTreeMap<String, String>,
+    ) {
+        self.uploads.retain(|id, _| current.contains_key(id));
+        for (id, digest) in current.iter().filter(|(id, _)| final_rows.contains(id)) {
+            self.uploads.insert(id.clone(), digest.clone());
+        }
+    }
+
     /// Returns a question that asks the instructor whether the uploads belong to a different
     /// assignment. The question is asked if most uploads have changed since the last export, unless
-    /// the instructor has already confirmed these changes.
+    /// the instructor has already confirmed these changes. The question waits while no new upload is
+    /// among the `final_rows`, because another question may be about the same problem.
     fn ask_about_assignment(
         &self,
         sheet: &Sheet,
+        final_rows: &BTreeSet<&String>,
         facts: &Facts,
         answers: &Answers,
     ) -> Option<Question> {
@@ -206,7 +228,8 @@ impl ExportHistory {
         let changed: Vec<_> =
             old_uploads.iter().filter(|(_, old)| !current_digests.contains(old)).collect();
         let is_most = |count: usize| count > 1 && count * 2 > old_uploads.len();
-        if !is_most(changed.len()) {
+        let is_waiting = |id: &String| current.contains_key(id) && !final_rows.contains(id);
+        if !is_most(changed.len()) || changed.iter().all(|(id, _)| is_waiting(id)) {
             return None;
         }
         let text = format!(
@@ -217,7 +240,13 @@ impl ExportHistory {
             old_uploads.len()
         );
         let ask = |facts: &[&str]| {
-            doubt(Topic::Gradebook, facts, &text, "export the grades to this column")
+            confirmation(
+                Topic::Gradebook,
+                facts,
+                &text,
+                "same-column",
+                "export the grades to this column",
+            )
         };
         let contents = current.iter().flat_map(|(id, content)| [id.as_str(), content]);
         let all_facts: Vec<&str> = [column].into_iter().chain(contents).collect();
@@ -279,8 +308,16 @@ impl ExportHistory {
 }
 
 fn replacement_question(facts: &[&str], text: &str) -> Question {
-    let mut question = doubt(Topic::Gradebook, facts, text, "replace the grade on the platform");
-    question.answers.insert(0, answer(KEEP_ANSWER, "keep the grade on the platform"));
+    let mut question = confirmation(
+        Topic::Gradebook,
+        facts,
+        text,
+        "replace-grade",
+        "replace the grade on the platform",
+    );
+    question
+        .answers
+        .insert(0, named_answer(KEEP_ANSWER, "keep-grade", "keep the grade on the platform"));
     question
 }
 

@@ -94,7 +94,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let mut doubt = self
             .choice_doubt(reason, options)
             .with_problem_key(problem_key)
-            .with_accept(KEEP_FIRST_TEXT);
+            .with_accept("first-choice", KEEP_FIRST_TEXT);
         doubt.choices[0].role = Role::Provisional;
         self.answer_or_record(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
@@ -114,7 +114,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     /// version does not show that question. Returns `true` if the instructor answered the old
     /// question.
     fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
-        let mut doubt = self.choice_doubt("", options).with_accept("");
+        let mut doubt = self.choice_doubt("", options).with_accept("", "");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
         self.answer_or_record(Doubt { is_silent: true, ..doubt }).is_some()
     }
@@ -215,7 +215,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             )
             .with_problem_key(&stored_keys::guess(guess));
             self.answer_or_record(
-                doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
+                doubt
+                    .with_possibility(Role::IfBetter)
+                    .with_accept("keep-score", "keep the current score"),
             );
         }
         Some(best.clone())
@@ -289,7 +291,8 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
             doubt = doubt.with_possibility(Role::IfBetter);
         }
-        let chosen = self.answer_or_record(doubt.with_accept("keep the current score"))?;
+        let chosen =
+            self.answer_or_record(doubt.with_accept("keep-score", "keep the current score"))?;
         versions.into_iter().nth(chosen)
     }
 
@@ -314,7 +317,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             doubt.files =
                 upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
             self.answer_or_record(
-                doubt.with_possibility(Role::IfBetter).with_accept("keep the current score"),
+                doubt
+                    .with_possibility(Role::IfBetter)
+                    .with_accept("keep-score", "keep the current score"),
             );
         }
     }
@@ -367,12 +372,14 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             .choice_doubt(&format!("The upload contains {} packages", found.len()), &options)
             .with_problem_key(&stored_keys::several_packages(found.len()));
         Some(match have_row_each {
-            true => doubt.with_answer(
-                ACCEPT,
-                "grade each package in its own row of the summary",
-                Role::EachItsOwn,
-            ),
-            false => doubt.with_accept(KEEP_FIRST_TEXT),
+            true => doubt
+                .with_answer(
+                    ACCEPT,
+                    "grade each package in its own row of the summary",
+                    Role::EachItsOwn,
+                )
+                .named("separate-rows"),
+            false => doubt.with_accept("first-choice", KEEP_FIRST_TEXT),
         })
     }
 }

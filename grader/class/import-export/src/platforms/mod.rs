@@ -13,6 +13,7 @@ use reports::class::HandedIn;
 use crate::file_name::ParsedName;
 use crate::platform::CellsByHeading;
 pub use crate::platform::{Importer, Platform};
+pub(crate) use canvas::gradebook::title as canvas_title;
 
 /// All supported platforms. If two platforms can parse the same file name, the first platform in
 /// this list is used.

@@ -3,7 +3,7 @@
 use reports::class::{Question, Topic};
 
 use super::matching::{self, Author, LineMatch, Matches};
-use crate::answers::{ACCEPT, Answers, answer, doubt, question};
+use crate::answers::{ACCEPT, Answers, answer, confirmation, named_answer, question};
 use crate::lookup::{key, letters_key, mailbox, name_keys};
 use crate::names;
 use crate::platform::{GroupIds, Identity};
@@ -19,6 +19,9 @@ const MIN_SIMILARITY: f64 = 0.25;
 /// Maximum number of students in a team. A larger group is treated as a tutorial or section, whose
 /// members submit individually.
 pub(crate) const MAX_TEAM_SIZE: usize = 6;
+
+/// Maximum number of questions about the members of groups that are asked separately.
+const MAX_SEPARATE_GROUP_QUESTIONS: usize = 2;
 
 /// The answer that keeps a student's existing upload, although the instructor assigned another
 /// upload to that student.
@@ -62,10 +65,14 @@ impl OwnerResolver<'_> {
             let text = format!(
                 "The upload of {} has the ID of {student} but a different name, so it may be a \
                  group's upload. Which students does the upload belong to? Answer with the IDs of \
-                 all members, separated by commas, or add a column `group` to the student list.",
+                 all members, separated by commas, or pass the groups with `--groups` or in a \
+                 column `group` of the student list.",
                 author.label()
             );
             open[index] = self.ask_for_owner(index, &text, Some(line), matches);
+        }
+        if groups.is_empty() {
+            self.combine_questions_about_groups(&mut open);
         }
         let matched = matches.matched_authors();
         for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
@@ -84,6 +91,29 @@ impl OwnerResolver<'_> {
             }
         }
         open
+    }
+
+    /// Replaces the `open` questions about the members of groups with one question about their
+    /// cause, which is that the student list has no groups.
+    fn combine_questions_about_groups(&self, open: &mut [Option<Question>]) {
+        let parts: Vec<Question> = open.iter().flatten().cloned().collect();
+        if parts.len() <= MAX_SEPARATE_GROUP_QUESTIONS {
+            return;
+        }
+        let shared = self.answers.share(&parts, &[]);
+        let text = format!(
+            "{} uploads seem to belong to groups, but the student list has no column `group`. \
+             Should each upload be graded for one student only? If not, pass Canvas's roster of \
+             the group set with `--groups`, or add a column `group` to the list.",
+            parts.len()
+        );
+        let meaning = "yes, grade each upload only for the student whose ID it has";
+        let combined = confirmation(Topic::Student, &[], &text, "no-partner", meaning);
+        let combined = Question { id: shared.id, ..combined };
+        for (question, choice) in open.iter_mut().filter(|slot| slot.is_some()).zip(shared.choices)
+        {
+            *question = choice.is_none().then(|| combined.clone());
+        }
     }
 
     /// Asks who owns the upload of the author at `index`, and applies the answer to `matches`.
@@ -122,10 +152,16 @@ impl OwnerResolver<'_> {
             });
         }
         prompt.answers.push(match matched_line {
-            Some(current) => {
-                answer(ACCEPT, &format!("grade the upload for {} only", self.students[current]))
-            }
-            None => answer(ACCEPT, "do not assign the upload to any student on the student list"),
+            Some(current) => named_answer(
+                ACCEPT,
+                "no-partner",
+                &format!("grade the upload for {} only", self.students[current]),
+            ),
+            None => named_answer(
+                ACCEPT,
+                "nobody",
+                "do not assign the upload to any student on the student list",
+            ),
         });
         let stored_choice = self.answers.stored_choice(&prompt);
         let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
@@ -174,11 +210,21 @@ impl OwnerResolver<'_> {
         );
         let contents = authors.map(|author| author.upload.content()).concat();
         let facts = [student, &*contents];
-        let mut prompt =
-            doubt(Topic::Student, &facts, &text, &format!("grade the upload of {given}"));
-        prompt
-            .answers
-            .insert(0, answer(KEEP_OTHER_UPLOAD, &format!("grade the upload of {rival}")));
+        let mut prompt = confirmation(
+            Topic::Student,
+            &facts,
+            &text,
+            "assigned-upload",
+            &format!("grade the upload of {given}"),
+        );
+        prompt.answers.insert(
+            0,
+            named_answer(
+                KEEP_OTHER_UPLOAD,
+                "existing-upload",
+                &format!("grade the upload of {rival}"),
+            ),
+        );
         prompt
     }
 
@@ -300,17 +346,22 @@ impl OwnerResolver<'_> {
                      who has an upload. Should that upload be graded for both students?"
                 );
                 let facts = ["partner", &self.students[line], &self.authors[index].key()];
-                let prompt = doubt(
+                let prompt = confirmation(
                     Topic::Upload,
                     &facts,
                     &text,
+                    "no-submission",
                     "record that this student submitted nothing",
                 );
                 let mut prompt =
                     self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
                 prompt.answers.insert(
                     0,
-                    answer("partner", &format!("grade the upload of {shown} for this student too")),
+                    named_answer(
+                        "partner",
+                        "partner-upload",
+                        &format!("grade the upload of {shown} for this student too"),
+                    ),
                 );
                 // Earlier versions asked this question even for a team whose name is always spelled
                 // the same. The answers that those versions stored still apply.
@@ -357,10 +408,11 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
         "The upload {shown} {issue}. Should the upload stay a single row in the summary? If not, \
          assign the upload to its students with a student list (--list) that has a column `group`."
     );
-    let prompt = doubt(
+    let prompt = confirmation(
         Topic::Student,
         &["unnamed", &author.key()],
         &text,
+        "single-row",
         "keep a single row for the upload",
     );
     let prompt = answers.resting_on(prompt, &[&author.upload.content()]);

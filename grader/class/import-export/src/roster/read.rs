@@ -9,7 +9,7 @@ use reports::class::Topic;
 
 use super::enrolment::Roster;
 use super::{by_names, by_paths};
-use crate::answers::{Answers, doubt};
+use crate::answers::{Answers, confirmation};
 use crate::download::{Download, DownloadHints};
 use crate::list::List;
 use crate::member::Member;
@@ -106,8 +106,13 @@ impl<F: Finder> RosterReader<'_, F> {
                          student's name or ID, but was skipped because it does not look like an \
                          archive or a Rust or Go source file. Should this upload get 0 points?"
                     );
-                    let question =
-                        doubt(Topic::Upload, &[&member.id, file], &text, "keep the current score");
+                    let question = confirmation(
+                        Topic::Upload,
+                        &[&member.id, file],
+                        &text,
+                        "keep-score",
+                        "keep the current score",
+                    );
                     let content = content::hash(&download.folder.join(file));
                     let question = self.answers.resting_on(question, &[&content]);
                     self.answers.settle(question, &mut member.questions);

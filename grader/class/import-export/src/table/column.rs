@@ -92,7 +92,16 @@ pub(crate) fn is_extra_grace_days(heading: &str) -> bool {
     matches!(kind, Some("grace" | "graceday" | "lateday" | "slipday" | "freelateday"))
 }
 
-fn normalize_heading(heading: &str) -> String {
+/// The standard heading of the column with the points for the part of a lab that is graded by hand.
+pub(crate) const HAND_GRADED: &str = "hand-graded";
+
+/// Returns `true` if `heading` means [`HAND_GRADED`], as `Hand graded (20)` does.
+pub(crate) fn is_hand_graded(heading: &str) -> bool {
+    let heading = normalize_heading(heading);
+    ["handgraded", "gradedbyhand"].iter().any(|name| heading.contains(name))
+}
+
+pub(super) fn normalize_heading(heading: &str) -> String {
     heading.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 

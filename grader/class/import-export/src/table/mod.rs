@@ -193,6 +193,7 @@ impl Table {
             .iter()
             .flat_map(|column| self.all(*column))
             .chain(self.extra_grace_days())
+            .chain(self.hand_graded())
             .any(|index| !row.cells[index].is_empty())
     }
 
@@ -201,20 +202,43 @@ impl Table {
         self.headings.iter().position(|heading| column::is_extra_grace_days(heading))
     }
 
+    /// Returns the index of the column with the hand-graded points.
+    pub(crate) fn hand_graded(&self) -> Option<usize> {
+        self.headings.iter().position(|heading| column::is_hand_graded(heading))
+    }
+
     /// Removes the columns that have no heading and no content. Spreadsheets often leave such
     /// columns behind.
     fn drop_blank_columns(&mut self, headings: &[String]) {
         for index in (0..headings.len()).rev() {
             if headings[index].is_empty() && self.rows.iter().all(|row| row.cells[index].is_empty())
             {
-                self.headings.remove(index);
-                self.meanings.remove(index);
-                let others = self.rows.iter_mut().map(|row| &mut row.cells);
-                let lines =
-                    others.chain([&mut self.points_possible]).filter(|cells| !cells.is_empty());
-                lines.for_each(|cells| drop(cells.remove(index)));
+                self.remove_column(index);
             }
         }
+    }
+
+    fn remove_column(&mut self, index: usize) {
+        self.headings.remove(index);
+        self.meanings.remove(index);
+        let others = self.rows.iter_mut().map(|row| &mut row.cells);
+        let lines = others.chain([&mut self.points_possible]).filter(|cells| !cells.is_empty());
+        lines.for_each(|cells| drop(cells.remove(index)));
+    }
+
+    /// Returns the index of the column with this `heading`, ignoring case, spaces and punctuation.
+    pub(crate) fn named(&self, heading: &str) -> Option<usize> {
+        let wanted = column::normalize_heading(heading);
+        self.headings.iter().position(|other| column::normalize_heading(other) == wanted)
+    }
+
+    /// Fails if the table is Canvas's report on late assignments, which has its own option.
+    pub(crate) fn reject_late_report(&self) -> Result<()> {
+        ensure!(
+            self.named("Assignment Name").and(self.named("Submitted Date")).is_none(),
+            "the file is Canvas's report on late assignments. Pass it with `--late-report`"
+        );
+        Ok(())
     }
 
     /// Returns the indices of all columns whose heading has the meaning `column`.
@@ -256,6 +280,20 @@ impl Table {
             }
         }
         groups
+    }
+
+    /// Replaces the columns for groups with one column that has this `heading`. `groups` contains
+    /// the new cell for each row.
+    pub(crate) fn set_groups(&mut self, heading: &str, groups: Vec<String>) {
+        while let Some(index) = self.first(Column::Group) {
+            self.remove_column(index);
+        }
+        self.headings.push(heading.to_owned());
+        self.meanings.push(Some(Column::Group));
+        self.rows.iter_mut().zip(groups).for_each(|(row, group)| row.cells.push(group));
+        if !self.points_possible.is_empty() {
+            self.points_possible.push(String::new());
+        }
     }
 
     /// Returns the name of the student in `row`, if the row has a name.

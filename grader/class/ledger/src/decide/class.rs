@@ -47,11 +47,14 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
             raise(ledger, grade, doubt.clone());
         }
     }
-    if let Some(doubt) = downloads::doubt_about_assignment(ledger, policy) {
-        for grade in grades.iter_mut().filter(|grade| grade.counted.is_some()) {
-            // The uploads may belong to the wrong assignment. Until the instructor has answered
-            // this question, hide all other questions except those about who owns an upload.
-            if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
+    let is_open = |doubt: &&Doubt| !ledger.answers.contains_key(&doubt.id);
+    let other_assignment = downloads::doubt_about_assignment(ledger, policy);
+    for grade in grades {
+        let of_this_folder = other_assignment.as_ref().filter(|_| grade.counted.is_some());
+        for doubt in of_this_folder.into_iter().chain(&policy.download_doubt) {
+            // The download may be the wrong one. Until the instructor has answered this question,
+            // hide all other questions except those about who owns an upload.
+            if is_open(&doubt) && grade.adjustment.by_hand.is_none() {
                 grade.questions.retain(|question| question.topic == Topic::Student);
             }
             raise(ledger, grade, doubt.clone());

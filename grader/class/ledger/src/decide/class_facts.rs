@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::team_changes::TeamChanges;
 use crate::hand_in::{HandIn, Kind};
 use crate::ledger::Ledger;
 use crate::policy::{Policy, Student};
@@ -17,6 +18,7 @@ pub(super) struct ClassFacts {
     /// The email addresses that appear in the commits of most repositories. An example is the
     /// author of the starter code.
     pub(super) common_authors: BTreeSet<String>,
+    pub(super) team_changes: TeamChanges,
 }
 
 impl ClassFacts {
@@ -25,6 +27,7 @@ impl ClassFacts {
             has_times: most_have_times(ledger, policy),
             may_have_tutorials: most_groups_are_divided(ledger, policy),
             common_authors: common_authors(ledger),
+            team_changes: TeamChanges::new(ledger, policy),
         }
     }
 }

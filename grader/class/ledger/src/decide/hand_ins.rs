@@ -42,6 +42,7 @@ impl<'a> Scenario<'_, 'a> {
             Some(_) => self.row.student.accounts.iter().collect(),
             None => self.settle_team(),
         };
+        self.settle_hand_graded(&accounts);
         let current = self.current_uploads(&accounts);
         if let Some(latest) = current.0.last() {
             self.settle_deadline(latest, self.listed_times_for(latest, &current));

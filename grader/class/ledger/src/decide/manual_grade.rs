@@ -30,7 +30,7 @@ impl Scenario<'_, '_> {
     /// instructor may be asked whether to keep the points or the percentage. Returns the resulting
     /// points.
     fn scale_to_maximum(&mut self, points: f64) -> f64 {
-        let new = self.row.policy.full_score;
+        let new = self.row.policy.lab_maximum();
         if new >= UNKNOWN_FULL_SCORE {
             return points;
         }

@@ -6,11 +6,12 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `class_facts`, `row`, `candidate` | the inputs for one row |
+//! | `class_facts`, `team_changes`, `row`, `candidate` | the inputs for one row |
 //! | `scenario` | picks a choice for each doubt |
 //! | `outcome` | computes the grade in one scenario, with the help of the following rules |
 //! | `hand_ins` | collects the uploads and commits that can be graded |
 //! | `teams`, `downloads` | handle a change of teams, and a download that goes back in time |
+//! | `hand_graded` | finds the points for the part of the lab that is graded by hand |
 //! | `rulings` | applies the instructor's choice of a hand-in |
 //! | `times`, `repository` | determine the times of uploads, and the eligible commits |
 //! | `reading` | selects the files and the package within one hand-in |
@@ -26,6 +27,7 @@ mod class_facts;
 mod downloads;
 mod explanation;
 mod explanation_options;
+mod hand_graded;
 mod hand_ins;
 mod manual_grade;
 mod missing_work;
@@ -37,6 +39,7 @@ mod row;
 mod rulings;
 mod scenario;
 mod selection;
+mod team_changes;
 mod teams;
 mod times;
 mod weighing;
@@ -59,6 +62,8 @@ pub struct Decision {
     /// The questions that are asked once for several students. The key is the ID of the combined
     /// question. The value contains the IDs of the students' individual `Doubt`s.
     pub shared: BTreeMap<String, BTreeSet<String>>,
+    /// The ID of the doubt whether the downloads belong to different assignments, if it arises.
+    pub assignment_doubt: Option<String>,
     facts: ClassFacts,
 }
 
@@ -71,7 +76,8 @@ pub fn decide(ledger: &Ledger, policy: &Policy) -> Decision {
     }
     class::check_whole_class(ledger, policy, &mut grades);
     let shared = class::share_questions(&mut grades);
-    Decision { grades, shared, facts }
+    let assignment_doubt = downloads::doubt_about_assignment(ledger, policy).map(|doubt| doubt.id);
+    Decision { grades, shared, assignment_doubt, facts }
 }
 
 impl Decision {

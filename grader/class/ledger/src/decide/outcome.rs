@@ -16,7 +16,7 @@ use crate::grade::{Basis, Counted, Need};
 use crate::hand_in::{Kind, WorkKind};
 use crate::history::short;
 use crate::ledger::TestResult;
-use crate::penalty::{Adjustment, Cost, Deadline};
+use crate::penalty::{Adjustment, Cost, Deadline, HandGraded};
 use crate::policy::Exception;
 use crate::questions::points::{self, Interpretation};
 
@@ -81,25 +81,29 @@ pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Ou
     if is_read {
         scenario.check_missing_work(tested.counted.as_mut());
         exception.points = scenario.manual_points(tested.counted.as_ref());
+        scenario.check_hand_graded(tested.counted.as_ref());
     }
 
+    let hand_graded = scenario.hand_graded.filter(|_| exception.points.is_none());
     let mut adjustment = match &tested.counted {
-        Some(counted) if counted.work.is_package() => {
+        Some(counted) if counted.work.is_package() || hand_graded.is_some() => {
             Adjustment::new(&scenario.deadline, counted.when, &exception)
         }
         _ => Adjustment::without_package(&exception),
     };
+    adjustment.hand_graded = hand_graded;
+    adjustment.bonus = adjustment.bonus.or(hand_graded.and(exception.bonus));
     let ignores_tests = adjustment.by_hand.is_some() || !adjustment.cost.is_accepted();
     let earned = tested.earned.or(ignores_tests.then_some(0.0));
     // Work that earns no points uses no grace days.
-    if earned == Some(0.0) {
+    if earned == Some(0.0) && hand_graded.is_none_or(|part| part.points == 0.0) {
         adjustment.cost.grace_days = 0;
     }
     let points = earned.map(|earned| rounded(adjustment.apply(earned).unwrap_or(earned)));
-
-    let mut at_most = points.unwrap_or_else(|| max_points(row, adjustment.cost, &exception));
+    let max_points = |cost| max_points(row, cost, &exception, hand_graded);
+    let mut at_most = points.unwrap_or_else(|| max_points(adjustment.cost));
     if let Some(cost) = scenario.untested {
-        at_most = at_most.max(max_points(row, cost, &exception));
+        at_most = at_most.max(max_points(cost));
     }
     Outcome {
         counted: tested.counted,
@@ -117,10 +121,16 @@ pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Ou
 
 /// Returns the final points that a submission would get if it passed every test. `cost` is the
 /// submission's late penalty.
-pub(super) fn max_points(row: &RowContext<'_>, cost: Cost, exception: &Exception) -> f64 {
+pub(super) fn max_points(
+    row: &RowContext<'_>,
+    cost: Cost,
+    exception: &Exception,
+    hand_graded: Option<HandGraded>,
+) -> f64 {
     let adjustment = Adjustment {
         cost,
         by_hand: exception.points,
+        hand_graded,
         bonus: exception.bonus,
         ..Adjustment::default()
     };

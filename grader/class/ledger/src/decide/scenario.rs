@@ -11,7 +11,7 @@ use super::teams::Membership;
 use crate::doubt::{Doubt, Role};
 use crate::grade::{Basis, Need};
 use crate::hand_in::Kind;
-use crate::penalty::{Cost, Deadline, When};
+use crate::penalty::{Cost, Deadline, HandGraded, When};
 use crate::questions::{Completeness, TypedDoubt};
 
 /// A value, or the hand-ins that must be read before the value can be computed.
@@ -43,6 +43,7 @@ pub(super) struct Scenario<'r, 'a> {
     supposed: &'r [Supposition],
     pub(super) deadline: Deadline<'a>,
     pub(super) membership: Membership,
+    pub(super) hand_graded: Option<HandGraded>,
     pub(super) raised: Vec<RaisedDoubt>,
     /// Set if this scenario assumes that the student has more work, which cannot be tested. The
     /// value is the lowest late penalty of that work.
@@ -57,6 +58,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
             supposed,
             deadline: row.deadline(),
             membership: Membership::default(),
+            hand_graded: None,
             raised: Vec::new(),
             untested: None,
             basis: Basis::default(),
@@ -65,6 +67,12 @@ impl<'r, 'a> Scenario<'r, 'a> {
 
     pub(super) fn cost(&self, when: When) -> Cost {
         self.deadline.cost(when)
+    }
+
+    /// Returns the points of work that earned `earned` points in the tests, and was submitted at
+    /// `when`. The result includes the hand-graded points and the late penalty, but no bonus.
+    pub(super) fn after_penalty(&self, earned: f64, when: When) -> f64 {
+        (earned + self.hand_graded.map_or(0.0, |part| part.points)) * (1.0 - self.cost(when).off)
     }
 
     /// Records the uncertain fact `doubt` as a possible question for the instructor. Returns the

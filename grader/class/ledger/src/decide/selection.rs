@@ -187,14 +187,14 @@ impl<'a> Scenario<'_, 'a> {
     /// Returns whether `candidate` would get more points than `best` if it passed every test.
     /// Returns `false` while `best` is untested.
     fn could_beat(&self, candidate: &Candidate<'a>, best: &Selected<'a>) -> bool {
-        let max_points = self.row.policy.full_score * (1.0 - self.cost(candidate.when).off);
+        let max_points = self.after_penalty(self.row.policy.full_score, candidate.when);
         self.points_after_penalty(best).is_some_and(|points| max_points > points)
     }
 
     /// Returns `None` if `selected` has not been tested.
     fn points_after_penalty(&self, selected: &Selected<'a>) -> Option<f64> {
         let earned = self.row.earned(&selected.read.work.digest)?.points;
-        Some(earned * (1.0 - self.cost(selected.candidate.when).off))
+        Some(self.after_penalty(earned, selected.candidate.when))
     }
 
     fn note_on_worse_commit(&self, candidate: &Candidate<'a>) -> Option<String> {

@@ -12,7 +12,7 @@ use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::hand_in::Kind;
 use crate::questions::class::{self, Groups};
-use crate::questions::teams::{self, Teams};
+use crate::questions::teams::{self, TeamChange, Teams};
 use crate::team::{SharedWork, Team};
 
 /// How a hand-in relates to a student.
@@ -42,6 +42,8 @@ pub(super) enum Membership {
     AsRecorded,
     /// The hand-ins that the current list and the current download assign to the student.
     AsListed,
+    /// The hand-ins of the team that the student has joined.
+    AsJoined,
     /// The work that the student was last graded on. Another team made this work, and the
     /// instructor confirmed that the student joined that team. See [`SharedWork`].
     AsConfirmed,
@@ -90,7 +92,7 @@ impl RowContext<'_> {
 
     /// Returns the team that made `candidate`. For a copy that the instructor has repaired, this is
     /// the team that made the original. For a commit, it is the team of the repository.
-    fn team_of<'c>(&'c self, candidate: &Candidate<'c>) -> Option<&'c Team> {
+    pub(super) fn team_of<'c>(&'c self, candidate: &Candidate<'c>) -> Option<&'c Team> {
         let hand_in = candidate.hand_in;
         let mut in_account = self.ledger.hand_ins([candidate.account]);
         match hand_in.kind() {
@@ -152,7 +154,7 @@ impl<'a> Scenario<'_, 'a> {
             }
         }
         let mut contested = BTreeSet::new();
-        let mut has_moved = false;
+        let (mut has_moved, mut has_joined) = (false, false);
         let mut are_groups_new = true;
         for candidate in student.all_accounts().flat_map(|account| row.recorded_hand_ins(account)) {
             let Some(team) = &candidate.hand_in.team else { continue };
@@ -161,7 +163,8 @@ impl<'a> Scenario<'_, 'a> {
             }
             match row.relation(&candidate) {
                 Relation::Own | Relation::Foreign => continue,
-                Relation::MadeBeforeMove | Relation::Joined => has_moved = true,
+                Relation::MadeBeforeMove => has_moved = true,
+                Relation::Joined => (has_moved, has_joined) = (true, true),
                 Relation::TakenByPartner | Relation::BroughtByPartner => {}
             }
             are_groups_new &= team.is_provisional;
@@ -170,8 +173,9 @@ impl<'a> Scenario<'_, 'a> {
         if !contested.is_empty() && are_groups_new {
             self.basis.has_new_group = true;
             // Avoid a second question if `teams_or_tutorials` already asks whether the groups are
-            // teams.
+            // teams. A roster of groups cannot arrive by accident, as a column of the list can.
             if (student.group.is_some() && row.facts.may_have_tutorials)
+                || row.policy.has_group_roster
                 || self.choose(teams::groups_added(student)) == Teams::AsListed
             {
                 return student.accounts.iter().collect();
@@ -179,10 +183,14 @@ impl<'a> Scenario<'_, 'a> {
             contested.clear();
         }
         self.membership = Membership::AsRecorded;
-        if !contested.is_empty()
-            && self.choose(teams::changed(student, &contested, has_moved)) == Teams::AsListed
-        {
-            self.membership = Membership::AsListed;
+        if !contested.is_empty() {
+            let key = row.facts.team_changes.key_for(student);
+            let change = TeamChange { contested, has_moved, has_joined, key: &key };
+            self.membership = match self.choose(teams::changed(student, &change)) {
+                Teams::AsRecorded => Membership::AsRecorded,
+                Teams::AsListed => Membership::AsListed,
+                Teams::AsJoined => Membership::AsJoined,
+            };
         }
         student.all_accounts().collect()
     }
@@ -198,7 +206,8 @@ impl<'a> Scenario<'_, 'a> {
             (Membership::Unchanged, _)
             | (_, Relation::Own)
             | (Membership::AsRecorded, Relation::MadeBeforeMove | Relation::TakenByPartner)
-            | (Membership::AsListed, Relation::Joined | Relation::BroughtByPartner) => true,
+            | (Membership::AsListed, Relation::Joined | Relation::BroughtByPartner)
+            | (Membership::AsJoined, Relation::Joined) => true,
             (Membership::AsListed, Relation::MadeBeforeMove) => row
                 .team_of(candidate)
                 .is_some_and(|team| row.is_listed_for_student(candidate.account, team)),

@@ -13,7 +13,7 @@ use super::outcome::{Outcome, evaluate, max_points};
 use super::row::RowContext;
 use super::scenario::Supposition;
 use crate::doubt::{Choice, Doubt, Role};
-use crate::grade::{Grade, Need, other_report};
+use crate::grade::{Counted, Grade, Need, other_report};
 use crate::penalty::{Adjustment, Timing};
 
 /// Maximum number of versions per row that are tested only to decide whether to ask a question.
@@ -67,7 +67,11 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
 
 fn explained_adjustment(row: &RowContext<'_>, outcome: &Outcome<'_>) -> Adjustment {
     let adjustment = outcome.adjustment.clone();
-    let Some(counted) = outcome.package() else { return adjustment.explained(None, row.exception) };
+    let is_timed =
+        |counted: &&Counted| counted.work.is_package() || adjustment.hand_graded.is_some();
+    let Some(counted) = outcome.counted.as_ref().filter(is_timed) else {
+        return adjustment.explained(None, row.exception);
+    };
     let platform = counted.handed_in.platform.map(|name| name.to_string()).unwrap_or_default();
     let timing = Timing {
         deadline: outcome.deadline,
@@ -217,7 +221,9 @@ impl<'r, 'a> Weighing<'r, 'a> {
         let has_failed_before_tests = outcome.status.is_some_and(|status| !status.has_report());
         if has_failed_before_tests && choice.may_be_incomplete {
             let cost = outcome.counted.as_ref().map(|counted| outcome.deadline.cost(counted.when));
-            outcome.at_most = max_points(self.row, cost.unwrap_or_default(), self.row.exception);
+            let (exception, hand_graded) = (self.row.exception, outcome.adjustment.hand_graded);
+            outcome.at_most =
+                max_points(self.row, cost.unwrap_or_default(), exception, hand_graded);
             outcome.has_untested = true;
         }
         outcome
@@ -352,7 +358,7 @@ impl<'r, 'a> Weighing<'r, 'a> {
                 _ => "not graded".to_owned(),
             };
         };
-        let mut text = format!("{points} of {} points", self.row.policy.full_score);
+        let mut text = format!("{points} of {} points", self.row.policy.lab_maximum());
         let earned = self.row.earned(outcome.digest().unwrap_or_default());
         if outcome.adjustment.cost.off > 0.0 && earned.is_some_and(|score| score.points > 0.0) {
             text += " after the late penalty";

@@ -1,13 +1,16 @@
 //! The doubt about which line of work in a repository is graded.
 
 use protocol::harmless;
-use reports::class::Topic;
+use reports::class::{Answer, Topic};
 
 use super::TypedDoubt;
 use crate::branch_answer::{BranchAnswer, Line};
 use crate::doubt::{ACCEPT, Doubt, ForMany, Role, answer};
 use crate::history::local;
 use crate::stored_keys;
+
+/// The name of the answer that keeps grading the same branch.
+const KEEP_VERSION: &str = "keep-version";
 
 /// The branch, tag or working tree to grade.
 #[derive(Clone, Copy)]
@@ -68,7 +71,7 @@ impl BranchFacts<'_> {
         }
         let provisional = &self.lines[self.provisional];
         let meaning = format!("keep grading {}", provisional.description);
-        typed = typed.with_accept(LineChoice::Offered(self.provisional), &meaning);
+        typed = typed.with_accept(LineChoice::Offered(self.provisional), KEEP_VERSION, &meaning);
         typed.last_choice().line = Some(provisional.line.clone());
         if self.has_unexamined && !self.was_answered {
             typed = typed.with_possibility(LineChoice::Unexamined, Role::IfBetter);
@@ -162,7 +165,10 @@ fn for_many(name: &str) -> ForMany {
         ),
         answers: vec![
             answer(name, &format!("grade the branch `{name}`")),
-            answer(ACCEPT, "keep grading the branch that is checked out"),
+            Answer {
+                name: Some(KEEP_VERSION.to_owned()),
+                ..answer(ACCEPT, "keep grading the branch that is checked out")
+            },
         ],
     }
 }

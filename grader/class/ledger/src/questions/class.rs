@@ -36,7 +36,7 @@ impl CommonLoss {
         let due = due.map(|due| due.to_string()).unwrap_or_default();
         let text = self.text();
         Doubt::new(Topic::Class, &[key, &format!("{row} {digest}"), &due], &text)
-            .with_accept("yes, give 0 points to all of these students")
+            .with_accept("give-zero", "yes, give 0 points to all of these students")
             .shared_as(&[key], &text)
     }
 
@@ -94,8 +94,7 @@ pub(crate) enum Groups {
 /// members of most groups submitted different work.
 pub(crate) fn teams_or_tutorials() -> TypedDoubt<Groups> {
     let text = "The student list puts students into groups, but in most groups the members \
-                submitted different work. Is each group a team that shares one grade? If the \
-                groups are tutorial sections, you can also rename the list's group column.";
+                submitted different work. Is each group a team that shares one grade?";
     TypedDoubt::new(Doubt::new(Topic::Class, &[stored_keys::GROUPS_ARE_TEAMS], text))
         .with_answer(
             Groups::Tutorials,
@@ -103,5 +102,10 @@ pub(crate) fn teams_or_tutorials() -> TypedDoubt<Groups> {
             "no, grade each student separately",
             Role::IfDifferent,
         )
-        .with_accept(Groups::Teams, "yes, grade one upload for all members of a group")
+        .named("work-alone")
+        .with_accept(
+            Groups::Teams,
+            "work-in-teams",
+            "yes, grade one upload for all members of a group",
+        )
 }

@@ -37,8 +37,10 @@ pub(crate) fn rebased(row: &str, commit: &Commit, was_written_late: bool) -> Typ
             "use the author dates, which show when the commits were first written",
             Role::IfBetter,
         )
+        .named("author-dates")
         .with_accept(
             DateField::Committer,
+            "committer-dates",
             "use the committer dates, which show when the commits were last changed",
         )
         .shared_as(
@@ -71,8 +73,10 @@ pub(crate) fn dated_in_future(repository: &str, commit: &Commit) -> TypedDoubt<C
             "use the date of the parent commit",
             Role::IfDifferent,
         )
+        .named("parent-date")
         .with_accept(
             CommitDate::Own,
+            "future-date",
             "use the commit's own date, although that date is in the future",
         )
 }
@@ -95,14 +99,17 @@ pub(crate) fn older_than_parent(repository: &str, commit: &Commit) -> TypedDoubt
     );
     TypedDoubt::new(Doubt::new(Topic::Commit, &[repository, "clock", id], &text))
         .with_answer(InvertedDate::Own, WRITTEN, "use each commit's own date", Role::IfBetter)
+        .named("own-date")
         .with_answer(
             InvertedDate::NextCommit,
             "later",
             "use the date of the next commit, or the current time if there is no next commit",
             Role::IfDifferent,
         )
+        .named("next-date")
         .with_accept(
             InvertedDate::LatestAncestor,
+            "preceding-date",
             "use the latest date among the preceding commits",
         )
 }
@@ -131,7 +138,8 @@ pub(crate) fn squashed(repository: &str, commit: &Commit) -> TypedDoubt<CommitDa
             "yes, use the date of the last commit before the merge",
             Role::IfBetter,
         )
-        .with_accept(CommitDate::Own, "no, use the date of the merge")
+        .named("date-before-merge")
+        .with_accept(CommitDate::Own, "merge-date", "no, use the date of the merge")
         .shared_as(&["squashed"], &for_many)
 }
 
@@ -164,7 +172,11 @@ pub(crate) fn unknown_author(repository: &str, commit: &Commit) -> TypedDoubt<Au
             "yes, this author's commits do not make the student's work late",
             Role::IfBetter,
         )
-        .with_accept(Author::Student, "no, treat this author's commits as the student's late work")
+        .with_accept(
+            Author::Student,
+            "student",
+            "no, treat this author's commits as the student's late work",
+        )
         .shared_as(&["staff", author, email], &for_many)
 }
 
@@ -189,8 +201,10 @@ pub(crate) fn history_rewritten(row: &str, replaced_at: Timestamp) -> TypedDoubt
             "use the dates that the commits have now",
             Role::IfBetter,
         )
+        .named("new-dates")
         .with_accept(
             RewrittenDates::OfReplacedCommit,
+            "replaced-dates",
             "treat the new commits as at least as late as the replaced commit",
         )
 }
@@ -210,7 +224,7 @@ pub(crate) fn no_readable_commit(row: &str, digest: &str) -> TypedDoubt<UndatedF
                 again.";
     TypedDoubt::new(Doubt::new(Topic::Commit, &[row, "gap", digest], text))
         .with_possibility(UndatedFiles::TooLate, Role::IfDifferent)
-        .with_accept(UndatedFiles::OnTime, "yes, grade the files without a late penalty")
+        .with_accept(UndatedFiles::OnTime, "on-time", "yes, grade the files without a late penalty")
 }
 
 /// The way in which a clone is incomplete.
@@ -242,6 +256,7 @@ pub(crate) fn partial_clone(
     };
     TypedDoubt::about_missing_work(
         Doubt::new(Topic::Commit, &[row, key, oldest], text),
+        "available-commits",
         "yes, grade only the commits that the clone contains",
     )
     .shared_as(&["partial-clone", key], text)

@@ -36,8 +36,10 @@ pub(crate) fn other_assignment(
             .last()
             .map_or_else(String::new, |(index, download)| describe(*index, download, zone))
     );
-    Doubt::new(Topic::Class, &facts, &text)
-        .with_accept("yes, the students have uploaded new versions of the same assignment")
+    Doubt::new(Topic::Class, &facts, &text).with_accept(
+        "same-assignment",
+        "yes, the students have uploaded new versions of the same assignment",
+    )
 }
 
 fn labels(downloads: &[(usize, &Download)]) -> String {
@@ -82,7 +84,12 @@ pub(crate) fn went_back(row: &str, current: &str, later: &str) -> TypedDoubt<Cur
             "grade the later upload, which a previous download contained",
             Role::IfDifferent,
         )
-        .with_accept(CurrentOrLater::Current, "grade the upload in the current download")
+        .named("later-upload")
+        .with_accept(
+            CurrentOrLater::Current,
+            "current-download",
+            "grade the upload in the current download",
+        )
         .shared_as(&["went-back"], &for_many)
 }
 
@@ -113,5 +120,10 @@ pub(crate) fn new_work_after_ruling(
             "no, select the submission by the usual rules",
             Role::IfDifferent,
         )
-        .with_accept(RulingOrRules::Ruling, "yes, keep grading the submission that you chose")
+        .named("usual-rules")
+        .with_accept(
+            RulingOrRules::Ruling,
+            "keep-ruling",
+            "yes, keep grading the submission that you chose",
+        )
 }

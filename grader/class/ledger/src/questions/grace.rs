@@ -16,23 +16,21 @@ pub(crate) enum GraceCount {
     New,
 }
 
-/// Creates the question for a student whose number of grace days used in earlier labs has changed.
+/// Creates the doubt for a student whose number of grace days used in earlier labs has changed.
 /// The number was `old` when this lab was graded, and is `new` now.
+///
+/// The instructor is not asked, because only the instructor's own commands change that number.
+/// Versions up to 1.4 asked, and their stored answer `keep` must still apply.
 pub(crate) fn count_changed(student: &str, old: u64, new: u64) -> TypedDoubt<GraceCount> {
     let text = format!(
         "When this submission was graded, the student had used {} in earlier labs. That number is \
-         now {new}. Which number should be used for the late penalty?",
+         now {new}.",
         plural(old, "grace day")
     );
     let facts = [student, "grace", &old.to_string(), &new.to_string()];
-    TypedDoubt::new(Doubt::new(Topic::Late, &facts, &text))
-        .with_answer(
-            GraceCount::Old,
-            "keep",
-            "use the old number of grace days, so the grade stays the same",
-            Role::IfDifferent,
-        )
-        .with_accept(GraceCount::New, "use the new number of grace days, and recompute the grade")
+    TypedDoubt::new(Doubt { is_silent: true, ..Doubt::new(Topic::Late, &facts, &text) })
+        .with_answer(GraceCount::Old, "keep", "use the old number of grace days", Role::IfDifferent)
+        .with_accept(GraceCount::New, "new-number", "use the new number of grace days")
 }
 
 /// How many grace days a student is assumed to have used, if the grades of an earlier lab do not
@@ -67,6 +65,10 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
     TypedDoubt::new(Doubt::new(Topic::Late, &[student, "grace", &key], &text))
         .with_possibility(GraceUsed::Zero, Role::IfDifferent)
         .with_possibility(GraceUsed::All, Role::IfDifferent)
-        .with_accept(GraceUsed::AsShown, "yes, use the grace days that the earlier labs show now")
+        .with_accept(
+            GraceUsed::AsShown,
+            "current-number",
+            "yes, use the grace days that the earlier labs show now",
+        )
         .shared_as(&["grace", &key], &text)
 }

@@ -29,7 +29,9 @@ pub(crate) mod teams;
 pub(crate) mod times;
 pub(crate) mod work;
 
-use crate::doubt::{Choice, Doubt, Role};
+use reports::class::Answer;
+
+use crate::doubt::{ACCEPT, Choice, Doubt, ForMany, Role, answer};
 
 /// A possible question to the instructor (a [`Doubt`]), together with a value of type `T` for each
 /// of its choices.
@@ -37,6 +39,15 @@ pub(crate) struct TypedDoubt<T> {
     pub(crate) doubt: Doubt,
     /// The value of each entry of `doubt.choices`.
     values: Vec<T>,
+}
+
+/// A mistake that raises different kinds of question for different students.
+pub(crate) struct Cause {
+    /// The merged question, in which `{}` stands for the number of students.
+    text: &'static str,
+    /// The name and the meaning of the answer that confirms the grades.
+    name: &'static str,
+    meaning: &'static str,
 }
 
 /// Whether all of a student's work could be tested.
@@ -70,10 +81,16 @@ impl<T: Copy> TypedDoubt<T> {
     }
 
     /// Adds the default choice, which stands for `value` and is used until the instructor answers.
-    /// The instructor confirms this choice with the answer `accept`.
-    fn with_accept(mut self, value: T, meaning: &str) -> Self {
-        self.doubt = self.doubt.with_accept(meaning);
+    /// The instructor confirms this choice with the answer `name`, or with `accept`.
+    fn with_accept(mut self, value: T, name: &str, meaning: &str) -> Self {
+        self.doubt = self.doubt.with_accept(name, meaning);
         self.values.push(value);
+        self
+    }
+
+    /// Gives the choice that was added last a descriptive name. See [`Doubt::named`].
+    fn named(mut self, name: &str) -> Self {
+        self.doubt = self.doubt.named(name);
         self
     }
 
@@ -85,6 +102,21 @@ impl<T: Copy> TypedDoubt<T> {
     /// Merges this question with the same question about other students. See [`Doubt::shared_as`].
     fn shared_as(mut self, key: &[&str], text: &str) -> Self {
         self.doubt = self.doubt.shared_as(key, text);
+        self
+    }
+
+    /// Merges this question with questions of other kinds that have the same `cause`. The merged
+    /// question has one answer, which confirms the default choice of each question.
+    pub(crate) fn caused_by(mut self, cause: &Cause) -> Self {
+        self.last_choice().alias = Some(cause.name.to_owned());
+        self.doubt.for_many = Some(ForMany {
+            key: vec![cause.name.to_owned()],
+            text: cause.text.to_owned(),
+            answers: vec![Answer {
+                name: Some(cause.name.to_owned()),
+                ..answer(ACCEPT, cause.meaning)
+            }],
+        });
         self
     }
 
@@ -100,11 +132,13 @@ impl<T: Copy> TypedDoubt<T> {
 
 impl TypedDoubt<Completeness> {
     /// Creates a question about work that may be missing. The instructor is asked only if the
-    /// missing work could improve the grade. `if_accepted` describes the effect of the answer
-    /// `accept`.
-    fn about_missing_work(doubt: Doubt, if_accepted: &str) -> Self {
-        Self::new(doubt)
-            .with_possibility(Completeness::WorkIsMissing, Role::IfBetter)
-            .with_accept(Completeness::Complete, if_accepted)
+    /// missing work could improve the grade. `name` and `if_accepted` describe the answer that
+    /// confirms the grade.
+    fn about_missing_work(doubt: Doubt, name: &str, if_accepted: &str) -> Self {
+        Self::new(doubt).with_possibility(Completeness::WorkIsMissing, Role::IfBetter).with_accept(
+            Completeness::Complete,
+            name,
+            if_accepted,
+        )
     }
 }

@@ -4,6 +4,7 @@ use reports::class::{Question, Topic};
 
 use super::TypedDoubt;
 use crate::doubt::{ACCEPT, Doubt, Role};
+use crate::policy::Policy;
 use crate::stored_keys;
 
 /// Whether a manual grade applies to the student's current work.
@@ -28,7 +29,11 @@ pub(crate) fn work_changed_after_manual_grade(
     let facts = [row, &stored_keys::manual_points(points), digest];
     TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text))
         .with_possibility(ManualGrade::Outdated, Role::IfDifferent)
-        .with_accept(ManualGrade::Applies, "yes, keep the manual grade for the new submission")
+        .with_accept(
+            ManualGrade::Applies,
+            "keep-manual-grade",
+            "yes, keep the manual grade for the new submission",
+        )
 }
 
 /// Whether a manual grade keeps its points or is scaled, after the maximum score has changed.
@@ -54,14 +59,67 @@ pub(crate) fn maximum_changed(
     );
     let key = stored_keys::maximum_for_manual_points(points);
     let facts = [row, &key, &old.to_string(), &new.to_string()];
-    TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text))
+    let mut typed = TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text))
         .with_answer(
             ManualScale::SamePercentage,
             "scale",
             &format!("keep the percentage, and give {scaled} of {new} points"),
             Role::IfDifferent,
         )
-        .with_accept(ManualScale::SamePoints, &format!("give {points} of {new} points"))
+        .named("same-percentage")
+        .with_accept(
+            ManualScale::SamePoints,
+            "same-points",
+            &format!("give {points} of {new} points"),
+        );
+    let for_many = format!(
+        "The `--exceptions` file sets the grades of {{}} students. The maximum was {old} points \
+         when you set these grades, and is now {new} points. Which grades should the students \
+         get? You can also change `points` in that file."
+    );
+    typed = typed.shared_as(&["maximum", &old.to_string()], &for_many);
+    let answers = typed.doubt.for_many.iter_mut().flat_map(|wording| &mut wording.answers);
+    for (answer, meaning) in answers.zip(["keep each percentage", "keep each number of points"]) {
+        meaning.clone_into(&mut answer.meaning);
+    }
+    typed
+}
+
+/// Why a student has no hand-graded points.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MissingPoints {
+    NotEnteredYet,
+    NoneEarned,
+}
+
+/// Creates the question for a student who has submitted the work `digest`, but has no points for
+/// the hand-graded part of the lab.
+pub(crate) fn no_hand_graded_points(
+    row: &str,
+    digest: &str,
+    policy: &Policy,
+) -> TypedDoubt<MissingPoints> {
+    let cause = if policy.has_hand_graded_column {
+        "The column `hand-graded` of the `--exceptions` file has no points for".to_owned()
+    } else {
+        format!(
+            "The lab's `maximum` is {} points, but the tests give only {}. There are no \
+             hand-graded points for",
+            policy.lab_maximum(),
+            policy.full_score
+        )
+    };
+    let text = |students: &str| {
+        format!(
+            "{cause} {students}. Should the hand-graded part count as 0? If not, enter the points \
+             in the column `hand-graded` of the `--exceptions` file."
+        )
+    };
+    let facts = ["hand-graded", row, digest];
+    TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text("this student")))
+        .with_possibility(MissingPoints::NotEnteredYet, Role::IfDifferent)
+        .with_accept(MissingPoints::NoneEarned, "give-zero", "yes, give 0 points for that part")
+        .shared_as(&["hand-graded"], &text("these {} students"))
 }
 
 /// The possible interpretations of an uncertain test result, about which the instructor may be
@@ -94,9 +152,11 @@ pub(crate) fn about_result(question: &Question) -> TypedDoubt<Interpretation> {
             (Interpretation::SimulatedClock, Role::IfDifferent)
         };
         typed = typed.with_answer(value, &answer.choice, &answer.meaning, role);
+        typed.last_choice().name.clone_from(&answer.name);
     }
     if question.answers.iter().all(|answer| answer.choice != ACCEPT) {
-        typed = typed.with_accept(Interpretation::AsReported, "keep the current score");
+        typed =
+            typed.with_accept(Interpretation::AsReported, "keep-score", "keep the current score");
     }
     if question.topic == Topic::Unchecked {
         return typed

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use reports::class::Topic;
+use reports::class::{Answer, Topic};
 
 use super::TypedDoubt;
-use crate::doubt::{Doubt, Role};
+use crate::doubt::{ACCEPT, Doubt, ForMany, Role, answer};
 use crate::policy::Student;
 
 /// Whether a student is graded with the recorded team, or with the team in the current student
@@ -16,57 +16,74 @@ pub(crate) enum Teams {
     AsRecorded,
     /// The teams in the current student list.
     AsListed,
+    /// Each upload stays with its recorded team. A student who has joined a team gets that team's
+    /// work.
+    AsJoined,
 }
+
+/// The effect of a changed student list on one student.
+pub(crate) struct TeamChange<'a> {
+    /// The account name and the recorded group name of each upload whose recorded team differs from
+    /// the team in the current list.
+    pub(crate) contested: BTreeSet<(&'a str, Option<&'a str>)>,
+    /// Whether the student has changed teams. If not, only a partner has.
+    pub(crate) has_moved: bool,
+    /// Whether the student has joined a team that had already submitted work.
+    pub(crate) has_joined: bool,
+    /// Identifies the change. All students who are affected by one change get one question.
+    pub(crate) key: &'a str,
+}
+
+const EARLIER_TEAMS: &str = "earlier-teams";
+const NEW_TEAMS: &str = "new-teams";
+const CORRECTED_LIST: &str = "corrected-list";
+
+const IF_EARLIER_TEAMS: &str = "the earlier teams did this lab, so keep the grades";
+const IF_NEW_TEAMS: &str = "a student who has joined an uploader's team gets that upload, and all \
+                            other grades stay";
+const IF_CORRECTED_LIST: &str =
+    "the earlier list was wrong, so assign all uploads according to the current list";
 
 /// Creates the question for uploads whose recorded team differs from the team in the current
 /// student list.
-///
-/// `contested` contains the account name and the recorded group name of each such upload.
-/// `has_moved` is true if `student` has changed teams, and false if a partner has.
-pub(crate) fn changed(
-    student: &Student,
-    contested: &BTreeSet<(&str, Option<&str>)>,
-    has_moved: bool,
-) -> TypedDoubt<Teams> {
+pub(crate) fn changed(student: &Student, change: &TeamChange<'_>) -> TypedDoubt<Teams> {
+    const QUESTION: &str = "Which teams should be graded?";
     let mut facts = vec!["team", &student.id, student.group_name.as_deref().unwrap_or_default()];
-    for (account, group) in contested {
+    for (account, group) in &change.contested {
         facts.extend([*account, group.unwrap_or_default()]);
     }
-    if has_moved {
-        const QUESTION: &str = "Which team's work should be graded?";
-        let group = match &student.group_name {
-            Some(name) => format!("in the group `{name}`"),
-            None => "in no group".to_owned(),
-        };
-        let text = format!(
-            "The student list now has this student {group}, but the student was in a different \
-             team, or in none, when the work was submitted. {QUESTION}"
-        );
-        // Ask about each student separately, because each student may need a different answer.
-        TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
-            .with_answer(Teams::AsListed, "new", "grade the new team's work", Role::IfDifferent)
-            .with_accept(Teams::AsRecorded, "grade the earlier team's work, if there is any")
-    } else {
-        const QUESTION: &str = "An upload normally stays with the team that made it. Was the \
-                                earlier student list wrong about who made the upload?";
-        let text = format!(
-            "The student list has moved somebody into or out of this student's team, and that \
-             person has an upload. {QUESTION}"
-        );
-        let for_many = format!(
-            "The student list has moved somebody with an upload into or out of the teams of {{}} \
-             students. {QUESTION}"
-        );
-        TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
-            .with_answer(
-                Teams::AsListed,
-                "corrected",
-                "yes, assign the uploads according to the current list",
-                Role::IfDifferent,
-            )
-            .with_accept(Teams::AsRecorded, "no, each upload stays with the earlier team")
-            .shared_as(&["partner-moved"], &for_many)
+    let cause = match &student.group_name {
+        _ if !change.has_moved => {
+            "has moved somebody with an upload into or out of this student's team".to_owned()
+        }
+        Some(name) => format!("has moved this student into the group `{name}`"),
+        None => "has taken this student out of a group".to_owned(),
+    };
+    let text = format!("The student list {cause} since the work was first graded. {QUESTION}");
+    let corrected = if change.has_moved { "new" } else { "corrected" };
+    let mut typed = TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
+        .with_answer(Teams::AsListed, corrected, IF_CORRECTED_LIST, Role::IfDifferent)
+        .named(CORRECTED_LIST);
+    if change.has_joined {
+        typed = typed.with_answer(Teams::AsJoined, NEW_TEAMS, IF_NEW_TEAMS, Role::IfDifferent);
     }
+    typed = typed.with_accept(Teams::AsRecorded, EARLIER_TEAMS, IF_EARLIER_TEAMS);
+    if !change.has_joined {
+        typed.last_choice().alias = Some(NEW_TEAMS.to_owned());
+    }
+    typed.doubt.for_many = Some(ForMany {
+        key: vec!["teams-changed".to_owned(), change.key.to_owned()],
+        text: format!(
+            "The student list has changed the teams of these {{}} students since their work was \
+             first graded. {QUESTION}"
+        ),
+        answers: vec![
+            answer(CORRECTED_LIST, IF_CORRECTED_LIST),
+            answer(NEW_TEAMS, IF_NEW_TEAMS),
+            Answer { name: Some(EARLIER_TEAMS.to_owned()), ..answer(ACCEPT, IF_EARLIER_TEAMS) },
+        ],
+    });
+    typed
 }
 
 /// Creates the question for a student list that has groups now, but had none when the work of
@@ -80,7 +97,7 @@ pub(crate) fn groups_added(student: &Student) -> TypedDoubt<Teams> {
     let for_many = format!("{CHANGE} That changes the grades of {{}} students. {QUESTION}");
     TypedDoubt::new(Doubt::new(Topic::Class, &facts, &text))
         .with_possibility(Teams::AsRecorded, Role::IfDifferent)
-        .with_accept(Teams::AsListed, "yes, grade each group as one team")
+        .with_accept(Teams::AsListed, "work-in-teams", "yes, grade each group as one team")
         .shared_as(&["groups-added"], &for_many)
 }
 
@@ -95,8 +112,8 @@ pub(crate) fn left_confirmed_team(
     account: &str,
     current_work: &str,
 ) -> TypedDoubt<Teams> {
-    const QUESTION: &str = "Which team's work should be graded? If the list is outdated or has \
-                            lost its column `group`, you can also pass the correct list.";
+    const QUESTION: &str = "Which team's work should be graded? If the list is outdated, you can \
+                            also pass the correct list.";
     let group = student.group_name.as_deref().unwrap_or_default();
     let text = format!(
         "You confirmed earlier that this student is graded with a new team, but the student list \
@@ -109,6 +126,11 @@ pub(crate) fn left_confirmed_team(
     let facts = ["left team", &student.id, group, account, current_work];
     TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
         .with_answer(Teams::AsListed, "list", "follow the current list", Role::IfDifferent)
-        .with_accept(Teams::AsRecorded, "keep grading the work of the team that you confirmed")
+        .named("follow-list")
+        .with_accept(
+            Teams::AsRecorded,
+            "confirmed-team",
+            "keep grading the work of the team that you confirmed",
+        )
         .shared_as(&["left-team"], &for_many)
 }

@@ -4,10 +4,26 @@ use class_late_work::time::shown;
 use jiff::{Timestamp, Zoned};
 use reports::class::Topic;
 
-use super::{Completeness, TypedDoubt};
+use super::{Cause, Completeness, TypedDoubt};
 use crate::doubt::{Doubt, Role, id_of};
 use crate::penalty::{Timing, When};
 use crate::stored_keys::{self, TimeFacts};
+
+pub(crate) const OUTDATED_REPORT: Cause = Cause {
+    text: "The report on late assignments has no time for the current uploads of {} students, so \
+           the report is probably older than the download. Should the provisional late days \
+           apply? If not, download the report again, and pass it with `--late-report`.",
+    name: "provisional-days",
+    meaning: "yes, use the late days that the summary shows",
+};
+
+const OUTDATED_DOWNLOAD: Cause = Cause {
+    text: "The submission times of {} students refer to uploads that the download does not \
+           contain, so the download is probably outdated. Should the students be graded without \
+           these uploads? If not, download the uploads again.",
+    name: "this-download",
+    meaning: "yes, grade only the uploads in this download",
+};
 
 /// Which of two conflicting deadlines applies.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -110,7 +126,7 @@ impl TimedUpload<'_> {
         let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed };
         TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
             .with_possibility(DueTime::Other, Role::IfDifferent)
-            .with_accept(DueTime::Own, "yes, use the first of the two deadlines")
+            .with_accept(DueTime::Own, "first-deadline", "yes, use the first of the two deadlines")
     }
 
     /// Creates the question for a student whose files have changed, although the student list or
@@ -118,15 +134,42 @@ impl TimedUpload<'_> {
     pub(crate) fn time_of_other_files_question(self, time: &Zoned) -> TypedDoubt<Arrival> {
         let text = format!(
             "The uploaded files have changed, but the submission time is still {}. Does this time \
-             also apply to the new files? If not, download the student list again, or correct the \
-             column `submitted` in the list or the `--exceptions` file.",
+             also apply to the new files? If not, download the student list or the report on late \
+             assignments again, or correct the column `submitted` in the `--exceptions` file.",
             shown(time)
         );
         let facts = [self.row, &stored_keys::submitted_time(time), self.digest];
         arrival(
             Doubt::new(Topic::Late, &facts, &text),
+            "same-time",
             "yes, use the same submission time for the new files",
         )
+        .shared_as(
+            &["other-files"],
+            "The uploaded files of {} students have changed, but their submission times have not. \
+             Do these times also apply to the new files? If not, download the student list again, \
+             or correct the column `submitted` in the list or the `--exceptions` file.",
+        )
+    }
+
+    /// Creates the question for an upload that is on time, although `platform` reports a late
+    /// upload at `time`. The student must have uploaded again after the download was made.
+    pub(crate) fn lacks_late_upload(
+        self,
+        platform: &str,
+        time: &Zoned,
+    ) -> TypedDoubt<Completeness> {
+        let text = format!(
+            "{platform} reports a late upload at {}, but the download contains only an upload \
+             that was on time. Should the student be graded without the late upload? If not, \
+             download the uploads again.",
+            shown(time)
+        );
+        let facts = ["lacks late", self.row, self.digest, &stored_keys::submitted_time(time)];
+        TypedDoubt::new(Doubt::new(Topic::Late, &facts, &text))
+            .with_possibility(Completeness::WorkIsMissing, Role::IfDifferent)
+            .with_accept(Completeness::Complete, "this-download", "yes, grade the earlier upload")
+            .caused_by(&OUTDATED_DOWNLOAD)
     }
 
     /// Creates the question for a student whose files have not changed, although the student list
@@ -145,24 +188,27 @@ impl TimedUpload<'_> {
         const OUTDATED: &str =
             "yes, but the earlier list was wrong or outdated, so use the later time";
         const CORRECTED: &str = "yes, but the earlier time was wrong, so use the later time";
-        let text = "The student list now shows a later submission time than before, but the \
-                    uploaded files have not changed. Is your download of the uploads as recent as \
-                    the list? If not, download the uploads again.";
+        let text = "The submission time is now later than before, but the uploaded files have not \
+                    changed. Is your download of the uploads as recent as the list of times? If \
+                    not, download the uploads again.";
         let facts = [self.row, self.digest, &stored_keys::submitted_time(later)];
         let doubt = Doubt::new(Topic::Untested, &facts, text)
             .with_former_id(&[self.row, self.digest, &stored_keys::local_time(later)])
             .with_problem_key("later-time");
         let doubt =
             TypedDoubt::new(doubt).with_possibility(Relisting::DownloadIsOutdated, Role::IfBetter);
-        if is_platform_list {
+        let doubt = if is_platform_list {
             doubt
                 .with_answer(Relisting::Corrected, "later", OUTDATED, Role::IfDifferent)
-                .with_accept(Relisting::SameFilesAgain, SAME_FILES)
+                .named("later-time")
+                .with_accept(Relisting::SameFilesAgain, "earlier-time", SAME_FILES)
         } else {
             doubt
                 .with_answer(Relisting::SameFilesAgain, "first", SAME_FILES, Role::IfBetter)
-                .with_accept(Relisting::Corrected, CORRECTED)
-        }
+                .named("earlier-time")
+                .with_accept(Relisting::Corrected, "later-time", CORRECTED)
+        };
+        doubt.shared_as(&["later-time", &is_platform_list.to_string()], text)
     }
 
     /// Creates the question for an upload with two different submission times. `listed` comes from
@@ -188,7 +234,17 @@ impl TimedUpload<'_> {
         let facts = TimeFacts::TwoTimes { listed, by_platform, uploaded };
         TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
             .with_possibility(TimeSource::Download, Role::IfDifferent)
-            .with_accept(TimeSource::List, "yes, use the submission time from the student list")
+            .with_accept(
+                TimeSource::List,
+                "listed-time",
+                "yes, use the submission time from the student list",
+            )
+            .shared_as(
+                &["two-times"],
+                "The student list and the download have different submission times for {} \
+                 students. Is the student list correct? If not, download both files again, and \
+                 check `time-zone` in the `[late]` table of `grader.toml`.",
+            )
     }
 
     /// Creates the question for an upload that the course platform marks as late without reporting
@@ -200,22 +256,28 @@ impl TimedUpload<'_> {
         platform: &str,
         is_late: bool,
     ) -> TypedDoubt<Arrival> {
-        let (guess, if_accepted) = if is_late {
-            ("Should the upload count as one day late?", "yes, count each upload as one day late")
+        let (guess, name, if_accepted) = if is_late {
+            (
+                "Should the upload count as one day late?",
+                "one-day-late",
+                "yes, count each upload as one day late",
+            )
         } else {
             (
                 "Did the upload arrive before the student's extended deadline?",
+                "on-time",
                 "yes, count each upload as on time",
             )
         };
         let text = format!(
             "{platform} marks the upload as late, but does not report how late. {guess} If not, \
-             write the real times in a CSV file with the columns `id` and `submitted`, and pass \
-             that file with `--exceptions`."
+             pass Canvas's report on late assignments with `--late-report`, or enter the real \
+             times in the column `submitted` of the `--exceptions` file."
         );
         let due = self.due.map(|due| due.to_string()).unwrap_or_default();
         let doubt = Doubt::new(Topic::Late, &["marked", student, self.digest, &due], &text);
-        arrival(doubt, if_accepted).shared_as(&["marked", platform, &is_late.to_string()], &text)
+        arrival(doubt, name, if_accepted)
+            .shared_as(&["marked", platform, &is_late.to_string()], &text)
     }
 
     /// Creates the question for an upload without a submission time, in a class whose uploads
@@ -225,7 +287,12 @@ impl TimedUpload<'_> {
                     time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
                     file.";
         let doubt = self.doubt(Topic::Late, &TimeFacts::NoTime, text);
-        arrival(doubt, "yes, treat the upload as on time")
+        arrival(doubt, "on-time", "yes, treat the upload as on time").shared_as(
+            &["no-time"],
+            "The submission times of {} uploads are unknown, although other uploads have a time. \
+             Were these uploads on time? If not, download the student list again, or set \
+             `submitted` in the `--exceptions` file.",
+        )
     }
 
     /// Creates the question for an upload that the course platform lists as a draft.
@@ -236,7 +303,7 @@ impl TimedUpload<'_> {
         );
         TypedDoubt::new(self.doubt(Topic::Late, &TimeFacts::Draft { platform }, &text))
             .with_possibility(Draft::NotGraded, Role::IfDifferent)
-            .with_accept(Draft::Graded, "yes, grade the draft")
+            .with_accept(Draft::Graded, "grade-draft", "yes, grade the draft")
     }
 
     /// Creates the question for `remarks` in the student's status on the course platform that
@@ -254,7 +321,7 @@ impl TimedUpload<'_> {
         );
         let doubt =
             self.doubt(Topic::Late, &TimeFacts::UnknownRemarks { platform, remarks }, &text);
-        time_or_status(doubt, "yes, ignore the remark")
+        time_or_status(doubt, "ignore-remark", "yes, ignore the remark")
     }
 
     /// Creates the question for an upload that arrived after the deadline, although the course
@@ -274,7 +341,7 @@ impl TimedUpload<'_> {
              these uploads as late. Are the uploads really late? {CORRECT_THE_DEADLINE}"
         );
         let doubt = self.doubt(Topic::Late, &TimeFacts::LateButNotMarked(timing), &text);
-        time_or_status(doubt, "yes, keep the late penalty")
+        time_or_status(doubt, "late", "yes, keep the late penalty")
             .shared_as(&["unmarked", platform], &for_many)
     }
 
@@ -290,7 +357,7 @@ impl TimedUpload<'_> {
              uploads as on time. Were the uploads on time? {CORRECT_THE_DEADLINE}"
         );
         let doubt = self.doubt(Topic::Late, &TimeFacts::MarkedButOnTime { platform }, &text);
-        time_or_status(doubt, "yes, apply no late penalty")
+        time_or_status(doubt, "on-time", "yes, apply no late penalty")
             .shared_as(&["overdue", platform], &for_many)
     }
 
@@ -299,7 +366,7 @@ impl TimedUpload<'_> {
     /// submitted. It is false if only a submission time in a table suggests that.
     pub(crate) fn missing_upload_question(self, is_submitted: bool) -> TypedDoubt<Completeness> {
         let evidence = if is_submitted {
-            "The grading worksheet shows that the student submitted work"
+            "The course platform reports that the student submitted work"
         } else {
             "The student list or the `--exceptions` file contains a submission time for the student"
         };
@@ -309,8 +376,10 @@ impl TimedUpload<'_> {
         );
         TypedDoubt::about_missing_work(
             self.doubt(Topic::Upload, &TimeFacts::MissingUpload { is_submitted }, &text),
+            "give-zero",
             "yes, give 0 points because the student submitted nothing",
         )
+        .caused_by(&OUTDATED_DOWNLOAD)
     }
 
     /// Creates the question for a submission that was reopened on the course platform. The download
@@ -322,7 +391,7 @@ impl TimedUpload<'_> {
              of that attempt to the download, or set `points` in the `--exceptions` file."
         );
         let doubt = self.doubt(Topic::Upload, &TimeFacts::Reopened { platform }, &text);
-        TypedDoubt::about_missing_work(doubt, "yes, give 0 points")
+        TypedDoubt::about_missing_work(doubt, "give-zero", "yes, give 0 points")
     }
 
     /// Creates the question for a student who has no work to grade yet, but has an extension until
@@ -336,6 +405,7 @@ impl TimedUpload<'_> {
         );
         TypedDoubt::about_missing_work(
             self.doubt(Topic::Time, &TimeFacts::RunningExtension { due }, &text),
+            "give-zero",
             "yes, give 0 points without waiting for the extension to end",
         )
     }
@@ -344,15 +414,17 @@ impl TimedUpload<'_> {
 const CORRECT_THE_DEADLINE: &str =
     "If not, correct `due` or `time-zone` in the `[late]` table of `grader.toml`.";
 
-fn arrival(doubt: Doubt, if_accepted: &str) -> TypedDoubt<Arrival> {
+fn arrival(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<Arrival> {
     TypedDoubt::new(doubt)
         .with_possibility(Arrival::OneDayLater, Role::IfDifferent)
         .with_possibility(Arrival::TooLate, Role::IfDifferent)
-        .with_accept(Arrival::AsAssumed, if_accepted)
+        .with_accept(Arrival::AsAssumed, name, if_accepted)
 }
 
-fn time_or_status(doubt: Doubt, if_accepted: &str) -> TypedDoubt<LatenessSource> {
-    TypedDoubt::new(doubt)
-        .with_possibility(LatenessSource::Status, Role::IfDifferent)
-        .with_accept(LatenessSource::Time, if_accepted)
+fn time_or_status(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<LatenessSource> {
+    TypedDoubt::new(doubt).with_possibility(LatenessSource::Status, Role::IfDifferent).with_accept(
+        LatenessSource::Time,
+        name,
+        if_accepted,
+    )
 }

@@ -32,7 +32,11 @@ pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a s
         let meaning = format!("grade the upload from `{account}`");
         doubt = doubt.with_answer(account, account, &meaning, role);
     }
-    doubt.with_accept(uploads[0].account, "keep grading the first upload listed above")
+    doubt.with_accept(
+        uploads[0].account,
+        "first-upload",
+        "keep grading the first upload listed above",
+    )
 }
 
 /// Creates the question for a student who had `score` in an earlier grading (the `--take-over`
@@ -50,7 +54,7 @@ pub(crate) fn graded_before_take_over(
          `points` in the `--exceptions` file."
     );
     let doubt = Doubt::new(Topic::Class, &[row, stored_keys::TAKEN_OVER, digest], &text);
-    TypedDoubt::about_missing_work(doubt, "yes, give 0 points")
+    TypedDoubt::about_missing_work(doubt, "give-zero", "yes, give 0 points")
 }
 
 /// The reason why a graded upload is missing from the download.
@@ -85,7 +89,11 @@ pub(crate) fn upload_is_gone(
     TypedDoubt::new(Doubt::new(Topic::Class, &[&format!("{row} {digest} "), &due], &text))
         .with_possibility(MissingUpload::Deleted, Role::IfDifferent)
         .with_possibility(MissingUpload::Replaced, Role::IfBetter)
-        .with_accept(MissingUpload::StillCounts, "yes, keep the points from the earlier download")
+        .with_accept(
+            MissingUpload::StillCounts,
+            "keep-points",
+            "yes, keep the points from the earlier download",
+        )
         .shared_as(&["upload-gone"], &for_many)
 }
 
@@ -139,7 +147,11 @@ impl RepairFacts<'_> {
             Role::IfDifferent,
         );
         typed.last_choice().states_points = score.is_some();
-        typed.with_accept(RepairOrCurrent::Current, "grade the student's current submission")
+        typed.with_accept(
+            RepairOrCurrent::Current,
+            "current-submission",
+            "grade the student's current submission",
+        )
     }
 
     /// Creates the question for a repaired copy that contains nothing to grade. `reason` explains
@@ -158,6 +170,10 @@ impl RepairFacts<'_> {
         );
         let mut doubt = Doubt::new(Topic::Upload, &[row, self.current, REPAIR, digest], &text);
         doubt.files = vec![self.folder.to_owned()];
-        TypedDoubt::about_missing_work(doubt, "yes, grade the student's upload without the repair")
+        TypedDoubt::about_missing_work(
+            doubt,
+            "without-repair",
+            "yes, grade the student's upload without the repair",
+        )
     }
 }

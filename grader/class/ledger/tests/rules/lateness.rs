@@ -84,16 +84,17 @@ fn grace_days_are_used_before_the_late_penalty_applies() {
                 class.grade();
                 class.students[0].grace.days = 2;
             },
-            "a 0.9, asks keep/accept",
+            "a 0.9",
         ),
         (
-            "the old number is kept",
+            "version 1.4 stored the answer to keep the old number",
             |class| {
                 class.policy.grace_days = Some(2);
                 class.upload_by("ann", "a", 1);
                 class.grade();
                 class.students[0].grace.days = 2;
-                class.answer("keep");
+                let id = class_ledger::doubt::id_of(&["ann", "grace", "0", "2"]);
+                class.ledger.answers.insert(id, "keep".to_owned());
             },
             "a 1, grace 1",
         ),

@@ -45,7 +45,7 @@ fn team_change_of_one_student_does_not_affect_the_grades_of_teammates() {
                 bob_joins_ann(class);
                 class.upload_by("bob", "bad", -1);
             },
-            "a 1, asks corrected/accept",
+            "a 1, asks corrected-list/new-teams/accept",
         ),
         (
             "the old list was wrong",
@@ -99,7 +99,7 @@ fn student_keeps_the_old_grade_until_a_team_change_is_confirmed() {
             |class| {
                 ann_joins_cyd(class);
             },
-            "bad 0, asks new/accept",
+            "bad 0, asks new/new-teams/accept",
         ),
         (
             "answered",
@@ -119,7 +119,7 @@ fn student_keeps_the_old_grade_until_a_team_change_is_confirmed() {
                 class.group("two", &["ann", "bob"]);
                 class.upload_by("bob", "a", -1);
             },
-            "nothing 0, asks new/accept",
+            "nothing 0, asks new/new-teams/accept",
         ),
         (
             "the group is renamed",

@@ -71,7 +71,16 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
         command: "class",
         own_group: Some((
             "Students and their uploads",
-            &["list", "exceptions", "earlier", "only", "again", "accept-missing"],
+            &[
+                "list",
+                "groups",
+                "late-report",
+                "exceptions",
+                "earlier",
+                "only",
+                "again",
+                "accept-missing",
+            ],
         )),
         common_options: Some(&[
             "suite",

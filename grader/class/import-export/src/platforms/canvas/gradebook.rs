@@ -66,17 +66,28 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     Ok(Sheet { list, id_column: 1, grade_column, max_points: maximum })
 }
 
+/// Returns the title and the ID of the assignment in a gradebook's `heading`, and the heading
+/// itself. Canvas appends the ID of an assignment to its title, in parentheses.
+fn assignment_labels(heading: &str) -> Option<[&str; 3]> {
+    let (title, id) = heading.strip_suffix(')')?.rsplit_once(" (")?;
+    id.parse::<u64>().is_ok().then_some([title, id, heading])
+}
+
+/// Returns the title of the assignment whose title, ID or heading is `name`. `headings` are the
+/// headings of the gradebook.
+pub(crate) fn title<'a>(headings: &'a [String], name: &'a str) -> &'a str {
+    let mut assignments = headings.iter().filter_map(|heading| assignment_labels(heading));
+    let has_name = |labels: &[&str; 3]| labels.iter().any(|label| label.eq_ignore_ascii_case(name));
+    assignments.find(has_name).map_or(name, |[title, ..]| title)
+}
+
 /// Returns the column index of the `wanted` assignment.
 ///
 /// `wanted` may be `None` if the gradebook has only one assignment and that assignment has no
 /// grades yet. An assignment with grades is never chosen automatically, because it may belong to an
 /// earlier lab.
 fn assignment_column(list: &List, wanted: Option<&str>) -> Result<usize> {
-    // Canvas appends the ID of an assignment to its title, in parentheses.
-    let title = |index: &usize| {
-        let (title, id) = list.headings[*index].strip_suffix(')')?.rsplit_once(" (")?;
-        id.parse::<u64>().is_ok().then_some([title, id, &list.headings[*index]])
-    };
+    let title = |index: &usize| assignment_labels(&list.headings[*index]);
     let columns: Vec<usize> =
         (0..list.headings.len()).filter(|index| title(index).is_some()).collect();
     let is_ungraded = |index: usize| {

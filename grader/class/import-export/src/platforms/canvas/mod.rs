@@ -1,7 +1,7 @@
 //! Support for Canvas. A Canvas download contains only each student's last attempt. Late attempts
 //! are marked, but the download has no submission times.
 
-mod gradebook;
+pub(super) mod gradebook;
 mod names;
 
 use std::collections::BTreeMap;

@@ -8,7 +8,7 @@ use crate::questions::times::DueTime;
 
 impl<'a> Scenario<'_, 'a> {
     /// Sets the number of grace days that the student can use. The instructor may be asked if the
-    /// days used in earlier labs are not final, or have changed since this lab was graded.
+    /// days used in earlier labs are not final.
     pub(in crate::decide) fn settle_grace_days(&mut self) {
         let row = self.row;
         let student = row.student;

@@ -20,7 +20,8 @@ use super::candidate::Candidate;
 use super::scenario::Scenario;
 use crate::hand_in::Kind;
 use crate::penalty::When;
-use crate::questions::times::{Arrival, TimeSource, TimedUpload};
+use crate::questions::times::{Arrival, OUTDATED_REPORT, TimeSource, TimedUpload};
+use crate::questions::{Completeness, TypedDoubt};
 pub(super) use stated::Stated;
 
 impl<'r, 'a> Scenario<'r, 'a> {
@@ -30,6 +31,13 @@ impl<'r, 'a> Scenario<'r, 'a> {
         let hand_in = upload.hand_in;
         if let Some(late) = self.deadline.late {
             let by_platform = upload.when;
+            let late_status = stated.status.filter(|status| status.is_late);
+            if let (Some(status), Some(listed)) = (late_status, stated.listed)
+                && by_platform == When::ON_TIME
+                && stated.excepted.is_none()
+            {
+                return self.doubt_missing_late_upload(upload, status.platform, listed, stated);
+            }
             if let Some(time) = stated.time() {
                 self.apply_stated_time(upload, time, stated, late);
             } else if hand_in.is_present
@@ -42,7 +50,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
             if let Some(listed) = stated.listed.filter(|_| stated.excepted.is_none()) {
                 self.compare_with_download(upload, by_platform, listed, stated);
             }
-            if hand_in.work().is_package() {
+            if hand_in.work().is_package() || self.hand_graded.is_some() {
                 self.doubt_unknown_time(upload, stated, late);
             }
         }
@@ -61,6 +69,26 @@ impl<'r, 'a> Scenario<'r, 'a> {
         }
     }
 
+    /// Records a possible question if `platform` reports a late upload at `time`, but the download
+    /// contains only `upload`, which was on time.
+    fn doubt_missing_late_upload(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        platform: &str,
+        time: &Zoned,
+        stated: Stated<'_>,
+    ) {
+        let when = When::At(time.timestamp());
+        if !self.cost(when).is_accepted() || self.is_time_of_newer_upload(upload, time) {
+            return;
+        }
+        let doubt = self.timed_upload(upload, stated).lacks_late_upload(platform, time);
+        if self.choose(doubt) == Completeness::WorkIsMissing {
+            self.suppose_untested(when);
+            upload.when = when;
+        }
+    }
+
     /// Compares the time in the student list (`listed`) with the time or the "late" flag that the
     /// platform put in the download. If they conflict, the instructor may be asked which is right.
     fn compare_with_download(
@@ -72,6 +100,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
     ) {
         let may_conflict = match by_platform {
             When::At(time) => time != listed.timestamp(),
+            // If the list also says "late", `compare_with_status` asks about the deadline instead.
+            When::MarkedLate if stated.status.is_some_and(|status| status.is_late) => false,
             When::MarkedLate => self.cost(by_platform) > self.cost(upload.when),
             other => other == When::ON_TIME,
         };
@@ -103,8 +133,16 @@ impl<'r, 'a> Scenario<'r, 'a> {
             }
             _ => return,
         };
-        let arrival = self.choose(doubt);
+        let arrival = self.choose_arrival(doubt, upload);
         upload.when = self.time_of_arrival(arrival, upload.when);
+    }
+
+    /// Records the possible question `doubt` about the time of `upload`. If the report on late
+    /// assignments should contain that time, the question names the report as the cause.
+    fn choose_arrival(&mut self, doubt: TypedDoubt<Arrival>, upload: &Candidate<'_>) -> Arrival {
+        let is_reported =
+            self.row.policy.has_late_report && upload.hand_in.is_present && !upload.is_excepted;
+        self.choose(if is_reported { doubt.caused_by(&OUTDATED_REPORT) } else { doubt })
     }
 
     /// Returns the submission time of an upload if it arrived as `arrival` says, for example one

@@ -120,7 +120,11 @@ impl<'a> Scenario<'_, 'a> {
         if is_for_these_files || self.row.ledger.answers.contains_key(&typed.doubt.id) {
             self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
         }
-        let arrival = if is_for_these_files { Arrival::AsAssumed } else { self.choose(typed) };
+        let arrival = if is_for_these_files {
+            Arrival::AsAssumed
+        } else {
+            self.choose_arrival(typed, upload)
+        };
         let has_platform_time = matches!(upload.when, When::At(_) | When::DaysLate(_));
         if arrival == Arrival::AsAssumed || !has_platform_time {
             upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
@@ -129,7 +133,7 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns whether `time` belongs to a newer upload than `upload`. This happens if the
     /// instructor grades an old download again, while the table still has the newer time.
-    fn is_time_of_newer_upload(&self, upload: &Candidate<'a>, time: &Zoned) -> bool {
+    pub(super) fn is_time_of_newer_upload(&self, upload: &Candidate<'a>, time: &Zoned) -> bool {
         let ledger = self.row.ledger;
         let subject = ledger.subject_of(self.row.student, &stored_keys::submitted_time(time));
         let with_subject = ledger
@@ -208,8 +212,9 @@ impl<'a> Scenario<'_, 'a> {
     }
 
     /// Returns whether the new times in the student list are explained by changes to files that are
-    /// not tested, such as a written report. This requires one change of `upload` for each new
-    /// time, which proves that the download is as recent as the list. `later` is the newest time.
+    /// not tested, such as a written report, or by new file IDs. This requires one change of
+    /// `upload` for each new time, which proves that the download is as recent as the list. `later`
+    /// is the newest time.
     fn untested_changes_explain_new_time(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
         let ledger = self.row.ledger;
         let digest = upload.digest();
@@ -221,7 +226,7 @@ impl<'a> Scenario<'_, 'a> {
         let mut variants = BTreeSet::new();
         for hand_in in ledger.hand_ins([upload.account]) {
             if hand_in.work().digest == digest {
-                variants.extend(&hand_in.states);
+                variants.extend(hand_in.states.iter().map(|state| (hand_in.serial(), state)));
             }
         }
         self.subject_of(current_key, digest);

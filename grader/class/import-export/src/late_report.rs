@@ -1,0 +1,191 @@
+//! Reads Canvas's report on late assignments. The report has the time of each student's last late
+//! upload, for all assignments of the course.
+//!
+//! Canvas does not document the file. The columns are therefore found by their headings, and a due
+//! date may lack its time of day.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use anyhow::{Context, bail, ensure};
+use class_late_work::lateness::days_after;
+use class_late_work::time::{Calendar, Meaning};
+use class_ledger::policy::{Listing, SubmissionStatus};
+use jiff::{SignedDuration, ToSpan, Zoned};
+use protocol::harmless;
+use reports::remarks;
+
+use crate::lookup::key;
+use crate::member::Member;
+use crate::table::Table;
+use crate::table::column::{self, Column};
+use crate::{Error, Result, platforms};
+
+/// If the assignment's title is unknown, its due date in the report must be this close to the
+/// deadline of the class. A due date without a time of day may be off by more than a day.
+const MAX_DUE_DIFFERENCE: SignedDuration = SignedDuration::from_hours(48);
+
+/// The late uploads for one assignment.
+#[derive(Debug, Default)]
+pub struct LateReport {
+    /// The title of the assignment. `None` if the report has no line for this lab.
+    pub assignment: Option<String>,
+    /// The times of each late student, keyed by the normalized Canvas user ID.
+    students: BTreeMap<String, LateUpload>,
+}
+
+#[derive(Debug)]
+struct LateUpload {
+    id: String,
+    assignment: String,
+    submitted: Zoned,
+    /// The student's due date on Canvas.
+    due: Option<Zoned>,
+    has_time_of_day: bool,
+}
+
+/// The facts that identify the lab among the assignments in the report.
+#[derive(Clone, Copy, Debug)]
+pub struct Lab<'a> {
+    /// The deadline of the class.
+    pub due: &'a Zoned,
+    /// The title or the ID of the assignment, if known.
+    pub assignment: Option<&'a str>,
+    /// The headings of the gradebook, which connect the ID of an assignment with its title.
+    pub headings: &'a [String],
+}
+
+impl LateReport {
+    /// Reads the lines for `lab` from the report in `file`.
+    pub fn read(file: &Path, calendar: &Calendar, lab: Lab<'_>) -> Result<Self> {
+        let uploads = Table::read(file).and_then(|table| parse(&table, calendar));
+        let result = uploads.and_then(|uploads| Self::select(uploads, lab));
+        let context = || format!("cannot use the report on late assignments `{}`", file.display());
+        result.with_context(context).map_err(Error::input)
+    }
+
+    fn select(mut uploads: Vec<LateUpload>, lab: Lab<'_>) -> anyhow::Result<Self> {
+        let title = lab.assignment.map(|name| platforms::canvas_title(lab.headings, name));
+        let is_for_lab = |upload: &&LateUpload| match (title, &upload.due) {
+            (Some(title), _) => upload.assignment.eq_ignore_ascii_case(title),
+            (None, Some(due)) => due.duration_since(lab.due).abs() < MAX_DUE_DIFFERENCE,
+            (None, None) => false,
+        };
+        let titles = uploads.iter().filter(is_for_lab).map(|upload| upload.assignment.clone());
+        let mut titles: BTreeSet<String> = titles.collect();
+        ensure!(
+            titles.len() < 2,
+            "several assignments are due near this lab's deadline: `{}`. Pass the lab's title \
+             with `--assignment`",
+            Vec::from_iter(titles).join("`, `")
+        );
+        let assignment = titles.pop_first();
+        uploads.retain(|upload| Some(&upload.assignment) == assignment.as_ref());
+        keep_only_extensions(&mut uploads, lab.due);
+        // A student who is in two sections may have two lines.
+        uploads.sort_by_key(|upload| upload.submitted.timestamp());
+        let students = uploads.into_iter().map(|upload| (key(&upload.id), upload)).collect();
+        Ok(Self { assignment, students })
+    }
+
+    /// Returns the number of students with a late upload.
+    pub fn late_count(&self) -> usize {
+        self.students.len()
+    }
+
+    /// Adds the report's times for `member` to `listing`. Times that the student list already
+    /// specifies are kept.
+    pub fn complete(&self, member: &Member, listing: &mut Listing) {
+        let Some(upload) = self.students.get(&canvas_id(member)) else { return };
+        listing.due = listing.due.take().or_else(|| upload.due.clone());
+        if listing.submitted.is_none() {
+            listing.submitted = Some(upload.submitted.clone());
+            listing.status = Some(SubmissionStatus {
+                platform: "Canvas",
+                is_submitted: true,
+                is_late: true,
+                ..SubmissionStatus::default()
+            });
+        }
+    }
+
+    /// Lists the students who have a later due date on Canvas than the rest of the class.
+    pub fn students_with_extension(&self) -> Option<String> {
+        list_ids(self.students.values().filter(|upload| upload.due.is_some()))
+    }
+
+    /// Lists the late students who are not among `members`.
+    pub fn unknown_students(&self, members: &[Member]) -> Option<String> {
+        let known: BTreeSet<String> = members.iter().map(canvas_id).collect();
+        list_ids(self.students.iter().filter(|(id, _)| !known.contains(*id)).map(|entry| entry.1))
+    }
+}
+
+fn list_ids<'a>(uploads: impl Iterator<Item = &'a LateUpload>) -> Option<String> {
+    remarks::listed(&uploads.map(|upload| &*upload.id).collect::<Vec<_>>())
+}
+
+/// Returns the normalized Canvas user ID of `member`.
+fn canvas_id(member: &Member) -> String {
+    let listed = member.columns.iter().find(|(heading, _)| Column::of(heading) == Some(Column::Id));
+    key(listed.map_or(&member.id, |(_, cell)| cell))
+}
+
+fn parse(table: &Table, calendar: &Calendar) -> anyhow::Result<Vec<LateUpload>> {
+    let index_of = |heading: &str| match table.named(heading) {
+        Some(index) => Ok(index),
+        None => bail!(
+            "the file has no column `{heading}`. In Canvas, open Course Analytics, and run the \
+             report Late Assignments"
+        ),
+    };
+    let (submitted, due) = (index_of("Submitted Date")?, index_of("Due Date")?);
+    let (id, assignment) = (index_of("Student ID")?, index_of("Assignment Name")?);
+    let times = |index: usize, meaning| {
+        let place = |line: u64| format!("line {line}, `{}`", table.headings[index]);
+        let cells = table.rows.iter().map(|row| (place(row.line), &*row.cells[index]));
+        column::times(&cells.collect::<Vec<_>>(), calendar, meaning)
+    };
+    let all_times =
+        times(submitted, Meaning::Submitted)?.into_iter().zip(times(due, Meaning::Due)?);
+    let mut uploads = Vec::new();
+    for (row, (submitted_at, due_at)) in table.rows.iter().zip(all_times) {
+        // A line has no time if an instructor has marked an empty submission as late.
+        let Some(submitted_at) = submitted_at else { continue };
+        ensure!(
+            has_time_of_day(&row.cells[submitted]),
+            "line {} has a `Submitted Date` without a time of day. Download the report again, and \
+             do not save it from a spreadsheet program",
+            row.line
+        );
+        uploads.push(LateUpload {
+            id: harmless::line(&row.cells[id]),
+            assignment: harmless::line(&row.cells[assignment]),
+            submitted: submitted_at.with_time_zone(calendar.zone.clone()),
+            due: due_at.map(|due| due.with_time_zone(calendar.zone.clone())),
+            has_time_of_day: has_time_of_day(&row.cells[due]),
+        });
+    }
+    Ok(uploads)
+}
+
+/// A spreadsheet program may save a time as a number of days with a fraction.
+fn has_time_of_day(cell: &str) -> bool {
+    cell.contains(':') || cell.replace(',', ".").parse().is_ok_and(|days: f64| days.fract() > 0.0)
+}
+
+/// Removes each due date from `uploads` that is not later than `class_due`.
+fn keep_only_extensions(uploads: &mut [LateUpload], class_due: &Zoned) {
+    let days_later = |due: &Zoned| (due.date() - class_due.date()).get_days();
+    // A date without a time of day may be in another time zone. If no student has an earlier due
+    // date, the day after the deadline is therefore the deadline itself, and not an extension.
+    let earliest = uploads.iter().filter_map(|upload| upload.due.as_ref()).map(days_later).min();
+    let shift = i32::from(earliest == Some(1));
+    for upload in uploads {
+        let due = upload.due.take().and_then(|due| match upload.has_time_of_day {
+            true => Some(due),
+            false => class_due.checked_add((days_later(&due) - shift).days()).ok(),
+        });
+        upload.due = due.filter(|due| days_after(due.timestamp(), class_due) > 0);
+    }
+}

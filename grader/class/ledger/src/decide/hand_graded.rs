@@ -1,0 +1,60 @@
+//! Finds a student's points for the part of the lab that is graded by hand.
+//!
+//! A team's document is graded once, so a student without points gets the points of the partners.
+//! Points that are missing do not silently count as 0.
+
+use super::scenario::Scenario;
+use crate::grade::Counted;
+use crate::penalty::HandGraded;
+use crate::policy::Student;
+use crate::questions::points::{self, MissingPoints};
+
+impl<'a> Scenario<'_, 'a> {
+    /// Sets the hand-graded points. `accounts` contain the work of the student's team.
+    pub(super) fn settle_hand_graded(&mut self, accounts: &[&String]) {
+        if !self.row.policy.has_hand_graded_part() {
+            return;
+        }
+        let own = self.row.student.hand_graded;
+        let of_partners = self.partners(accounts).into_iter().filter_map(|other| other.hand_graded);
+        let mut of_team: Vec<f64> = own.into_iter().chain(of_partners).collect();
+        of_team.dedup();
+        self.hand_graded = match of_team[..] {
+            [points] => Some(HandGraded { points, is_same_for_team: true }),
+            _ => own.map(|points| HandGraded { points, is_same_for_team: false }),
+        };
+    }
+
+    /// Returns the students who made the work in `accounts` that can be graded for this row.
+    fn partners(&self, accounts: &[&String]) -> Vec<&'a Student> {
+        let mut partners = Vec::new();
+        for candidate in accounts.iter().flat_map(|account| self.all_hand_ins(account)) {
+            let team = self.row.team_of(&candidate).filter(|team| !team.is_provisional);
+            let sharers = self.row.policy.students.of_account(candidate.account);
+            partners.extend(sharers.filter(|other| {
+                // The members of a tutorial share their accounts, but they work alone.
+                accounts.contains(&&other.accounts[0])
+                    && team.is_none_or(|team| team.includes(other))
+            }));
+        }
+        partners
+    }
+
+    /// Records a possible question if the student has submitted the work `counted`, but has no
+    /// hand-graded points.
+    pub(super) fn check_hand_graded(&mut self, counted: Option<&Counted>) {
+        let (row, policy) = (self.row, self.row.policy);
+        // A course may enter these points as a bonus instead, so that no late penalty applies.
+        let is_bonus = !policy.has_hand_graded_column && row.exception.bonus.is_some();
+        let Some(counted) = counted.filter(|counted| !counted.work.digest.is_empty()) else {
+            return;
+        };
+        if self.hand_graded.is_some() || is_bonus || !policy.has_hand_graded_part() {
+            return;
+        }
+        let doubt = points::no_hand_graded_points(&row.id, &counted.work.digest, policy);
+        if self.choose(doubt) == MissingPoints::NotEnteredYet {
+            self.hand_graded = Some(HandGraded { points: 1.0, is_same_for_team: false });
+        }
+    }
+}
