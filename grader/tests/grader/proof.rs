@@ -115,7 +115,7 @@ fn flaky_reference_solution_stays_rejected_with_a_different_seed() {
     let mut lucky = (1..100).filter(passes);
     let (seed, other) = (lucky.next().expect("a seed"), lucky.next().expect("a seed"));
     let grade = |words: &str, code| run_for_stderr(&dir, &format!("class class {words}"), code);
-    grade(&format!("--count 1 --seed {seed} --out trial"), 0);
+    grade(&format!("--count 1 --seed {seed} --out trial/grades"), 0);
     grade(&format!("--count 12 --seed {seed}"), 119);
     grade(&format!("--count 1 --seed {seed}"), 119);
     grade(&format!("--count 1 --seed {other} --test one"), 119);

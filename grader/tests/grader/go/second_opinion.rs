@@ -203,13 +203,13 @@ fn assert_dispute_needs_answer(dir: &TestDir, overruled_note: &str) {
     let summary = || read(&dir.path("class-grades/summary.csv"));
     assert!(summary().contains("\nann,,review,4,4,") && summary().contains("\nbob,,graded,0,4,"));
     let stdout = String::from_utf8_lossy(&finished.get_output().stdout).into_owned();
-    let answer = stdout.split('\'').find(|word| word.ends_with("=simulated")).expect(&stdout);
+    let answer = stdout.split('\'').find(|word| word.ends_with("=simulated-clock")).expect(&stdout);
     grader(dir, &format!("class class --answer {answer}")).assert().success();
     assert!(summary().contains("\nann,,graded,2,4,"), "{}", summary());
     let student = read(&dir.path("class-grades/reports/ann/student.txt"));
     let student = student.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(student.starts_with("ann: 2 of 4 points") && student.contains(overruled_note));
-    let accept = answer.replace("simulated", "accept");
+    let accept = answer.replace("simulated-clock", "accept");
     grader(dir, &format!("class class --answer {accept}")).assert().success();
     assert!(summary().contains("\nann,,graded,4,4,"), "{}", summary());
 }

@@ -71,7 +71,7 @@ fn grader_shows_the_points_of_each_branch_when_asking_which_to_grade() {
     grade the branch `first`, as of 2026-12-01 09:00 EST (3 of 4 points):
       … --answer '9cd6ae43=532fcfa4f9'
     keep grading the branch that is checked out, as of 2026-12-01 08:00 EST (0 of 4 points):
-      … --answer '9cd6ae43=accept'
+      … --answer '9cd6ae43=keep-version'
 
 
 "#]]
@@ -100,7 +100,7 @@ fn grader_asks_again_which_branch_to_grade_when_better_work_is_committed() {
     let first = run_for_output(&dir, "class class", 124);
     let chosen = find_choice(&first, "the branch `lab3`");
     paste_answer(&dir, &first, &chosen, 0);
-    paste_answer(&dir, &first, "accept", 0);
+    paste_answer(&dir, &first, "keep-version", 0);
     assert_eq!(points_summary(&dir), "ann 0.0", "the first lines still change the answer");
     paste_answer(&dir, &first, &chosen, 0);
 
@@ -191,14 +191,14 @@ fn grader_tests_all_uploaded_versions_before_asking_which_to_grade() {
     grade `broke.tar.gz`, last modified 2023-11-14 22:13 (4 of 4 points):
       … --answer '2e780ef2=broke.tar.gz'
     grade the first choice in this list, which is the default (3 of 4 points):
-      … --answer '2e780ef2=accept'
+      … --answer '2e780ef2=first-choice'
 
   final: The upload contains files that may be part of the solution but were not tested: `src/lib_final.rs`. Should the
   upload keep its current score? If not, choose the files to test, or fix the upload with `--repair ID`.
     test `src/lib_final.rs` instead of the package's `lib.rs` (4 of 4 points):
       … --answer '7904f556=src/lib_final.rs'
     keep the current score (3 of 4 points):
-      … --answer '7904f556=accept'
+      … --answer '7904f556=keep-score'
 
 
 "#]]

@@ -115,7 +115,8 @@ error: --export canvas needs to know which assignment gets the grades. The grade
         str![[r#"
 warning: these students are left out of canvas.csv: 502 (under review), 503 (has no submission, but may own an upload that is not matched to a student yet), 504 (marked as `EX` on the platform), 505 (has no submission, but may own an upload that is not matched to a student yet), 599 (not on the platform's student list)
 wrote 1 grade to the column `Lab 2 (72)` of `class-grades/canvas.csv`, scaled from a maximum of 4 points to the platform's maximum of 20. Import this file into Canvas
-wrote feedback for 1 student to `class-grades/canvas-feedback.zip`. Upload this file to the platform with "Re-Upload Submissions"
+wrote feedback for 1 student to `class-grades/canvas-feedback.zip`, which contains 1 file. Upload it to the platform with "Re-Upload Submissions"
+no feedback file was written for 502, 503, 504, 505: the grade is left out of the export
 
 "#]]
     );
@@ -191,7 +192,8 @@ the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the 
     // The export is updated when a grade changes. The exported grade is capped, because Moodle
     // rejects grades above its maximum.
     dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");
-    let capped = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 0);
+    let asked = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 124);
+    let capped = super::review::paste_answer(&dir, &asked, "scale-grades", 0);
     assert!(
         capped.contains("the grade of 11 is capped at 100 points, because Moodle does not accept"),
         "{capped}"

@@ -53,11 +53,11 @@ fn grader_repeats_an_answered_question_only_for_new_submissions() {
         first.contains("501 (ann), 502 (bob): Canvas") && first.contains("5 of 7 students"),
         "{first}"
     );
-    let second = paste_answer(&dir, &first, "accept", 124);
-    paste_answer(&dir, &second, "accept", 0);
+    let second = paste_answer(&dir, &first, "one-day-late", 124);
+    paste_answer(&dir, &second, "give-zero", 0);
 
     hand_in("cy_LATE_503");
-    let third = paste_answer(&dir, &first, "accept", 124);
+    let third = paste_answer(&dir, &first, "one-day-late", 124);
     assert!(third.contains("1 question for you"), "{third}");
     assert!(third.contains("  503 (cy): Canvas marks the upload as late"), "{third}");
 }
@@ -160,11 +160,10 @@ fn export_needs_a_separate_confirmation_to_overwrite_manual_grades() {
     write_gradebook(&dir, &[("ann", "3.5"), ("bob", "3.7")]);
     let accepting = format!("{CANVAS_ARGS} --answer all=accept");
     assert!(run_for_output(&dir, CANVAS_ARGS, 124).contains("--ignore download-2"));
-    assert!(run_for_output(&dir, &accepting, 124).contains("2 of 2 uploads have changed"));
     let asked = run_for_output(&dir, &accepting, 124);
-    paste_answer(&dir, &asked, "keep", 0);
+    paste_answer(&dir, &asked, "keep-grade", 0);
     assert_eq!(exported_grades(&dir), "");
-    let text = paste_answer(&dir, &asked, "accept", 0);
+    let text = paste_answer(&dir, &asked, "replace-grade", 0);
     assert!(text.contains("will lower 2 grades: ann from 3.5 to 3, bob from 3.7 to 3\n"), "{text}");
 }
 
@@ -214,7 +213,7 @@ fn grader_asks_before_giving_zero_points_to_a_reopened_moodle_submission() {
     let asked = run_for_output(&dir, MOODLE_ARGS, 124);
     let question = "Should the points from the earlier download be kept?";
     assert!(asked.replace("\n  ", " ").contains(question), "{asked}");
-    paste_answer(&dir, &asked, "accept", 0);
+    paste_answer(&dir, &asked, "keep-points", 0);
     assert_eq!(read_moodle_export(&dir, 4.0), [(0, 4.0), (1, 4.0), (2, 0.0)].into());
 }
 
@@ -232,7 +231,7 @@ fn grader_asks_about_submission_times_only_if_a_penalty_is_possible() {
     let asked = run_for_output(&dir, &format!("{MOODLE_ARGS} --no-run"), 124);
     assert!(asked.contains("2 questions for you") && !asked.contains("(Ann)"), "{asked}");
     dir.write("grader.toml", &LATE_SETTINGS.replace("days = 3\npenalty = 10\n", ""));
-    paste_answer(&dir, &asked, "accept", 0);
+    paste_answer(&dir, &asked, "on-time", 0);
 }
 
 /// Earlier `grader` versions used a hash of a question's text as the question's ID. If this test

@@ -190,7 +190,7 @@ fn grader_asks_only_about_uncertain_submission_times_from_moodle() {
     worksheet("2026-12-02 12:00", " - 1 day late");
     assert!(
         run_for_output(&dir, "class class --list list.csv", 124)
-            .contains("a later submission time")
+            .contains("is now later than before")
     );
 }
 
@@ -209,6 +209,7 @@ fn unused_grace_days_carry_over_to_the_next_lab() {
             &["ann", "bob"].map(|name| package_files(&format!("{lab}/{name}/"), "good")),
         );
     }
+    dir.write("class/ann/src/lib.rs", &(crate::toolkit::lib_source("good") + "// Lab 2\n"));
     dir.write("grader.toml", &format!("{LATE_SETTINGS}grace-days = 3\n"));
     dir.write("ex1.csv", "id,submitted\nann,2026-12-03 10:00\n");
     dir.write("ex2.csv", "id,submitted\nann,2026-12-03 10:00\nbob,2026-12-02 10:00\n");
@@ -238,8 +239,7 @@ bob||4.0|submitted 1 day late, which uses 1 grace day (submitted 2026-12-02 10:0
 
     dir.write("ex1.csv", "id,submitted,due\nann,2026-12-03 10:00,+2 days\n");
     run_for_output(&dir, first, 0);
-    assert!(run_for_output(&dir, second, 124).contains("had used 2 grace days in earlier labs"));
-    run_for_output(&dir, &format!("{second} --answer all=accept"), 0);
+    assert!(run_for_output(&dir, second, 0).contains("ann (2 used instead of 1)"));
     assert!(summary_rows(&dir).starts_with("ann||4.0|"));
     assert_eq!(days(), ["2 used, 1 left", "1 used, 2 left"]);
 

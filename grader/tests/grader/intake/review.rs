@@ -73,7 +73,7 @@ fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     grade the upload for dee (Dee):
       … --answer '5e595823=dee'
     do not assign the upload to any student on the student list:
-      … --answer '5e595823=accept'
+      … --answer '5e595823=nobody'
 
 1 question can wait, because grading may make an answer unnecessary:
 
@@ -83,7 +83,7 @@ fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     grade `new`:
       … --answer '00c9aa66=new'
     grade each package in its own row of the summary:
-      … --answer '00c9aa66=accept'
+      … --answer '00c9aa66=separate-rows'
 
 
 "#]]
@@ -98,7 +98,7 @@ fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     let second = paste_answer(&dir, &first, "bob", 124);
     let third = paste_answer(&dir, &second, "new", 124);
     assert!(third.contains("3 of 5 students have no submission"), "{third}");
-    paste_answer(&dir, &third, "accept", 0);
+    paste_answer(&dir, &third, "keep-score", 0);
     run_for_output(&dir, &format!("{command} --again ann"), 0);
     assert_data_eq!(
         summary_rows(&dir),
@@ -194,23 +194,23 @@ fn conflicts_between_the_moodle_worksheet_and_the_uploads_need_review() {
   0 (Ann): Moodle lists the upload as a draft that the student did not submit. Should the draft be graded? If not, set
   `points` in the `--exceptions` file.
     yes, grade the draft:
-      … --answer 'eaa0f93e=accept'
+      … --answer 'eaa0f93e=grade-draft'
 
   1 (Bob): The student's status on Moodle contains the remark `Grace period used`, which `grader` does not understand.
   Can the remark be ignored? If the remark grants an extension, set `due` in the `--exceptions` file.
     yes, ignore the remark:
-      … --answer '2d7dcf1d=accept'
+      … --answer '2d7dcf1d=ignore-remark'
 
   2 (Cy): Moodle does not mark the upload as late, but `grader` treats the upload as late: submitted 1 day late, so the
   late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST). Is the upload really late? If not,
   correct `due` or `time-zone` in the `[late]` table of `grader.toml`.
     yes, keep the late penalty:
-      … --answer 'bf1c8715=accept'
+      … --answer 'bf1c8715=late'
 
-  3 (Dee): The grading worksheet shows that the student submitted work, but the download contains no upload from the
+  3 (Dee): The course platform reports that the student submitted work, but the download contains no upload from the
   student. Should the student get 0 points? If not, download the uploads again.
     yes, give 0 points because the student submitted nothing:
-      … --answer 'e48f85fd=accept'
+      … --answer 'e48f85fd=give-zero'
 
 
 "#]]
@@ -248,12 +248,12 @@ fn shallow_clone_or_better_unmerged_branch_needs_instructor_review() {
     grade the branch `lab3`, as of 2026-12-01 11:00 EST (4 of 4 points):
       … --answer '34828d71=796e6ad600'
     keep grading the branch that is checked out, as of 2026-12-01 10:00 EST (0 of 4 points):
-      … --answer '34828d71=accept'
+      … --answer '34828d71=keep-version'
 
   cy: The clone is shallow, so commits from before the deadline may be missing. Should only the available commits be
   graded? If not, run `git fetch --unshallow` in the clone.
     yes, grade only the commits that the clone contains (0 of 4 points after the late penalty):
-      … --answer 'fb771940=accept'
+      … --answer 'fb771940=available-commits'
 
 
 "#]]
@@ -411,7 +411,7 @@ fn late_rebase_needs_review_but_late_squash_merge_does_not() {
     dir.write("grader.toml", LATE_SETTINGS);
     let text = run_for_output(&dir, "class class", 124);
     assert_eq!(ids_under_review(&dir), "bob");
-    paste_answer(&dir, &text, "written", 0);
+    paste_answer(&dir, &text, "author-dates", 0);
     assert_eq!(summary_rows(&dir).matches("|4.0|").count(), 3, "{}", summary_rows(&dir));
 }
 
@@ -429,6 +429,6 @@ fn upload_needs_review_if_only_the_files_or_only_the_timestamp_changed() {
     assert!(
         call("good", 10, 124).contains("The uploaded files have changed, but the submission time")
     );
-    assert!(call("half", 11, 124).contains("The student list now shows a later submission time"));
+    assert!(call("half", 11, 124).contains("The submission time is now later than before"));
     call("good", 11, 0);
 }

@@ -100,7 +100,7 @@ cy||0.0|nothing was submitted
         str![[r#"
 error: cannot read the exceptions file `ex.csv`: line 2, `due`, "12/2/2026": the date could mean 2026-12-02 or 2026-02-12. Write the date as YYYY-MM-DD, or set `date-order` to "month-first" or "day-first" in the `[late]` table of `grader.toml`
 error: cannot read the exceptions file `ex.csv`: line 3, `due`: the order of day and month in "13/12/2026" conflicts with an earlier date in the column or with the setting `date-order`. Write dates in the form `2026-03-01`
-error: cannot read the exceptions file `ex.csv`: the column `Extra days` seems meant to change grades, but would be ignored. Rename the column to one of `submitted`, `due`, `points`, `bonus`, `extra-grace-days`, or remove it
+error: cannot read the exceptions file `ex.csv`: the column `Extra days` seems meant to change grades, but would be ignored. Rename the column to one of `submitted`, `due`, `points`, `bonus`, `hand-graded`, `extra-grace-days`, or remove it
 error: cannot read the exceptions file `ex.csv`: line 2, `points`: expected a number of points (0 or more), but found "85%"
 error: cannot read the exceptions file `ex.csv`: line 2: the number of points must be 0 or more. To subtract points, put a negative number in the column `bonus`
 error: cannot apply the exception for `bo`: no student or submission in the class has this ID or name. Use an ID from the column `id` of summary.csv
@@ -113,7 +113,7 @@ error: cannot read the exceptions file `ex.csv`: line 3 is a second exception fo
         with(accepted, 0),
         str![[r#"
 warning: ex.csv: these columns are ignored: `Room`
-warning: the exception for student `cy` gives 5 points, but the maximum score is 4. Check the columns `points` and `bonus` in the exceptions file
+warning: the exception for student `cy` gives 5 points, but the maximum score is 4. Check the student's line in the exceptions file
 
 "#]]
     );
