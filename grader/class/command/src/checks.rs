@@ -1,7 +1,7 @@
 //! Rejects an invocation in which a likely mistake of the instructor would change many grades.
 //! Examples are a wrong folder, a forgotten table, and late penalties without any submission times.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use class_import_export::member::Member;
@@ -14,7 +14,7 @@ use class_ledger::download;
 use class_ledger::grade::Grade;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
-use class_ledger::policy::Policy;
+use class_ledger::policy::{Policy, Student};
 use protocol::cut;
 use reports::class::HandedIn;
 use reports::units::rounded;
@@ -24,11 +24,15 @@ use crate::exit::{Result, Stop};
 use crate::journal::RecordedGrades;
 use crate::plan::ClassPlan;
 use crate::publish::is_entry_for_grade;
+use crate::term::{self, Term};
 use crate::terminal;
 
 /// The download must contain at least one of every `MAX_EXPECTED_PER_FOUND` expected submissions.
 /// If it contains fewer, the instructor probably passed the wrong folder.
 const MAX_EXPECTED_PER_FOUND: usize = 4;
+
+/// With fewer students, two labs may have the same hand-graded points by chance.
+const MIN_COPIED_CELLS: usize = 6;
 
 /// Returns whether the current download contains something from `member` that looks like a
 /// submission, even if it is invalid.
@@ -131,6 +135,31 @@ fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &st
          submissions. If the missing students really submitted nothing, add `--accept-missing`",
         folder.display()
     )))
+}
+
+/// Fails if the hand-graded points of `students` are those of an earlier lab. The instructor has
+/// then copied that lab's exceptions file.
+pub(crate) fn check_hand_graded_are_new(students: &[Student], term: &Term) -> Result<()> {
+    let entered = students.iter().filter_map(|student| Some((&student.id, student.hand_graded?)));
+    let entered: BTreeMap<&String, f64> = entered.collect();
+    for lab in term.labs.iter().filter(|_| !entered.is_empty()) {
+        let rows = term::read_summary(&lab.folder)?.submissions;
+        let pairs = rows.iter().filter_map(|row| Some((row.hand_graded?, *entered.get(&row.id)?)));
+        let pairs: Vec<(u64, u64)> =
+            pairs.map(|(old, new)| (old.to_bits(), new.to_bits())).collect();
+        let values: BTreeSet<u64> = pairs.iter().map(|(old, _)| *old).collect();
+        if pairs.len() >= MIN_COPIED_CELLS
+            && values.len() > 2
+            && pairs.iter().all(|(old, new)| old == new)
+        {
+            return Err(Stop::usage(format!(
+                "the exceptions file has the same hand-graded points as the earlier lab `{}`, so it \
+                 seems to be that lab's file. Use a new exceptions file for each lab",
+                lab.display_name
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Fails if late penalties are configured but no submission time is known. Also fails if a penalty

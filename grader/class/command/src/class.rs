@@ -307,7 +307,14 @@ impl DecidedClass {
                 facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
             }
         }
-        ledger.confirm_groups(&self.policy.students, &self.decision.grades);
+        if self
+            .policy
+            .groups_doubt
+            .as_ref()
+            .is_none_or(|doubt| ledger.answers.contains_key(&doubt.id))
+        {
+            ledger.confirm_groups(&self.policy.students, &self.decision.grades);
+        }
         facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
         self.repairs.save(ledger)?;
         convert_and_save(&self.recorder.copies, &mut self.state, &self.plan.out_folder)

@@ -95,6 +95,17 @@ pub(crate) fn used_grace_days(
     Ok(histories.into_iter().map(to_spent).collect())
 }
 
+/// Marks `spent` as uncertain if the instructor has named no earlier lab, although the report on
+/// late assignments shows one.
+pub(crate) fn with_uncounted_lab(spent: GraceSpent, plan: &ClassPlan, term: &Term) -> GraceSpent {
+    let report = plan.canvas_files.late_uploads.as_ref();
+    let title = report.and_then(|report| report.earlier_assignment.as_ref());
+    let Some(title) = title.filter(|_| !term.stored.states_earlier_labs()) else { return spent };
+    let (lab, display_name) = (title.clone(), title.clone());
+    let doubt = GraceDoubt { lab, display_name, problem: GraceProblem::NotCounted };
+    GraceSpent { doubt: Some(doubt), ..spent }
+}
+
 /// Adds the grace days of each student in the `summary` of `lab` to `histories`. `member_keys`
 /// identifies the students, in the same order as `histories`.
 fn add_days_of_lab(

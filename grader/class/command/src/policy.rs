@@ -8,7 +8,7 @@ use class_import_export::exceptions::{self, Exception, Extras};
 use class_import_export::lookup::key;
 use class_import_export::member::Member;
 use class_import_export::roster::Roster;
-use class_import_export::{list, names};
+use class_import_export::{groups, list, names};
 use class_ledger::doubt::Doubt;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::{Ledger, Owner};
@@ -19,10 +19,10 @@ use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
 
 use crate::exit::{Result, Stop};
-use crate::grace;
 use crate::journal::{self, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::state::ClassState;
+use crate::{checks, grace};
 
 /// Records the current owners of each account in `ledger`. An account is the name under which
 /// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
@@ -163,7 +163,11 @@ pub(crate) fn build(
             exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),
             has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
-            grace: used_grace.next().unwrap_or_default(),
+            grace: grace::with_uncounted_lab(
+                used_grace.next().unwrap_or_default(),
+                plan,
+                &state.term,
+            ),
             extra_grace_days: extras().filter_map(|extras| extras.grace_days).max(),
             hand_graded: extras().find_map(|extras| extras.hand_graded),
             earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
@@ -183,6 +187,12 @@ pub(crate) fn build(
         }
     }
     remember_maxima(&students, grades, &mut state.ledger);
+    checks::check_hand_graded_are_new(&students, &state.term)?;
+    let groups_doubt =
+        plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
+    // Record no teams from a roster that may be wrong, so that the right roster changes no team.
+    let is_roster_trusted =
+        groups_doubt.as_ref().is_none_or(|doubt| state.ledger.answers.contains_key(&doubt.id));
     Ok(Policy {
         scheme: plan.scoring.scheme.clone(),
         full_score: 0.0,
@@ -201,8 +211,9 @@ pub(crate) fn build(
         accepts_missing: plan.accept_missing,
         has_late_report: plan.canvas_files.late_uploads.is_some(),
         download_doubt: None,
+        groups_doubt,
         doubts: skeleton_doubts(plan),
-        students: state.ledger.assign_teams(students),
+        students: state.ledger.assign_teams(students, is_roster_trusted),
     })
 }
 

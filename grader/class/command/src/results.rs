@@ -15,6 +15,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::LEDGER_FOLDER;
 use crate::former_rows;
+use crate::graded_version;
 use crate::journal::{JournalEntry, RecordedGrades};
 
 /// File name of the machine-readable report. It does not exist for a submission whose tests were
@@ -77,5 +78,8 @@ fn try_copy(from: &Path, to: &Path) -> io::Result<()> {
 /// report belongs to a submission whose tests were not run.
 pub(crate) fn read_failure_details(folder: &Path) -> String {
     let text = fs::read_to_string(folder.join(TEXT_REPORT)).unwrap_or_default();
-    text.split_once("\n\n").map_or("", |(_heading, details)| details).to_owned()
+    let after_heading = text.split("\n\n").skip(1);
+    let details =
+        after_heading.skip_while(|paragraph| paragraph.starts_with(graded_version::PREFIX));
+    details.collect::<Vec<_>>().join("\n\n")
 }

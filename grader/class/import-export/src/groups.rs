@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
+use class_ledger::doubt::Doubt;
 use reports::class::{List as StoredList, Question, Topic};
 use reports::remarks;
 
 use crate::answers::{Answers, answer, confirmation};
-use crate::list::{List, is_id_heading};
-use crate::lookup::key;
+use crate::list::{List, group_name, is_id_heading};
+use crate::lookup::{key, letters_key};
+use crate::member::Member;
 use crate::table::Table;
 use crate::table::column::Column;
 use crate::{Error, Result, names};
@@ -78,6 +80,33 @@ fn look_up_groups(source: &Table, list: &Table) -> Vec<Option<String>> {
         }
     }
     best.1
+}
+
+/// Compares the groups of `members`, which come from a roster, with the download. In a group
+/// assignment, Canvas names each upload after the group of its owner. Returns a doubt if an upload
+/// has a different name.
+pub fn contradiction(members: &[Member]) -> Option<Doubt> {
+    let (mut has_group_uploads, mut contradictions) = (false, Vec::new());
+    for member in members.iter().filter(|member| member.is_author && member.listed_as.is_some()) {
+        let Some(origin) = &member.handed_in.origin else { continue };
+        let (owner, group) = (letters_key(&origin.owner), group_name(&member.columns));
+        let Some(group) = group.filter(|_| !owner.is_empty()) else { continue };
+        if owner == letters_key(&group) {
+            has_group_uploads = true;
+        } else {
+            contradictions.push((&member.id, &origin.owner, group));
+        }
+    }
+    let (id, owner, group) = contradictions.first().filter(|_| has_group_uploads)?;
+    let text = format!(
+        "The roster of groups does not match the download. For example, the roster has {id} in the \
+         group `{group}`, but Canvas has named that student's upload `{owner}`. Should the roster \
+         be used anyway? If not, download the roster of this lab's group set again, and pass it \
+         with `--groups`."
+    );
+    let facts = contradictions.iter().flat_map(|(id, owner, group)| [id, owner, group.as_str()]);
+    let facts: Vec<&str> = ["roster"].into_iter().chain(facts).collect();
+    Some(Doubt::new(Topic::Class, &facts, &text).with_accept("use-roster", "yes, use the roster"))
 }
 
 /// What happens to the groups if the student list has lost its column for groups.

@@ -25,11 +25,16 @@ use crate::{Error, Result, platforms};
 /// deadline of the class. A due date without a time of day may be off by more than a day.
 const MAX_DUE_DIFFERENCE: SignedDuration = SignedDuration::from_hours(48);
 
+/// An assignment that is due this far from the deadline of the class may be a different lab.
+const OTHER_LAB_DIFFERENCE: SignedDuration = SignedDuration::from_hours(7 * 24);
+
 /// The late uploads for one assignment.
 #[derive(Debug, Default)]
 pub struct LateReport {
     /// The title of the assignment. `None` if the report has no line for this lab.
     pub assignment: Option<String>,
+    /// The title of an assignment that was due before this lab, and has late uploads.
+    pub earlier_assignment: Option<String>,
     /// The times of each late student, keyed by the normalized Canvas user ID.
     students: BTreeMap<String, LateUpload>,
 }
@@ -66,11 +71,29 @@ impl LateReport {
 
     fn select(mut uploads: Vec<LateUpload>, lab: Lab<'_>) -> anyhow::Result<Self> {
         let title = lab.assignment.map(|name| platforms::canvas_title(lab.headings, name));
-        let is_for_lab = |upload: &&LateUpload| match (title, &upload.due) {
-            (Some(title), _) => upload.assignment.eq_ignore_ascii_case(title),
-            (None, Some(due)) => due.duration_since(lab.due).abs() < MAX_DUE_DIFFERENCE,
-            (None, None) => false,
+        let offset = |upload: &LateUpload| Some(upload.due.as_ref()?.duration_since(lab.due));
+        let is_near =
+            |upload: &LateUpload| offset(upload).is_some_and(|gap| gap.abs() < MAX_DUE_DIFFERENCE);
+        let is_for_lab = |upload: &&LateUpload| match title {
+            Some(title) => upload.assignment.eq_ignore_ascii_case(title),
+            None => is_near(upload),
         };
+        // A later due date may be an extension, unless another assignment has the right due date.
+        let nearest =
+            uploads.iter().filter(is_for_lab).filter_map(offset).min_by_key(|gap| gap.abs());
+        if let Some((title, gap)) = title.zip(nearest) {
+            ensure!(
+                gap.abs() < OTHER_LAB_DIFFERENCE
+                    || (gap.is_positive() && !uploads.iter().any(is_near)),
+                "the due date of `{title}` is {} days away from the deadline in grader.toml. \
+                 Correct `--assignment`, or `due` under [late]",
+                gap.abs().as_hours() / 24
+            );
+        }
+        let mut others = uploads.iter().filter(|upload| !is_for_lab(upload));
+        let earlier =
+            others.find(|upload| offset(upload).is_some_and(|gap| gap <= -MAX_DUE_DIFFERENCE));
+        let earlier_assignment = earlier.map(|upload| upload.assignment.clone());
         let titles = uploads.iter().filter(is_for_lab).map(|upload| upload.assignment.clone());
         let mut titles: BTreeSet<String> = titles.collect();
         ensure!(
@@ -85,7 +108,7 @@ impl LateReport {
         // A student who is in two sections may have two lines.
         uploads.sort_by_key(|upload| upload.submitted.timestamp());
         let students = uploads.into_iter().map(|upload| (key(&upload.id), upload)).collect();
-        Ok(Self { assignment, students })
+        Ok(Self { assignment, earlier_assignment, students })
     }
 
     /// Returns the number of students with a late upload.

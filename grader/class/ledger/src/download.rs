@@ -101,6 +101,21 @@ impl Ledger {
             .filter(|(_, download)| !self.ignores_download(&download.id))
     }
 
+    /// Returns whether a newer download than the current one has been graded. Uses the platform's
+    /// file IDs if there are any, and otherwise the order in which the downloads were first graded.
+    pub(crate) fn has_newer_download(&self) -> bool {
+        let mut known = self.hand_ins(self.accounts.keys());
+        match self.present(self.accounts.keys()).map(HandIn::serial).max() {
+            Some(0) | None => {
+                let newest = self.used_downloads().next_back();
+                newest.is_some_and(|(_, download)| download.id != self.current_download)
+            }
+            Some(newest) => {
+                known.any(|other| other.serial() > newest && !self.ignores_downloads_of(other))
+            }
+        }
+    }
+
     /// Returns whether the current download appears to be from the same assignment as the downloads
     /// in `series`. Returns `false` if more than three quarters of the teams, and at least two
     /// teams, have nothing in common with their earlier work.

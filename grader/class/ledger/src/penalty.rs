@@ -115,6 +115,11 @@ impl Deadline<'_> {
         let cost = self.cost(when);
         let reason = if cost.grace_days > 0 {
             Some(explain_grace_days(days, cost))
+        } else if self.grace_left > 0 && !cost.is_accepted() {
+            let (days, left) = (plural(days, "day"), plural(self.grace_left, "grace day"));
+            Some(format!(
+                "submitted {days} late, which is too late for any points even with {left}"
+            ))
         } else {
             late.cost(days).why
         };

@@ -52,6 +52,8 @@ pub struct Policy {
     pub has_late_report: bool,
     /// Set if another grades folder has already graded the uploads in the current download.
     pub download_doubt: Option<Doubt>,
+    /// Set if the roster of groups contradicts the names of the groups in the download.
+    pub groups_doubt: Option<Doubt>,
     /// Possible problems with the course's own files, such as a skeleton file among the tests. The
     /// instructor may be asked about them. They affect every student who has submitted work.
     pub doubts: Vec<Doubt>,
@@ -192,6 +194,9 @@ pub enum GraceProblem {
     /// No grade in the earlier lab clearly belongs to the student. The student may still have one,
     /// because some grades that used grace days match no student or several students.
     UnmatchedRows,
+    /// The platform reports late uploads for the earlier lab, but the instructor has not said which
+    /// labs came before this one.
+    NotCounted,
 }
 
 impl Policy {

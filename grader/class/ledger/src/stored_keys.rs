@@ -37,6 +37,7 @@ pub(crate) fn grace_doubt(GraceDoubt { lab, problem, .. }: &GraceDoubt) -> Strin
     match problem {
         GraceProblem::UnderReview => format!("{lab} is under review for the student"),
         GraceProblem::Unfinished => format!("{lab} is not graded to the end"),
+        GraceProblem::NotCounted => "no earlier lab is counted".to_owned(),
         GraceProblem::UnmatchedRows => format!(
             "{lab} has no row for the student, and has days for others who are not in this class"
         ),

@@ -48,12 +48,15 @@ pub struct SharedWork {
 impl Ledger {
     /// Records a team for each upload and each git working tree that has no team yet. Returns the
     /// `students`, with their [`former_accounts`](Student::former_accounts) filled in.
-    pub fn assign_teams(&mut self, students: Vec<Student>) -> Students {
+    /// Records nothing unless `are_groups_trusted`.
+    pub fn assign_teams(&mut self, students: Vec<Student>, are_groups_trusted: bool) -> Students {
         let mut students = Students::new(students);
         if !has_groups(&students) {
             self.forget_provisional_teams();
         }
-        self.record_missing_teams(&students);
+        if are_groups_trusted {
+            self.record_missing_teams(&students);
+        }
         let accounts_by_maker = self.accounts_by_maker();
         for student in students.iter_mut() {
             let ids = [Some(&student.id), student.listed_as.as_ref()].into_iter().flatten();

@@ -98,7 +98,7 @@ fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     let second = paste_answer(&dir, &first, "bob", 124);
     let third = paste_answer(&dir, &second, "new", 124);
     assert!(third.contains("3 of 5 students have no submission"), "{third}");
-    paste_answer(&dir, &third, "keep-score", 0);
+    paste_answer(&dir, &third, "nobody", 0);
     run_for_output(&dir, &format!("{command} --again ann"), 0);
     assert_data_eq!(
         summary_rows(&dir),

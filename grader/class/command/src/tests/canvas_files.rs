@@ -68,7 +68,7 @@ fn outdated_late_report_raises_one_question() {
     ];
     course.download("subs", &uploads);
     let grading = course.grade("@/subs");
-    assert_contains(&grading.question().text, "the report is probably older than the download");
+    assert_contains(&grading.question().text, "the report or the download is outdated");
     assert_eq!(grading.exported(), "103=72");
     let answered = course.grade(&format!("@/subs {}", grading.answer("provisional-days")));
     assert_eq!(answered.exported(), "101=72 102=72 103=72");
@@ -81,7 +81,7 @@ fn download_that_is_older_than_the_late_report_raises_one_question() {
     let time = "2026-09-19 10:00:00 UTC";
     course.write_late_report(&[(102, "Lab 3", DUE, time), (103, "Lab 3", DUE, time)]);
     let grading = course.grade(WITH_REPORT);
-    assert_contains(&grading.question().text, "the download is probably outdated");
+    assert_contains(&grading.question().text, "The download lacks uploads");
     assert_eq!(grading.exported(), "101=80");
 
     let uploads =
@@ -228,4 +228,50 @@ fn contradictory_options_are_rejected() {
     assert_contains(&course.error(&format!("@/subs {}", uses.join(" "))), "another `--use`");
     assert_contains(&course.error("@/subs --answer a=1 --answer a=2"), "two different answers");
     assert_eq!(course.read("subs-grades/ledger.json"), ledger);
+}
+
+#[test]
+fn roster_that_contradicts_the_download_raises_one_question_and_records_no_team() {
+    let course = CanvasCourse::new(8, 80, "");
+    let uploads =
+        [("a_101_1001", 2), ("b_103_1002", 1), ("evanselif_105_1003", 2), ("foxfinn_106_1004", 1)];
+    course.download("subs", &uploads);
+    course.write_roster(&["A", "B", "B", "A", "C", "C", "", ""]);
+    let grading = course.grade("@/subs --groups @/groups.csv");
+    assert_contains(&grading.question().text, "the roster has 105 in the group `C`");
+    assert_eq!(grading.exported(), "");
+    course.write_roster(&["A", "A", "B", "B", "", "", "", ""]);
+    let exported = course.grade("@/subs --groups @/groups.csv").exported();
+    assert_eq!(exported, "101=80 102=80 103=40 104=40 105=80 106=40 107=0 108=0");
+}
+
+#[test]
+fn download_that_is_older_than_a_graded_download_raises_one_question() {
+    let course = CanvasCourse::new(3, 80, LATE);
+    course.download("old", &[("abaraada_101_1001", 2), ("bergben_102_1002", 1)]);
+    let uploads =
+        [("abaraada_101_1001", 2), ("bergben_LATE_102_1003", 2), ("chenchloe_LATE_103_1004", 1)];
+    course.download("subs", &uploads);
+    let time = "2026-09-19 10:00:00 UTC";
+    course.write_late_report(&[(102, "Lab 3", DUE, time), (103, "Lab 3", DUE, time)]);
+    course.grade(WITH_REPORT);
+    let grading = course.grade("@/old --out @/subs-grades");
+    assert_contains(&grading.question().text, "older than a download that you have already graded");
+    assert_eq!(grading.exported(), "101=80");
+    assert_eq!(course.grade("@/subs").exported(), "101=80 102=72 103=36");
+}
+
+#[test]
+fn earlier_assignment_in_the_late_report_reveals_a_forgotten_or_wrong_option() {
+    let course = course_with_two_late_uploads();
+    course.set(&format!("{LATE}grace-days = 2"));
+    let time = "2026-09-19 10:00:00 UTC";
+    let earlier = (102, "Lab 2", "Sep 4, 2026", "2026-09-05 10:00:00 UTC");
+    course.write_late_report(&[earlier, (102, "Lab 3", DUE, time), (103, "Lab 3", DUE, time)]);
+    let settings = course.read("grader.toml");
+    course.write("grader.toml", &settings.replace("[class]", "[class]\nassignment = 'Lab 2'"));
+    assert_contains(&course.error(WITH_REPORT), "`Lab 2` is 13 days away from the deadline");
+    course.write("grader.toml", &settings);
+    assert_contains(&course.grade(WITH_REPORT).question().text, "with `--earlier`");
+    assert_eq!(course.grade("@/subs --earlier none").exported(), "101=80 102=80 103=80");
 }

@@ -108,3 +108,33 @@ fn page_without_hidden_tests_opens_with_the_points_after_the_late_penalty() {
          the tests shown in this report, -4 for the late penalty\n",
     );
 }
+
+#[test]
+fn hand_graded_points_that_are_copied_from_an_earlier_lab_are_rejected() {
+    let course = CanvasCourse::new(6, 100, &format!("maximum = 100\n{LATE}grace-days = 1"));
+    course.write("ex.csv", "id,hand-graded\n101,1\n102,2\n103,3\n104,3\n105,3\n106,3\n");
+    course.download("subs", &[("abaraada_101_1001", 2)]);
+    course.grade(GRADE);
+    course.download("next", &[("abaraada_101_2001", 2)]);
+    let next = "@/next --exceptions @/ex.csv --earlier @/subs-grades";
+    assert_contains(&course.error(next), "same hand-graded points as the earlier lab");
+    course.write("ex.csv", &course.read("ex.csv").replace("101,1", "101,9"));
+    assert_eq!(
+        course.grade(&format!("{next} --accept-missing")).summary.submissions[0].hand_graded,
+        Some(9.0)
+    );
+}
+
+#[test]
+fn late_upload_without_code_gets_its_hand_graded_points_with_the_penalty() {
+    let course = course(100, &format!("maximum = 100\n{LATE}"), "");
+    course.download("subs", &[("abaraada_101_1001", 2)]);
+    course.write("subs/bergben_LATE_102_1002_design.pdf", "%PDF-1.4");
+    for (points, expected) in [(10, "101=98 102=9"), (20, "101=98 102=18")] {
+        let line = format!("102,{points},2026-09-19 9:00");
+        course.write("ex.csv", &format!("id,hand-graded,submitted\n101,18,\n{line}\n"));
+        assert_eq!(course.grade(&format!("{GRADE} --answer all=accept")).exported(), expected);
+    }
+    let page = course.read("subs-grades/reports/102/student.txt");
+    assert_eq!(page.matches("Graded version").count(), 1, "{page}");
+}

@@ -246,6 +246,8 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
     // export asks them again. Any other unanswered question means that the grade may still change.
     let is_under_review =
         |row: &&Row| row.questions.iter().any(|question| question.topic != Topic::Gradebook);
+    let has_only_hand_graded_points =
+        |row: &&Row| row.progress() == Status::NoSubmission && row.hand_graded.is_some();
     let score = first.unrounded.unwrap_or(first.score);
     let fraction = if score.of > 0.0 { score.points / score.of } else { 0.0 };
     let reason = match () {
@@ -254,7 +256,9 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
             "the grade is out of date; run `grader class` again"
         }
         () if is_excused => return Err(format!("marked as `{platform_grade}` on the platform")),
-        () if is_absent(rows) && has_unmatched => {
+        () if has_unmatched
+            && (is_absent(rows) || rows.iter().all(has_only_hand_graded_points)) =>
+        {
             "has no submission, but may own an upload that is not matched to a student yet"
         }
         () if rows.iter().any(|row| row.score != first.score) => {

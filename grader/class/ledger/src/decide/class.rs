@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::TestVerdict;
 use reports::class::{Question, Status, Topic};
 
-use super::downloads;
 use crate::doubt::{Doubt, ForMany, id_of_all};
 use crate::grade::Grade;
 use crate::ledger::{Ledger, TestResult};
@@ -44,19 +43,6 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
     }
     for doubt in &policy.doubts {
         for grade in grades.iter_mut().filter(|grade| grade.has_package()) {
-            raise(ledger, grade, doubt.clone());
-        }
-    }
-    let is_open = |doubt: &&Doubt| !ledger.answers.contains_key(&doubt.id);
-    let other_assignment = downloads::doubt_about_assignment(ledger, policy);
-    for grade in grades {
-        let of_this_folder = other_assignment.as_ref().filter(|_| grade.counted.is_some());
-        for doubt in of_this_folder.into_iter().chain(&policy.download_doubt) {
-            // The download may be the wrong one. Until the instructor has answered this question,
-            // hide all other questions except those about who owns an upload.
-            if is_open(&doubt) && grade.adjustment.by_hand.is_none() {
-                grade.questions.retain(|question| question.topic == Topic::Student);
-            }
             raise(ledger, grade, doubt.clone());
         }
     }
@@ -120,7 +106,7 @@ fn loss_without_failed_test(result: &TestResult, policy: &Policy) -> Option<Loss
 
 /// Records an uncertain fact (`doubt`) in `grade`. Also adds a question about it for the
 /// instructor, unless the instructor has already answered or has set the grade manually.
-fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
+pub(super) fn raise(ledger: &Ledger, grade: &mut Grade, doubt: Doubt) {
     if !ledger.answers.contains_key(&doubt.id) && grade.adjustment.by_hand.is_none() {
         grade.questions.push(doubt.question());
     }

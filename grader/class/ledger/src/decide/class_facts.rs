@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use reports::class::Topic;
+
 use super::team_changes::TeamChanges;
 use crate::hand_in::{HandIn, Kind};
 use crate::ledger::Ledger;
@@ -18,12 +20,16 @@ pub(super) struct ClassFacts {
     /// The email addresses that appear in the commits of most repositories. An example is the
     /// author of the starter code.
     pub(super) common_authors: BTreeSet<String>,
+    /// Whether the instructor has yet to say who owns some upload.
+    pub(super) has_unowned_upload: bool,
     pub(super) team_changes: TeamChanges,
 }
 
 impl ClassFacts {
     pub(super) fn new(ledger: &Ledger, policy: &Policy) -> Self {
+        let mut questions = policy.students.iter().flat_map(|student| &student.questions);
         Self {
+            has_unowned_upload: questions.any(|question| question.topic == Topic::Student),
             has_times: most_have_times(ledger, policy),
             may_have_tutorials: most_groups_are_divided(ledger, policy),
             common_authors: common_authors(ledger),

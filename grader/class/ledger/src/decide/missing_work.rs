@@ -87,7 +87,9 @@ impl<'a> Scenario<'_, 'a> {
         if let Some(time) = excepted_time.filter(|_| row.policy.late.is_some()) {
             self.subject_of(stored_keys::submitted_time(time), digest);
         }
-        if digest.is_empty() {
+        // An upload without an owner may be this student's. The export omits the students without a
+        // submission until the owner is known.
+        if digest.is_empty() && !row.facts.has_unowned_upload {
             let status = listing.status.as_ref();
             let is_submitted = status.is_some_and(|status| status.is_submitted);
             if is_submitted || stated_time.is_some() {

@@ -19,6 +19,7 @@
 //! | `missing_work`, `manual_grade` | check a row without a current upload, or with manual points |
 //! | `weighing` | compares the scenarios, and turns doubts into questions |
 //! | `class` | checks the class as a whole, and combines the questions of several students |
+//! | `wrong_inputs` | replaces the questions that a wrong download or roster causes with one |
 //! | `explanation`, `explanation_options` | list every hand-in of a row for `--explain` |
 
 mod candidate;
@@ -43,6 +44,7 @@ mod team_changes;
 mod teams;
 mod times;
 mod weighing;
+mod wrong_inputs;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,6 +78,7 @@ pub fn decide(ledger: &Ledger, policy: &Policy) -> Decision {
     }
     class::check_whole_class(ledger, policy, &mut grades);
     let shared = class::share_questions(&mut grades);
+    wrong_inputs::check(ledger, policy, &mut grades);
     let assignment_doubt = downloads::doubt_about_assignment(ledger, policy).map(|doubt| doubt.id);
     Decision { grades, shared, assignment_doubt, facts }
 }

@@ -334,7 +334,7 @@ impl<'r, 'a> Weighing<'r, 'a> {
             Role::RuledOut => "you rejected this choice earlier".to_owned(),
             _ => self.describe_grade(outcome, effect, search),
         };
-        if !choice.states_points {
+        if !choice.states_points || outcome.adjustment.hand_graded.is_some() {
             answer.meaning = format!("{} ({grade})", answer.meaning);
         }
         if let Some(counted) = &outcome.counted

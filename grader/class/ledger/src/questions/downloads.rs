@@ -7,6 +7,7 @@ use reports::class::Topic;
 use super::TypedDoubt;
 use crate::doubt::{Doubt, Role};
 use crate::download::{Download, label};
+use crate::ledger::Ledger;
 
 /// Creates the question for a download of the class's submissions that may belong to another
 /// assignment.
@@ -26,20 +27,40 @@ pub(crate) fn other_assignment(
     facts.dedup();
     facts.insert(0, "other assignment");
     let (current_labels, other_labels) = (labels(current), labels(others));
+    let mut remedies = [
+        format!(
+            "If the current download is wrong, pass the correct one and add `--ignore \
+             {current_labels}`."
+        ),
+        format!("If the other download is wrong, add `--ignore {other_labels}`."),
+    ];
+    // The download that was added last is probably the wrong one, so put its remedy first.
+    if current.last().map(|(index, _)| index) < others.last().map(|(index, _)| index) {
+        remedies.reverse();
+    }
     let text = format!(
         "Nearly all students have different work in the current download than in {}, so one of \
          the downloads may belong to another assignment. Do all downloads belong to this \
-         assignment? If the current download is wrong, pass the correct one and add `--ignore \
-         {current_labels}`. If the earlier download was the wrong one, add `--ignore \
-         {other_labels}`.",
+         assignment? {}",
         others
             .last()
-            .map_or_else(String::new, |(index, download)| describe(*index, download, zone))
+            .map_or_else(String::new, |(index, download)| describe(*index, download, zone)),
+        remedies.join(" ")
     );
     Doubt::new(Topic::Class, &facts, &text).with_accept(
         "same-assignment",
         "yes, the students have uploaded new versions of the same assignment",
     )
+}
+
+/// Creates the question for a download that is older than a download that was graded before.
+pub(crate) fn outdated(ledger: &Ledger) -> Doubt {
+    let text = "This download is older than a download that you have already graded, and lacks \
+                newer uploads. Should it be graded anyway? If not, pass the newest download.";
+    let facts =
+        ["outdated download", &ledger.current_download, &ledger.downloads.len().to_string()];
+    Doubt::new(Topic::Class, &facts, text)
+        .with_accept("older-download", "yes, and ask about each upload that differs")
 }
 
 fn labels(downloads: &[(usize, &Download)]) -> String {

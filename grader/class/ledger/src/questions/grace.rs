@@ -52,14 +52,21 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
             format!("the student's grade in the earlier lab `{lab}` is outdated or under review")
         }
         GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
+        GraceProblem::NotCounted => {
+            format!("no earlier lab is counted, although Canvas reports late uploads for `{lab}`")
+        }
         GraceProblem::UnmatchedRows => format!(
             "no row of the earlier lab `{lab}` clearly belongs to the student, and some rows with \
              grace days in that lab cannot be matched to a student in this class"
         ),
     };
+    let remedy = match cause.problem {
+        GraceProblem::NotCounted => "pass the previous lab's grades folder with `--earlier`",
+        _ => "finish or correct the grading of that lab first",
+    };
     let text = format!(
         "The number of remaining grace days is uncertain, because {reason}. Should the current \
-         number be used anyway? If not, finish or correct the grading of that lab first."
+         number be used anyway? If not, {remedy}."
     );
     let key = stored_keys::grace_doubt(cause);
     TypedDoubt::new(Doubt::new(Topic::Late, &[student, "grace", &key], &text))

@@ -54,12 +54,12 @@ pub(crate) fn changed(student: &Student, change: &TeamChange<'_>) -> TypedDoubt<
     }
     let cause = match &student.group_name {
         _ if !change.has_moved => {
-            "has moved somebody with an upload into or out of this student's team".to_owned()
+            "Somebody with an upload has moved into or out of this student's team".to_owned()
         }
-        Some(name) => format!("has moved this student into the group `{name}`"),
-        None => "has taken this student out of a group".to_owned(),
+        Some(name) => format!("This student has moved into the group `{name}`"),
+        None => "This student has left a group".to_owned(),
     };
-    let text = format!("The student list {cause} since the work was first graded. {QUESTION}");
+    let text = format!("{cause} since the work was first graded. {QUESTION}");
     let corrected = if change.has_moved { "new" } else { "corrected" };
     let mut typed = TypedDoubt::new(Doubt::new(Topic::Upload, &facts, &text))
         .with_answer(Teams::AsListed, corrected, IF_CORRECTED_LIST, Role::IfDifferent)
@@ -74,8 +74,8 @@ pub(crate) fn changed(student: &Student, change: &TeamChange<'_>) -> TypedDoubt<
     typed.doubt.for_many = Some(ForMany {
         key: vec!["teams-changed".to_owned(), change.key.to_owned()],
         text: format!(
-            "The student list has changed the teams of these {{}} students since their work was \
-             first graded. {QUESTION}"
+            "The teams of these {{}} students have changed since their work was first graded. \
+             {QUESTION}"
         ),
         answers: vec![
             answer(CORRECTED_LIST, IF_CORRECTED_LIST),

@@ -9,18 +9,18 @@ use crate::doubt::{Doubt, Role, id_of};
 use crate::penalty::{Timing, When};
 use crate::stored_keys::{self, TimeFacts};
 
-pub(crate) const OUTDATED_REPORT: Cause = Cause {
-    text: "The report on late assignments has no time for the current uploads of {} students, so \
-           the report is probably older than the download. Should the provisional late days \
-           apply? If not, download the report again, and pass it with `--late-report`.",
+const OUTDATED_REPORT: Cause = Cause {
+    text: "The report on late assignments has no time for the current upload, so the report or the \
+           download is outdated. Should the provisional late days apply? If not, download both \
+           files again.",
     name: "provisional-days",
     meaning: "yes, use the late days that the summary shows",
 };
 
 const OUTDATED_DOWNLOAD: Cause = Cause {
-    text: "The submission times of {} students refer to uploads that the download does not \
-           contain, so the download is probably outdated. Should the students be graded without \
-           these uploads? If not, download the uploads again.",
+    text: "The download lacks uploads for which {} students have a submission time. Should the \
+           students be graded without these uploads? If not, download the uploads again, together \
+           with the file that contains the times.",
     name: "this-download",
     meaning: "yes, grade only the uploads in this download",
 };
@@ -160,15 +160,19 @@ impl TimedUpload<'_> {
         time: &Zoned,
     ) -> TypedDoubt<Completeness> {
         let text = format!(
-            "{platform} reports a late upload at {}, but the download contains only an upload \
-             that was on time. Should the student be graded without the late upload? If not, \
-             download the uploads again.",
+            "{platform} reports a late upload at {}, but the student's upload in the download was \
+             on time. One of the two files is outdated. Should the upload in the download be \
+             graded as on time? If not, download both files again.",
             shown(time)
         );
         let facts = ["lacks late", self.row, self.digest, &stored_keys::submitted_time(time)];
         TypedDoubt::new(Doubt::new(Topic::Late, &facts, &text))
             .with_possibility(Completeness::WorkIsMissing, Role::IfDifferent)
-            .with_accept(Completeness::Complete, "this-download", "yes, grade the earlier upload")
+            .with_accept(
+                Completeness::Complete,
+                "this-download",
+                "yes, grade that upload as on time",
+            )
             .caused_by(&OUTDATED_DOWNLOAD)
     }
 
@@ -413,6 +417,12 @@ impl TimedUpload<'_> {
 
 const CORRECT_THE_DEADLINE: &str =
     "If not, correct `due` or `time-zone` in the `[late]` table of `grader.toml`.";
+
+/// Rewords `doubt`, which is about the time of an upload, to name the outdated report as its cause.
+pub(crate) fn with_outdated_report(mut doubt: TypedDoubt<Arrival>) -> TypedDoubt<Arrival> {
+    OUTDATED_REPORT.text.clone_into(&mut doubt.doubt.text);
+    doubt.caused_by(&OUTDATED_REPORT)
+}
 
 fn arrival(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<Arrival> {
     TypedDoubt::new(doubt)

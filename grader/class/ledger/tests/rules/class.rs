@@ -73,6 +73,7 @@ impl Class {
             has_group_roster: false,
             has_late_report: false,
             download_doubt: None,
+            groups_doubt: None,
             counts: None,
             branch: None,
             staff: Vec::new(),
@@ -236,7 +237,7 @@ impl Class {
         let teams: Vec<&[String]> =
             self.students.iter().map(|student| &student.accounts[..]).collect();
         self.ledger.add_download("download.zip", time(0), &teams);
-        self.policy.students = self.ledger.assign_teams(self.students.clone());
+        self.policy.students = self.ledger.assign_teams(self.students.clone(), true);
         loop {
             let decision = decide(&self.ledger, &self.policy);
             if decision.grades.iter().all(|grade| grade.needs.is_empty()) {

@@ -193,7 +193,7 @@ impl<'a> Class<'a> {
         for (account, repair) in &self.repairs {
             self.ledger.record(account, repair.clone());
         }
-        self.policy = policy(settings, download.hour, self.ledger.assign_teams(students));
+        self.policy = policy(settings, download.hour, self.ledger.assign_teams(students, true));
         self.settle();
         let repairs = self.repairs_at(download.hour);
         self.repairs.extend(repairs);
@@ -448,6 +448,7 @@ fn policy(settings: Settings, hour: i64, students: Students) -> Policy {
         has_group_roster: false,
         has_late_report: false,
         download_doubt: None,
+        groups_doubt: None,
         counts: settings.counts,
         branch: settings.names_branch.then(|| BRANCH.to_owned()),
         staff: Vec::from_iter(settings.names_staff.then(|| STAFF.to_owned())),

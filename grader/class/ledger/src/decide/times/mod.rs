@@ -20,7 +20,7 @@ use super::candidate::Candidate;
 use super::scenario::Scenario;
 use crate::hand_in::Kind;
 use crate::penalty::When;
-use crate::questions::times::{Arrival, OUTDATED_REPORT, TimeSource, TimedUpload};
+use crate::questions::times::{Arrival, TimeSource, TimedUpload, with_outdated_report};
 use crate::questions::{Completeness, TypedDoubt};
 pub(super) use stated::Stated;
 
@@ -142,7 +142,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
     fn choose_arrival(&mut self, doubt: TypedDoubt<Arrival>, upload: &Candidate<'_>) -> Arrival {
         let is_reported =
             self.row.policy.has_late_report && upload.hand_in.is_present && !upload.is_excepted;
-        self.choose(if is_reported { doubt.caused_by(&OUTDATED_REPORT) } else { doubt })
+        self.choose(if is_reported { with_outdated_report(doubt) } else { doubt })
     }
 
     /// Returns the submission time of an upload if it arrived as `arrival` says, for example one
