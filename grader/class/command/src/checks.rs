@@ -153,8 +153,8 @@ pub(crate) fn check_hand_graded_are_new(students: &[Student], term: &Term) -> Re
             && pairs.iter().all(|(old, new)| old == new)
         {
             return Err(Stop::usage(format!(
-                "the exceptions file has the same hand-graded points as the earlier lab `{}`, so it \
-                 seems to be that lab's file. Use a new exceptions file for each lab",
+                "the exceptions file has the same hand-graded points as the earlier lab `{}`, so \
+                 it seems to be that lab's file. Use a new exceptions file for each lab",
                 lab.display_name
             )));
         }

@@ -505,8 +505,8 @@ fn opening_message(
     let tests = &class.plan.tests;
     let maximum = overview::describe_maximum(&class.policy).unwrap_or_default();
     format!(
-        "{maximum}the class has {}{details}; grading uses {} of each test, {} at a time, and seed {}\n\
-         {rescored}",
+        "{maximum}the class has {}{details}; grading uses {} of each test, {} at a time, and \
+         seed {}\n{rescored}",
         plural(grades.len() as u64, "submission"),
         plural(tests.count, "run"),
         plural(workers::concurrency(tests.jobs) as u64, "submission"),

@@ -16,7 +16,7 @@ use class_ledger::policy::Policy;
 use reports::class::{Class, Topic};
 use reports::{Shard, replay};
 
-use crate::plan::ClassPlan;
+use crate::plan::{ClassPlan, default_out_folder};
 use crate::state::{self, ClassState, LEDGER_FILE};
 use crate::terminal;
 
@@ -28,7 +28,7 @@ pub(crate) fn check(plan: &ClassPlan, state: &ClassState, suites: &[String]) -> 
         return None;
     }
     let earlier_labs: BTreeSet<&PathBuf> = state.term.labs.iter().map(|lab| &lab.folder).collect();
-    let mut folders = neighbours(&plan.default_out_folder);
+    let mut folders = neighbours(&default_out_folder(&plan.download, Shard::ALL));
     folders.extend(earlier_labs.iter().copied().cloned());
     folders.remove(&plan.out_folder.canonicalize().ok()?);
     let compare = |folder: &PathBuf| {
@@ -44,9 +44,10 @@ pub(crate) fn check(plan: &ClassPlan, state: &ClassState, suites: &[String]) -> 
         let Overlap { total, in_both, repeated, continued, download } = overlap;
         // The clones for the next lab also continue the clones for this lab.
         let common = if is_other_lab || is_due_equal == Some(false) { repeated } else { continued };
-        let is_suspicious = match is_other_lab {
-            true => common > 1 && common * 2 > total,
-            false => !plan.is_out_chosen && common > 0 && common * 4 >= in_both,
+        let is_suspicious = if is_other_lab {
+            common > 1 && common * 2 > total
+        } else {
+            !plan.is_out_chosen && common > 0 && common * 4 >= in_both
         };
         let first_use = download.first_use.as_ref().map(|(_, time)| *time);
         let doubt = || doubt(&state.ledger, folder, &overlap, common, is_other_lab);

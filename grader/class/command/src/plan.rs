@@ -2,6 +2,7 @@
 //! `ClassPlan`.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -112,8 +113,6 @@ pub struct ClassPlan {
     pub accept_missing: bool,
     /// The grades folder, to which all reports are written.
     pub out_folder: PathBuf,
-    /// The grades folder that is used without `--out`.
-    pub(crate) default_out_folder: PathBuf,
     /// Whether `--out` or the settings specify the grades folder.
     pub(crate) is_out_chosen: bool,
     _lock: FolderLock,
@@ -223,9 +222,8 @@ impl ClassPlan {
         let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
         let list = args.list.or_else(|| class.list.clone());
         let out = args.out.or_else(|| class.out.clone());
-        let (is_out_chosen, default_out_folder) =
-            (out.is_some(), default_out_folder(&args.folder, shard));
-        let out = out.unwrap_or_else(|| default_out_folder.clone());
+        let is_out_chosen = out.is_some();
+        let out = out.unwrap_or_else(|| default_out_folder(&args.folder, shard));
         let canvas_files = CanvasFiles::find(
             args.groups.or_else(|| class.groups.clone()),
             args.late_report.or_else(|| class.late_report.clone()),
@@ -239,18 +237,10 @@ impl ClassPlan {
         let summary = Class::read(&out).ok();
         let file = settings.file.as_ref().map(|file| file.path.clone());
         let course_paths = [&list, &exceptions, &starter, &settings.go.tests, &file];
-        let course_files = course_paths
-            .into_iter()
-            .flatten()
-            .chain([&out])
-            .chain(canvas_files.paths())
-            .filter_map(|path| path.canonicalize().ok())
-            .collect();
-        let zones =
-            [&out].into_iter().chain(&args.merge).filter_map(|folder| recorded_zone(folder));
-        let zones = zones.chain(taken_over.iter().filter_map(|class| class.time_zone.clone()));
-        let (zone, zone_source) = resolve_time_zone(settings, zones)?;
-        let calendar = Calendar { zone, order: settings.late.date_order };
+        let course_paths = course_paths.into_iter().flatten().chain(canvas_files.paths());
+        let course_files = course_paths.chain([&out]).flat_map(fs::canonicalize).collect();
+        let folders = [&out].into_iter().chain(&args.merge);
+        let (calendar, zone_source) = resolve_calendar(settings, folders, taken_over.as_ref())?;
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
@@ -261,7 +251,6 @@ impl ClassPlan {
         };
         let earlier_labs = earlier_labs(args.earlier, settings);
         let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
-        let maximum = maximum(settings, exceptions.as_ref())?;
         Ok(Self {
             _lock: lock,
             download: args.folder,
@@ -285,7 +274,6 @@ impl ClassPlan {
             summary: summary.or_else(|| taken_over.clone()),
             canvas_files,
             out_folder: out,
-            default_out_folder,
             is_out_chosen,
             exports: match args.export.export {
                 from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
@@ -298,17 +286,15 @@ impl ClassPlan {
             take_over: args.take_over,
             taken_over,
             shard,
-            durations_s: args
-                .costs
-                .map_or_else(|| Ok(BTreeMap::new()), |folder| read_durations(&folder))?,
+            durations_s: args.costs.as_deref().map(read_durations).transpose()?.unwrap_or_default(),
             merge: args.merge,
             zone_source,
+            maximum: maximum(settings, exceptions.as_ref())?,
             exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
             tests,
             seed_given,
             scoring,
-            maximum,
             html: args.html.unwrap_or(class.html),
             submission_time: args
                 .submission_time
@@ -371,6 +357,19 @@ pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
     platforms::importers().into_iter().filter(is_named).collect()
 }
 
+/// Returns the calendar of the class, and a phrase that explains where its time zone comes from.
+/// The grades `folders` and the `taken_over` class may have recorded a time zone.
+fn resolve_calendar<'a>(
+    settings: &Settings,
+    folders: impl Iterator<Item = &'a PathBuf>,
+    taken_over: Option<&Class>,
+) -> Result<(Calendar, &'static str)> {
+    let zones = folders.filter_map(|folder| recorded_zone(folder));
+    let zones = zones.chain(taken_over.and_then(|class| class.time_zone.clone()));
+    let (zone, source) = resolve_time_zone(settings, zones)?;
+    Ok((Calendar { zone, order: settings.late.date_order }, source))
+}
+
 /// Returns the time zone of the class and a phrase that explains its source. The `time-zone`
 /// setting has priority, then the first of the previously recorded `zones`, then the system's time
 /// zone.
@@ -427,7 +426,7 @@ fn read_durations(folder: &Path) -> Result<BTreeMap<String, f64>> {
 
 /// Returns the default grades folder. It is next to the submissions folder `class`, because a
 /// folder inside `class` would be mistaken for a submission.
-fn default_out_folder(class: &Path, shard: Shard) -> PathBuf {
+pub(crate) fn default_out_folder(class: &Path, shard: Shard) -> PathBuf {
     let class = std::path::absolute(class).unwrap_or_else(|_| class.to_owned());
     let name = class.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let name = archive::stem(&name).filter(|_| class.is_file()).unwrap_or(&name);

@@ -205,10 +205,10 @@ fn keep_only_extensions(uploads: &mut [LateUpload], class_due: &Zoned) {
     let earliest = uploads.iter().filter_map(|upload| upload.due.as_ref()).map(days_later).min();
     let shift = i32::from(earliest == Some(1));
     for upload in uploads {
-        let due = upload.due.take().and_then(|due| match upload.has_time_of_day {
-            true => Some(due),
-            false => class_due.checked_add((days_later(&due) - shift).days()).ok(),
-        });
+        let mut due = upload.due.take();
+        if !upload.has_time_of_day {
+            due = due.and_then(|due| class_due.checked_add((days_later(&due) - shift).days()).ok());
+        }
         upload.due = due.filter(|due| days_after(due.timestamp(), class_due) > 0);
     }
 }

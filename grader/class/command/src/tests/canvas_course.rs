@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use class_import_export::export::feedback::Feedback;
-use reports::class::{Class, Question};
+use reports::class::{Answer, Class, Question};
 
 use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
@@ -163,7 +163,7 @@ impl Grading {
     #[track_caller]
     pub(crate) fn answer(&self, name: &str) -> String {
         let question = self.question();
-        let names: Vec<&str> = question.answers.iter().map(|each| each.shown_choice()).collect();
+        let names: Vec<&str> = question.answers.iter().map(Answer::shown_choice).collect();
         assert!(names.contains(&name), "{names:?}");
         format!("--answer {}={name}", question.id)
     }

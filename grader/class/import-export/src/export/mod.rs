@@ -10,7 +10,7 @@ pub mod feedback;
 mod record;
 mod scaling;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use reports::class::{Class, Line, Question, Row, Status, Topic};
@@ -122,6 +122,41 @@ impl Importer {
         Ok(sheet)
     }
 
+    /// Returns the warnings about the students who are `left_out` of the export, whose grade is
+    /// `lowered`, or who get new `zeros`.
+    fn warnings_about_students(
+        &self,
+        left_out: &[String],
+        lowered: &[String],
+        zeros: &[String],
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !left_out.is_empty() {
+            warnings.push(format!(
+                "these students are left out of {}: {}",
+                self.file(),
+                left_out.join(", ")
+            ));
+        }
+        if !lowered.is_empty() {
+            let grades = plural(lowered.len() as u64, "grade");
+            warnings.push(format!(
+                "importing {} will lower {grades}: {}",
+                self.file(),
+                lowered.join(", ")
+            ));
+        }
+        if self.may_skip_zero && !zeros.is_empty() {
+            warnings.push(format!(
+                "some versions of {} do not import a grade of 0. After the import, check the \
+                 grades of these students: {}",
+                self.platform,
+                zeros.join(", ")
+            ));
+        }
+        warnings
+    }
+
     /// Exports the grades of `class`, assuming that there was no earlier export. Fails if the
     /// assignment, its maximum points or the students' IDs on the platform are uncertain.
     pub fn export(&'static self, class: &Class) -> Result<Export> {
@@ -176,6 +211,12 @@ impl Importer {
                 Err(reason) => left_out.push(format!("{id} ({reason})")),
             }
         }
+        let all_rows = class.submissions.iter().map(|row| &row.id);
+        let mut waiting_rows: BTreeSet<&String> =
+            all_rows.chain(facts.contents.uploads.keys()).collect();
+        for row in changes.iter().flat_map(|change| &change.rows) {
+            waiting_rows.remove(&row.id);
+        }
         let scaled =
             ((sheet.max_points - class_max).abs() > 0.005).then_some((class_max, sheet.max_points));
         let guessed_scale = scaled.filter(|_| class.maximum.is_none());
@@ -188,33 +229,19 @@ impl Importer {
             new_zeros: zeros,
             questions,
             history,
-        } = CheckedChanges::check(self, &sheet, changes, scale_question, facts, answers);
+        } = CheckedChanges::check(
+            self,
+            &sheet,
+            changes,
+            &waiting_rows,
+            scale_question,
+            facts,
+            answers,
+        );
         let Sheet { ref list, grade_column, .. } = sheet;
         left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's student list)")));
-        if !left_out.is_empty() {
-            warnings.push(format!(
-                "these students are left out of {}: {}",
-                self.file(),
-                left_out.join(", ")
-            ));
-        }
-        if !lowered.is_empty() {
-            let grades = plural(lowered.len() as u64, "grade");
-            warnings.push(format!(
-                "importing {} will lower {grades}: {}",
-                self.file(),
-                lowered.join(", ")
-            ));
-        }
-        if self.may_skip_zero && !zeros.is_empty() {
-            warnings.push(format!(
-                "some versions of {} do not import a grade of 0. After the import, check the \
-                 grades of these students: {}",
-                self.platform,
-                zeros.join(", ")
-            ));
-        }
+        warnings.extend(self.warnings_about_students(&left_out, &lowered, &zeros));
         let points_line = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {
             text: to_csv(&list.headings, points_line.into_iter().chain(&lines)),

@@ -51,20 +51,21 @@ pub(crate) struct CheckedChanges {
 
 impl CheckedChanges {
     /// Compares the `wanted` changes with the grades on the platform, and decides which changes are
-    /// exported. Nothing is exported if there is a `scale_question`.
+    /// exported. `waiting_rows` have no final grade. Nothing is exported if there is a
+    /// `scale_question`.
     pub(crate) fn check(
         importer: &Importer,
         sheet: &Sheet,
         wanted: Vec<GradeChange<'_>>,
+        waiting_rows: &BTreeSet<&String>,
         scale_question: Option<Question>,
         facts: &Facts,
         answers: &Answers,
     ) -> Self {
         let mut history = ExportHistory::load(importer, sheet, facts);
-        let final_rows = wanted.iter().flat_map(|change| &change.rows).map(|row| &row.id).collect();
-        let column_question = history.ask_about_assignment(sheet, &final_rows, facts, answers);
+        let column_question = history.ask_about_assignment(sheet, waiting_rows, facts, answers);
         if column_question.is_none() {
-            history.record_uploads(&final_rows, &facts.contents.uploads);
+            history.record_uploads(waiting_rows, &facts.contents.uploads);
         }
         let column_problem = match column_question {
             Some(_) => "the uploads may belong to another assignment",
@@ -194,27 +195,27 @@ impl ExportHistory {
         !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
     }
 
-    /// Records the `current` uploads of the `final_rows`. A row under review keeps its old upload,
-    /// because its current upload may come from a wrong download.
+    /// Records the `current` uploads. The `waiting_rows` keep their old uploads, because their
+    /// current uploads may come from a wrong download.
     fn record_uploads(
         &mut self,
-        final_rows: &BTreeSet<&String>,
+        waiting_rows: &BTreeSet<&String>,
         current: &BTreeMap<String, String>,
     ) {
-        self.uploads.retain(|id, _| current.contains_key(id));
-        for (id, digest) in current.iter().filter(|(id, _)| final_rows.contains(id)) {
+        self.uploads.retain(|id, _| waiting_rows.contains(id));
+        for (id, digest) in current.iter().filter(|(id, _)| !waiting_rows.contains(id)) {
             self.uploads.insert(id.clone(), digest.clone());
         }
     }
 
     /// Returns a question that asks the instructor whether the uploads belong to a different
     /// assignment. The question is asked if most uploads have changed since the last export, unless
-    /// the instructor has already confirmed these changes. The question waits while no new upload is
-    /// among the `final_rows`, because another question may be about the same problem.
+    /// the instructor has already confirmed these changes. It is postponed while only
+    /// `waiting_rows` have changed, because their questions may be about the same problem.
     fn ask_about_assignment(
         &self,
         sheet: &Sheet,
-        final_rows: &BTreeSet<&String>,
+        waiting_rows: &BTreeSet<&String>,
         facts: &Facts,
         answers: &Answers,
     ) -> Option<Question> {
@@ -228,8 +229,7 @@ impl ExportHistory {
         let changed: Vec<_> =
             old_uploads.iter().filter(|(_, old)| !current_digests.contains(old)).collect();
         let is_most = |count: usize| count > 1 && count * 2 > old_uploads.len();
-        let is_waiting = |id: &String| current.contains_key(id) && !final_rows.contains(id);
-        if !is_most(changed.len()) || changed.iter().all(|(id, _)| is_waiting(id)) {
+        if !is_most(changed.len()) || changed.iter().all(|(id, _)| waiting_rows.contains(id)) {
             return None;
         }
         let text = format!(

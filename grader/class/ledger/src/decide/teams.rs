@@ -189,7 +189,7 @@ impl<'a> Scenario<'_, 'a> {
             self.membership = match self.choose(teams::changed(student, &change)) {
                 Teams::AsRecorded => Membership::AsRecorded,
                 Teams::AsListed => Membership::AsListed,
-                Teams::AsJoined => Membership::AsJoined,
+                Teams::Joined => Membership::AsJoined,
             };
         }
         student.all_accounts().collect()

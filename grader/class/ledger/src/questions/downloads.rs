@@ -56,7 +56,8 @@ pub(crate) fn other_assignment(
 /// Creates the question for a download that is older than a download that was graded before.
 pub(crate) fn outdated(ledger: &Ledger) -> Doubt {
     let text = "This download is older than a download that you have already graded, and lacks \
-                newer uploads. Should it be graded anyway? If not, pass the newest download.";
+                newer uploads. Should it be graded anyway? If not, pass the newest download, \
+                or download the uploads again.";
     let facts =
         ["outdated download", &ledger.current_download, &ledger.downloads.len().to_string()];
     Doubt::new(Topic::Class, &facts, text)

@@ -18,7 +18,7 @@ pub(crate) enum Teams {
     AsListed,
     /// Each upload stays with its recorded team. A student who has joined a team gets that team's
     /// work.
-    AsJoined,
+    Joined,
 }
 
 /// The effect of a changed student list on one student.
@@ -65,7 +65,7 @@ pub(crate) fn changed(student: &Student, change: &TeamChange<'_>) -> TypedDoubt<
         .with_answer(Teams::AsListed, corrected, IF_CORRECTED_LIST, Role::IfDifferent)
         .named(CORRECTED_LIST);
     if change.has_joined {
-        typed = typed.with_answer(Teams::AsJoined, NEW_TEAMS, IF_NEW_TEAMS, Role::IfDifferent);
+        typed = typed.with_answer(Teams::Joined, NEW_TEAMS, IF_NEW_TEAMS, Role::IfDifferent);
     }
     typed = typed.with_accept(Teams::AsRecorded, EARLIER_TEAMS, IF_EARLIER_TEAMS);
     if !change.has_joined {
