@@ -73,6 +73,7 @@ fn show_class(
         let exports = Exports::generate(&platforms, &mut class, &folders, &facts, &answers)?;
         folders.write_summary(class::FILE, &class.to_json())?;
         exports.write(&folders, &mut facts)?;
+        crate::class::term::warn_if_earlier_lab_is_newer(folder);
         let has_open_questions =
             class.questions().iter().any(|(question, _)| question.topic != Topic::Gradebook);
         return Ok(if has_open_questions || exports.has_questions() {

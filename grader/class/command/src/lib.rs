@@ -101,7 +101,7 @@ mod state;
 mod stored_keys;
 mod student_view;
 pub mod summary;
-mod term;
+pub mod term;
 mod upgrade;
 mod withdrawal;
 mod writer;

@@ -126,8 +126,11 @@ pub(crate) fn build(
     let (exceptions, extras) = checked_exceptions(plan, members, state, grades)?;
     let columns: Vec<_> =
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
-    let listings =
+    let mut listings =
         list::listings(&columns, &plan.calendar, plan.late.as_ref().map(|late| &late.due))?;
+    if let Some(report) = &plan.canvas_files.late_uploads {
+        report.complete(members, &mut listings);
+    }
     let used_grace =
         plan.grace_days.map(|allowed| grace::used_grace_days(members, &mut state.term, allowed));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
@@ -140,10 +143,7 @@ pub(crate) fn build(
     let earlier_by_id: BTreeMap<&str, &Row> =
         earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row)).collect();
     let mut students = Vec::with_capacity(members.len());
-    for (member, mut listing) in members.iter().zip(listings) {
-        if let Some(report) = &plan.canvas_files.late_uploads {
-            report.complete(member, &mut listing);
-        }
+    for (member, listing) in members.iter().zip(listings) {
         let id_prefix = format!("{}/", member.id);
         let folder_exceptions =
             exceptions.range(id_prefix.clone()..).map_while(|(id, exception)| {

@@ -363,10 +363,12 @@ impl ReportWriter<'_> {
             return format!("{} of {} points for {SHOWN_TESTS}", shown.points, shown.of);
         };
         let points = Score { points, ..shown }.rounded().points;
-        match self.adjustment.by_hand {
-            Some(_) => format!("{points} points"),
-            None => format!("{points} points without the tests that this report does not show"),
+        if self.adjustment.by_hand.is_some() {
+            return format!("{points} points");
         }
+        let beyond_tests = self.maximum.map_or(0.0, |maximum| maximum - self.full_score);
+        let of = Score { of: shown.of + beyond_tests.max(0.0), ..shown }.rounded().of;
+        format!("{points} of {of} points for the work shown in this report")
     }
 
     /// Returns the heading of the report for a whole group. It contains the points of the team,

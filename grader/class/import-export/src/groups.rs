@@ -82,6 +82,12 @@ fn look_up_groups(source: &Table, list: &Table) -> Vec<Option<String>> {
     best.1
 }
 
+/// Returns whether the upload of `member` has the name of the student's group.
+pub(crate) fn has_group_upload(member: &Member) -> bool {
+    let names = member.handed_in.origin.as_ref().zip(group_name(&member.columns));
+    names.is_some_and(|(origin, group)| letters_key(&origin.owner) == letters_key(&group))
+}
+
 /// Compares the groups of `members`, which come from a roster, with the download. In a group
 /// assignment, Canvas names each upload after the group of its owner. Returns a doubt if an upload
 /// has a different name.
@@ -89,9 +95,9 @@ pub fn contradiction(members: &[Member]) -> Option<Doubt> {
     let (mut has_group_uploads, mut contradictions) = (false, Vec::new());
     for member in members.iter().filter(|member| member.is_author && member.listed_as.is_some()) {
         let Some(origin) = &member.handed_in.origin else { continue };
-        let (owner, group) = (letters_key(&origin.owner), group_name(&member.columns));
-        let Some(group) = group.filter(|_| !owner.is_empty()) else { continue };
-        if owner == letters_key(&group) {
+        let group = group_name(&member.columns).filter(|_| !origin.owner.is_empty());
+        let Some(group) = group else { continue };
+        if has_group_upload(member) {
             has_group_uploads = true;
         } else {
             contradictions.push((&member.id, &origin.owner, group));

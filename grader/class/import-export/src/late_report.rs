@@ -10,11 +10,12 @@ use std::path::Path;
 use anyhow::{Context, bail, ensure};
 use class_late_work::lateness::days_after;
 use class_late_work::time::{Calendar, Meaning};
-use class_ledger::policy::{Listing, SubmissionStatus};
+use class_ledger::policy::{LateMark, Listing, SubmissionStatus};
 use jiff::{SignedDuration, ToSpan, Zoned};
 use protocol::harmless;
 use reports::remarks;
 
+use crate::groups::has_group_upload;
 use crate::lookup::key;
 use crate::member::Member;
 use crate::table::Table;
@@ -33,7 +34,7 @@ const OTHER_LAB_DIFFERENCE: SignedDuration = SignedDuration::from_hours(7 * 24);
 pub struct LateReport {
     /// The title of the assignment. `None` if the report has no line for this lab.
     pub assignment: Option<String>,
-    /// The title of an assignment that was due before this lab, and has late uploads.
+    /// The title of the last assignment that was due before this lab and has late uploads.
     pub earlier_assignment: Option<String>,
     /// The times of each late student, keyed by the normalized Canvas user ID.
     students: BTreeMap<String, LateUpload>,
@@ -47,6 +48,21 @@ struct LateUpload {
     /// The student's due date on Canvas.
     due: Option<Zoned>,
     has_time_of_day: bool,
+}
+
+impl LateUpload {
+    fn add_to(&self, listing: &mut Listing) {
+        listing.due = listing.due.take().or_else(|| self.due.clone());
+        if listing.submitted.is_none() {
+            listing.submitted = Some(self.submitted.clone());
+            listing.status = Some(SubmissionStatus {
+                platform: "Canvas",
+                is_submitted: true,
+                is_late: true,
+                ..SubmissionStatus::default()
+            });
+        }
+    }
 }
 
 /// The facts that identify the lab among the assignments in the report.
@@ -90,9 +106,10 @@ impl LateReport {
                 gap.abs().as_hours() / 24
             );
         }
-        let mut others = uploads.iter().filter(|upload| !is_for_lab(upload));
-        let earlier =
-            others.find(|upload| offset(upload).is_some_and(|gap| gap <= -MAX_DUE_DIFFERENCE));
+        let is_earlier = |upload: &&LateUpload| {
+            !is_for_lab(upload) && offset(upload).is_some_and(|gap| gap <= -MAX_DUE_DIFFERENCE)
+        };
+        let earlier = uploads.iter().filter(is_earlier).max_by_key(|upload| offset(upload));
         let earlier_assignment = earlier.map(|upload| upload.assignment.clone());
         let titles = uploads.iter().filter(is_for_lab).map(|upload| upload.assignment.clone());
         let mut titles: BTreeSet<String> = titles.collect();
@@ -116,19 +133,35 @@ impl LateReport {
         self.students.len()
     }
 
-    /// Adds the report's times for `member` to `listing`. Times that the student list already
+    /// Adds the report's times to the `listings` of `members`. Times that the student list already
     /// specifies are kept.
-    pub fn complete(&self, member: &Member, listing: &mut Listing) {
-        let Some(upload) = self.students.get(&canvas_id(member)) else { return };
-        listing.due = listing.due.take().or_else(|| upload.due.clone());
-        if listing.submitted.is_none() {
-            listing.submitted = Some(upload.submitted.clone());
-            listing.status = Some(SubmissionStatus {
-                platform: "Canvas",
-                is_submitted: true,
-                is_late: true,
-                ..SubmissionStatus::default()
-            });
+    pub fn complete(&self, members: &[Member], listings: &mut [Listing]) {
+        let late_upload = |index: &usize| self.students.get(&canvas_id(&members[*index]));
+        let mut groups = BTreeMap::<&String, Vec<usize>>::new();
+        for (index, (member, listing)) in members.iter().zip(&mut *listings).enumerate() {
+            if let Some(upload) = late_upload(&index) {
+                upload.add_to(listing);
+            }
+            if let Some(account) = member.accounts.first().filter(|_| has_group_upload(member)) {
+                listing.late_mark = LateMark::ForGroup;
+                groups.entry(account).or_default().push(index);
+            }
+        }
+        // In a group assignment, Canvas gives every member a submission. If the report confirms
+        // that, a member of a late group who is missing from the report has an extension.
+        if groups.values().all(|group| group.iter().filter_map(late_upload).count() < 2) {
+            return;
+        }
+        for group in groups.values() {
+            let Some(upload) = group.iter().find_map(late_upload) else { continue };
+            for &index in group.iter().filter(|index| late_upload(index).is_none()) {
+                listings[index].due.get_or_insert_with(|| upload.submitted.clone());
+                if members[index].is_author {
+                    for &partner in group {
+                        listings[partner].late_mark = LateMark::Missing;
+                    }
+                }
+            }
         }
     }
 

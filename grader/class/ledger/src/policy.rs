@@ -130,6 +130,20 @@ pub struct Listing {
     pub submitted: Option<Zoned>,
     pub due: Option<Zoned>,
     pub status: Option<SubmissionStatus>,
+    pub late_mark: LateMark,
+}
+
+/// What the mark "late" on an upload, or its absence, says about a student. The platform compares
+/// the upload with the due date of only one student, whose ID is in the file name.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LateMark {
+    /// The mark is all that the platform says about the student's partners.
+    #[default]
+    ForUploader,
+    /// The platform's report lists each late member of a group, and agrees with the mark.
+    ForGroup,
+    /// The upload is late, but lacks the mark because the student in its name has an extension.
+    Missing,
 }
 
 /// The status of a submission in a list that a platform exported.

@@ -98,7 +98,7 @@ fn grader_remembers_instructor_answers_until_the_submitted_files_change() {
     let second = paste_answer(&dir, &first, "bob", 124);
     let third = paste_answer(&dir, &second, "new", 124);
     assert!(third.contains("3 of 5 students have no submission"), "{third}");
-    paste_answer(&dir, &third, "nobody", 0);
+    paste_answer(&dir, &third, "give-zero", 0);
     run_for_output(&dir, &format!("{command} --again ann"), 0);
     assert_data_eq!(
         summary_rows(&dir),
@@ -429,6 +429,7 @@ fn upload_needs_review_if_only_the_files_or_only_the_timestamp_changed() {
     assert!(
         call("good", 10, 124).contains("The uploaded files have changed, but the submission time")
     );
-    assert!(call("half", 11, 124).contains("The submission time is now later than before"));
+    let confirmed = paste_answer(&dir, &call("half", 11, 124), "older-download", 124);
+    assert!(confirmed.contains("The submission time is now later than before"), "{confirmed}");
     call("good", 11, 0);
 }

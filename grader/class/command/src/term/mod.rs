@@ -13,6 +13,8 @@ use reports::class::Class;
 
 use crate::exit::{Result, Stop};
 use crate::plan::ClassPlan;
+use crate::state::LEDGER_FILE;
+use crate::terminal;
 pub(crate) use links::{GraceBalance, StoredTerm};
 use links::{Link, canonical};
 
@@ -263,6 +265,30 @@ impl LabSearch {
         let labs = order.into_iter().map(|number| std::mem::take(&mut self.labs[number]));
         let labs = labs.map(|lab| EarlierLab { display_name: name(&lab.folder), ..lab }).collect();
         Ok(Term { stored, labs, duplicates })
+    }
+}
+
+/// Warns if an earlier lab of the term was graded more recently than the lab in `folder`. The grace
+/// days in `folder` may then be outdated.
+pub fn warn_if_earlier_lab_is_newer(folder: &Path) {
+    let graded_at = |folder: &Path| folder.join(LEDGER_FILE).metadata().ok()?.modified().ok();
+    let mut labs = vec![canonical(folder)];
+    let mut next = 0;
+    while let Some(lab) = labs.get(next).cloned() {
+        let links = StoredTerm::read(&lab).and_then(|stored| stored.links(&lab, &labs));
+        for Link { folder: earlier, .. } in links.unwrap_or_default() {
+            if graded_at(&earlier) > graded_at(folder) {
+                return terminal::warn(&format!(
+                    "the earlier lab in `{}` was graded again after this lab, so the grace days \
+                     may be outdated. Run this lab's `grader class` command before you import",
+                    earlier.display()
+                ));
+            }
+            if !labs.contains(&earlier) {
+                labs.push(earlier);
+            }
+        }
+        next += 1;
     }
 }
 

@@ -275,3 +275,40 @@ fn earlier_assignment_in_the_late_report_reveals_a_forgotten_or_wrong_option() {
     assert_contains(&course.grade(WITH_REPORT).question().text, "with `--earlier`");
     assert_eq!(course.grade("@/subs --earlier none").exported(), "101=80 102=80 103=80");
 }
+
+#[test]
+fn extension_on_canvas_applies_to_one_member_of_a_group() {
+    let course = CanvasCourse::new(6, 80, LATE);
+    course.write_roster(&PAIRS[..6]);
+    // Chloe and Finn have extensions. The upload of group B has Chloe's ID, so it lacks the mark.
+    course.download("subs", &[("a_LATE_101_1001", 2), ("b_103_1002", 2), ("c_LATE_105_1003", 2)]);
+    let lines = [101, 102, 104, 105].map(|id| (id, "Lab 3", DUE, "2026-09-19 10:00:00 UTC"));
+    course.write_late_report(&lines);
+    let grading = course.grade(&format!("{WITH_REPORT} --groups @/groups.csv"));
+    assert_eq!(grading.exported(), "101=72 102=72 103=80 104=72 105=72 106=80");
+}
+
+#[test]
+fn extension_of_the_uploader_raises_a_question_about_the_partner() {
+    for (name, expected) in [("still-late", "101=80 102=72"), ("on-time", "101=80 102=80")] {
+        let course = CanvasCourse::new(2, 80, LATE);
+        course.write_gradebook(80, &["A", "A"]);
+        course.download("subs", &[("abaraada_LATE_101_1001", 2)]);
+        course.write_late_report(&[(101, "Lab 3", DUE, "2026-09-19 10:00:00 UTC")]);
+        assert_eq!(course.grade(WITH_REPORT).exported(), "101=72 102=72");
+        course.download("subs", &[("abaraada_101_1001", 2)]);
+        course.write_late_report(&[]);
+        let answer = course.grade(WITH_REPORT).answer(name);
+        assert_eq!(course.grade(&format!("@/subs {answer}")).exported(), expected);
+    }
+}
+
+#[test]
+fn roster_of_another_group_set_raises_one_question() {
+    let course = course_with_pairs();
+    course.write_roster(&["P1", "P2", "P1", "P2", "P3", "P4", "P4", "P3"]);
+    let grading = course.grade("@/subs --groups @/groups.csv");
+    assert_contains(&grading.question().text, "has no groups with these names");
+    course.write_roster(&PAIRS);
+    assert_eq!(course.grade("@/subs --groups @/groups.csv").exported(), GRADES_OF_PAIRS);
+}

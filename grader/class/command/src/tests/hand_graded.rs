@@ -104,7 +104,7 @@ fn page_without_hidden_tests_opens_with_the_points_after_the_late_penalty() {
     assert_eq!(course.grade(GRADE).exported(), "101=80 102=72");
     assert_contains(
         &course.read("subs-grades/reports/102/student.txt"),
-        "36 points without the tests that this report does not show, graded\n40 of 40 points for \
+        "36 of 40 points for the work shown in this report, graded\n40 of 40 points for \
          the tests shown in this report, -4 for the late penalty\n",
     );
 }

@@ -71,9 +71,7 @@ impl OwnerResolver<'_> {
             );
             open[index] = self.ask_for_owner(index, &text, Some(line), matches);
         }
-        if groups.is_empty() {
-            self.combine_questions_about_groups(&mut open);
-        }
+        self.combine_questions_about_groups(&mut open, !groups.is_empty());
         let matched = matches.matched_authors();
         for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
             let text = format!(
@@ -94,20 +92,25 @@ impl OwnerResolver<'_> {
     }
 
     /// Replaces the `open` questions about the members of groups with one question about their
-    /// cause, which is that the student list has no groups.
-    fn combine_questions_about_groups(&self, open: &mut [Option<Question>]) {
+    /// cause, which is that the groups are missing or wrong.
+    fn combine_questions_about_groups(&self, open: &mut [Option<Question>], has_groups: bool) {
         let parts: Vec<Question> = open.iter().flatten().cloned().collect();
         if parts.len() <= MAX_SEPARATE_GROUP_QUESTIONS {
             return;
         }
         let shared = self.answers.share(&parts, &[]);
+        let cause = if has_groups {
+            "the roster or the column `group` has no groups with these names"
+        } else {
+            "the student list has no column `group`"
+        };
         let text = format!(
-            "{} uploads seem to belong to groups, but the student list has no column `group`. \
-             Should each upload be graded for one student only? If not, pass Canvas's roster of \
-             the group set with `--groups`, or add a column `group` to the list.",
+            "{} uploads seem to belong to groups, but {cause}. Should each upload count only for \
+             the student whose ID it has, and for any listed partners? If not, pass the roster of \
+             this lab's group set with `--groups`, or put its groups in a column `group`.",
             parts.len()
         );
-        let meaning = "yes, grade each upload only for the student whose ID it has";
+        let meaning = "yes, add no other partners";
         let combined = confirmation(Topic::Student, &[], &text, "no-partner", meaning);
         let combined = Question { id: shared.id, ..combined };
         for (question, choice) in open.iter_mut().filter(|slot| slot.is_some()).zip(shared.choices)

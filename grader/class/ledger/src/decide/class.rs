@@ -27,6 +27,12 @@ struct ZeroScoreGroup {
 /// possible mistake to the affected `grades` as a [`Doubt`], which the instructor may be asked
 /// about.
 pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
+    for Grade { questions, .. } in grades.iter_mut() {
+        // The time of an upload cannot be checked until its owners are known.
+        if questions.iter().any(|question| question.topic == Topic::Student) {
+            questions.retain(|question| question.topic != Topic::Late);
+        }
+    }
     for ZeroScoreGroup { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
         rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
         if rows.len() < 2 || rows.len() * 2 <= total {

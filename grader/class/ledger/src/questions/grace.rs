@@ -61,7 +61,10 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
         ),
     };
     let remedy = match cause.problem {
-        GraceProblem::NotCounted => "pass the previous lab's grades folder with `--earlier`",
+        GraceProblem::NotCounted => {
+            "pass the previous lab's grades folder with `--earlier`. For the first lab, pass \
+             `--earlier none`"
+        }
         _ => "finish or correct the grading of that lab first",
     };
     let text = format!(
@@ -75,7 +78,7 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
         .with_accept(
             GraceUsed::AsShown,
             "current-number",
-            "yes, use the grace days that the earlier labs show now",
+            "yes, use the number of grace days that the summary shows",
         )
         .shared_as(&["grace", &key], &text)
 }

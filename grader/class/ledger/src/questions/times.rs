@@ -19,8 +19,8 @@ const OUTDATED_REPORT: Cause = Cause {
 
 const OUTDATED_DOWNLOAD: Cause = Cause {
     text: "The download lacks uploads for which {} students have a submission time. Should the \
-           students be graded without these uploads? If not, download the uploads again, together \
-           with the file that contains the times.",
+           students be graded without these uploads? If not, download the uploads again, and \
+           check that the times and the groups are current.",
     name: "this-download",
     meaning: "yes, grade only the uploads in this download",
 };
@@ -150,6 +150,18 @@ impl TimedUpload<'_> {
              Do these times also apply to the new files? If not, download the student list again, \
              or correct the column `submitted` in the list or the `--exceptions` file.",
         )
+    }
+
+    /// Creates the question for a partner's upload that the platform has stopped marking as late.
+    /// [`DueTime::Other`] stands for the partner's deadline.
+    pub(crate) fn mark_was_removed(self) -> TypedDoubt<DueTime> {
+        let text = "A partner's upload was marked as late in an earlier download, but is on time \
+                    now. The partner has probably got an extension on the platform. Does that \
+                    extension apply to the whole team?";
+        let facts = ["mark removed", self.row, self.digest];
+        TypedDoubt::new(Doubt::new(Topic::Late, &facts, text))
+            .with_answer(DueTime::Own, "still-late", "no, keep the late days", Role::IfDifferent)
+            .with_accept(DueTime::Other, "on-time", "yes, treat the upload as on time")
     }
 
     /// Creates the question for an upload that is on time, although `platform` reports a late

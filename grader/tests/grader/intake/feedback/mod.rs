@@ -78,7 +78,7 @@ fn canvas_export_gives_students_only_their_own_feedback() {
         output_after_export(&dir, &format!("{command} --answer {question}=507"), 0),
         str![[r#"
 wrote feedback for 7 students to `class-grades/canvas-feedback.zip`, which contains 5 files. Upload it to the platform with "Re-Upload Submissions"
-no feedback file was written for 508: Canvas attaches feedback to an upload, and no upload from a Canvas download was graded
+no feedback file was written for 508: the student has no upload on Canvas to which the feedback could be attached
 
 "#]]
     );
@@ -121,9 +121,9 @@ this group report does not include late penalties or exceptions for individual s
         output_after_export(&dir, command, 0),
         str![[r#"
 wrote feedback for 4 students to `class-grades/canvas-feedback.zip`, which contains 3 files. Upload it to the platform with "Re-Upload Submissions"
-no feedback file was written for 508: Canvas attaches feedback to an upload, and no upload from a Canvas download was graded
 no feedback file was written for 502: the file would also reach a group member who is left out of the export
 no feedback file was written for 503: the grade is left out of the export
+no feedback file was written for 508: the student has no upload on Canvas to which the feedback could be attached
 no feedback file was written for 504: the student's report file is missing. To write the report again, run `grader class` with `--again ID`
 
 "#]]
@@ -169,7 +169,7 @@ fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
     assert_data_eq!(
         grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"),
         str![[r#"
-11: Grade: 90 of 100. Report: 0.9 points without the tests that this report does not show, graded; 1 of 1 points for the tests shown in this report, -0.1 for the late penalty; submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST). [grader c6d328]
+11: Grade: 90 of 100. Report: 0.9 of 1 points for the work shown in this report, graded; 1 of 1 points for the tests shown in this report, -0.1 for the late penalty; submitted 1 day late, so the late penalty is 10 % (submitted 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST). [grader dbc4c4]
 12: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: Grade: 0 of 100. Report: no points, no submission; nothing was submitted. [grader 11c3b4]
@@ -195,7 +195,7 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which conta
     assert_data_eq!(
         grade(&mut comments, regraded),
         str![[r#"
-11: Grade: 75 of 100. Report: 0 points without the tests that this report does not show, graded; 1 of 1 points for the tests shown in this report, -1 for the instructor's adjustment; the instructor adjusted the grade by -1: ‹b›a‹/b› ＆ b. [grader d8be0e]
+11: Grade: 75 of 100. Report: 0 of 1 points for the work shown in this report, graded; 1 of 1 points for the tests shown in this report, -1 for the instructor's adjustment; the instructor adjusted the grade by -1: ‹b›a‹/b› ＆ b. [grader 16d5d4]
 12: See me. Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: - ill,
@@ -220,7 +220,7 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which conta
         run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
     assert!(
         output.contains(
-            "no feedback file was written for any student: Canvas attaches feedback to an upload"
+            "no feedback file was written for any student: the student has no upload on Canvas"
         ),
         "{output}"
     );

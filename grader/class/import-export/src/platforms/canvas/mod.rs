@@ -84,7 +84,7 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
         "Canvas attaches feedback only to an uploaded file. If the student has uploaded a file, \
          run `grader class` again"
     } else {
-        "Canvas attaches feedback to an upload, and no upload from a Canvas download was graded"
+        "the student has no upload on Canvas to which the feedback could be attached"
     })?;
     match origin.owner_id.parse::<u64>() {
         Ok(owner) if recipients.student_ids.contains(&owner) => {

@@ -20,7 +20,8 @@ use super::candidate::Candidate;
 use super::scenario::Scenario;
 use crate::hand_in::Kind;
 use crate::penalty::When;
-use crate::questions::times::{Arrival, TimeSource, TimedUpload, with_outdated_report};
+use crate::policy::LateMark;
+use crate::questions::times::{Arrival, DueTime, TimeSource, TimedUpload, with_outdated_report};
 use crate::questions::{Completeness, TypedDoubt};
 pub(super) use stated::Stated;
 
@@ -30,6 +31,9 @@ impl<'r, 'a> Scenario<'r, 'a> {
     pub(super) fn settle_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'a>) {
         let hand_in = upload.hand_in;
         if let Some(late) = self.deadline.late {
+            if upload.when == When::ON_TIME && hand_in.is_present {
+                self.reconsider_missing_mark(upload, stated);
+            }
             let by_platform = upload.when;
             let late_status = stated.status.filter(|status| status.is_late);
             if let (Some(status), Some(listed)) = (late_status, stated.listed)
@@ -66,6 +70,30 @@ impl<'r, 'a> Scenario<'r, 'a> {
             digest: upload.digest(),
             due: self.row.class_due(),
             stated_time: stated.time().map(Zoned::timestamp),
+        }
+    }
+
+    /// Checks whether `upload` lacks the mark "late" only because a partner has an extension. If
+    /// so, the upload may still be late for this student.
+    fn reconsider_missing_mark(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>) {
+        let (row, serial) = (self.row, upload.hand_in.serial());
+        match row.student.listing.late_mark {
+            LateMark::Missing => upload.when = When::MarkedLate,
+            LateMark::ForUploader
+                if row.student.id != upload.account && stated.time().is_none() =>
+            {
+                let mut copies = self.hand_ins(upload.account, Kind::Upload).into_iter();
+                let marked = copies.find(|copy| {
+                    copy.hand_in.serial() == serial && copy.hand_in.handed_in.is_late == Some(true)
+                });
+                if let Some(marked) = marked.filter(|_| serial > 0)
+                    && self.choose(self.timed_upload(upload, stated).mark_was_removed())
+                        == DueTime::Own
+                {
+                    upload.when = marked.when;
+                }
+            }
+            LateMark::ForUploader | LateMark::ForGroup => {}
         }
     }
 
