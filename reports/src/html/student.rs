@@ -65,7 +65,7 @@ impl Heading {
                 }
                 _ => remark.text(),
             };
-            self.mentions(text)
+            text.split("; ").all(|part| self.mentions(part))
         };
         head.remarks.extend(report_remarks.into_iter().filter(|remark| !is_duplicate(remark)));
     }

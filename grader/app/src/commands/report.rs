@@ -73,7 +73,13 @@ fn show_class(
         let exports = Exports::generate(&platforms, &mut class, &folders, &facts, &answers)?;
         folders.write_summary(class::FILE, &class.to_json())?;
         exports.write(&folders, &mut facts)?;
-        crate::class::term::warn_if_earlier_lab_is_newer(folder);
+        if let Some(lab) = crate::class::term::regraded_earlier_lab(folder) {
+            crate::terminal::warn(&format!(
+                "the earlier lab in `{}` was graded again after this lab, so the grace days may be \
+                 outdated. Run this lab's `grader class` command before you import the grades",
+                lab.display()
+            ));
+        }
         let has_open_questions =
             class.questions().iter().any(|(question, _)| question.topic != Topic::Gradebook);
         return Ok(if has_open_questions || exports.has_questions() {

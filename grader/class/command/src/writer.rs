@@ -56,8 +56,6 @@ pub(crate) struct ReportWriter<'a> {
 const PROVISIONAL_NOTICE: &str =
     "these points may still change, because the submission is under review by the instructor";
 
-const HAND_GRADED_NOTICE: &str = "the grade includes a hand-graded part";
-
 /// Describes the tests in a report that omits hidden tests.
 const SHOWN_TESTS: &str = "the tests shown in this report";
 
@@ -106,7 +104,8 @@ impl ReportWriter<'_> {
         entry.row.days_late = adjustment.days_late;
 
         entry.time_zone.clone_from(&self.time_zone);
-        reasons.extend(adjustment.hand_graded.and(adjustment.describe_parts(earned, "the tests")));
+        let parts = adjustment.hand_graded.and(adjustment.describe_parts(earned, "the tests"));
+        reasons.splice(0..0, parts);
         reasons.extend(adjustment.why.clone());
         reasons.extend(entry.row.handed_in.notes.iter().cloned());
         entry.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
@@ -202,8 +201,8 @@ impl ReportWriter<'_> {
         self.scoring.scheme.mark(&mut full_report);
         if let Some(marks) = &mut full_report.score {
             let points = entry.row.earned.map(|_| entry.row.score.points);
-            let hand_graded = self.adjustment.hand_graded.map(|_| HAND_GRADED_NOTICE.to_owned());
-            let why = self.adjustment.why.clone().into_iter().chain(hand_graded);
+            let hand_graded = self.adjustment.hand_graded.map(|part| part.to_string());
+            let why = hand_graded.into_iter().chain(self.adjustment.why.clone());
             let why = why.reduce(|first, second| format!("{first}; {second}"));
             marks.adjusted = why.map(|why| Adjusted { points, why });
         }
@@ -326,8 +325,7 @@ impl ReportWriter<'_> {
                 Some(self.points_without_hidden_tests(*score))
             }
             None if has_hidden_tests && row.score.points > 0.0 => {
-                let hand_graded = self.adjustment.hand_graded;
-                parts = hand_graded.map(|part| format!("{} for the hand-graded part", part.points));
+                parts = self.adjustment.hand_graded.map(|part| part.to_string());
                 Some(format!("{} points", row.score.points))
             }
             None if has_hidden_tests => Some("no points".to_owned()),
@@ -386,8 +384,7 @@ impl ReportWriter<'_> {
         let reasons =
             cause.chain(&row.handed_in.notes).map(|reason| self.redactor.redact(reason, row));
         let hand_graded = self.adjustment.hand_graded.filter(|part| part.is_same_for_team);
-        let hand_graded =
-            hand_graded.map(|part| format!(" + {} for the hand-graded part", part.points));
+        let hand_graded = hand_graded.map(|part| format!(", {part}"));
         Heading {
             id: "your upload".to_owned(),
             name: None,
@@ -402,6 +399,9 @@ impl ReportWriter<'_> {
         let row = &entry.row;
         let Score { points, of: full_score } = row.score;
         let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
+        // With a hand-graded part, the reason starts with the parts of the grade. Give them a line.
+        let line_count = if row.hand_graded.is_some() { 2 } else { 1 };
+        let reasons = row.reason.iter().flat_map(|reason| reason.splitn(line_count, "; "));
         Heading {
             id: row.id.clone(),
             name: row.name.clone(),
@@ -409,7 +409,7 @@ impl ReportWriter<'_> {
             status: if provisional.is_some() { Status::Review } else { row.status },
             reasons: provisional
                 .into_iter()
-                .chain(row.reason.clone())
+                .chain(reasons.map(str::to_owned))
                 .chain(row.grace.map(|days| days.to_string()))
                 .collect(),
         }

@@ -2,7 +2,7 @@
 //! late penalty, grace days, manual grades and bonuses. The penalty per day is computed in
 //! `class-late-work`.
 
-use std::fmt::Write;
+use std::fmt;
 
 use class_late_work::lateness::{Late, days_after};
 use class_late_work::time;
@@ -184,6 +184,12 @@ pub struct HandGraded {
     pub is_same_for_team: bool,
 }
 
+impl fmt::Display for HandGraded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:+} for the hand-graded part", self.points)
+    }
+}
+
 /// The difference between the points from the tests and the final points.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
@@ -272,18 +278,13 @@ impl Adjustment {
     pub fn describe_parts(&self, earned: Score, tests: &str) -> Option<String> {
         self.apply(earned.points).filter(|_| self.by_hand.is_none())?;
         let penalty = self.before_penalty(earned.points) * self.cost.off;
+        let penalty = Score { points: penalty, ..earned }.rounded().points;
         let parts = [
-            (self.hand_graded.map(|part| part.points), "the hand-graded part"),
-            ((penalty > 0.0).then_some(-penalty), "the late penalty"),
-            (self.bonus, "the instructor's adjustment"),
+            Some(format!("{} of {} points for {tests}", earned.points, earned.of)),
+            self.hand_graded.map(|part| part.to_string()),
+            (penalty > 0.0).then(|| format!("-{penalty} for the late penalty")),
+            self.bonus.map(|bonus| format!("{bonus:+} for the instructor's adjustment")),
         ];
-        let mut text = format!("{} of {} points for {tests}", earned.points, earned.of);
-        for (points, part) in parts {
-            if let Some(points) = points {
-                let points = Score { points, ..earned }.rounded().points;
-                let _ = write!(text, ", {points:+} for {part}");
-            }
-        }
-        Some(text)
+        Some(parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
     }
 }

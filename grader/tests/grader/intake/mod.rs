@@ -3,6 +3,7 @@
 
 mod alternatives;
 mod archives;
+mod canvas_files;
 mod downloads;
 mod feedback;
 mod generated;

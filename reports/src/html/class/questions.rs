@@ -102,6 +102,7 @@ impl QuestionView {
             rows: rows.iter().map(to_pending).collect(),
             files: question.files.iter().map(|file| links.file_link(file, rows[0])).collect(),
             choices: answers.iter().map(|answer| Choice::new(id, answer, links)).collect(),
+            // A question about three or more uploads of groups has only one answer for all.
             takes_students: has_list
                 && question.topic == Topic::Student
                 && (rows.len() < 3 || answers.len() > 1)

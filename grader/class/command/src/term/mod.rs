@@ -14,7 +14,6 @@ use reports::class::Class;
 use crate::exit::{Result, Stop};
 use crate::plan::ClassPlan;
 use crate::state::LEDGER_FILE;
-use crate::terminal;
 pub(crate) use links::{GraceBalance, StoredTerm};
 use links::{Link, canonical};
 
@@ -268,28 +267,22 @@ impl LabSearch {
     }
 }
 
-/// Warns if an earlier lab of the term was graded more recently than the lab in `folder`. The grace
-/// days in `folder` may then be outdated.
-pub fn warn_if_earlier_lab_is_newer(folder: &Path) {
+/// Returns the folder of an earlier lab that was graded more recently than the lab in `folder`. The
+/// grace days in `folder` may then be outdated.
+pub fn regraded_earlier_lab(folder: &Path) -> Option<PathBuf> {
     let graded_at = |folder: &Path| folder.join(LEDGER_FILE).metadata().ok()?.modified().ok();
     let mut labs = vec![canonical(folder)];
     let mut next = 0;
     while let Some(lab) = labs.get(next).cloned() {
         let links = StoredTerm::read(&lab).and_then(|stored| stored.links(&lab, &labs));
-        for Link { folder: earlier, .. } in links.unwrap_or_default() {
-            if graded_at(&earlier) > graded_at(folder) {
-                return terminal::warn(&format!(
-                    "the earlier lab in `{}` was graded again after this lab, so the grace days \
-                     may be outdated. Run this lab's `grader class` command before you import",
-                    earlier.display()
-                ));
-            }
-            if !labs.contains(&earlier) {
-                labs.push(earlier);
+        for link in links.unwrap_or_default() {
+            if !labs.contains(&link.folder) {
+                labs.push(link.folder);
             }
         }
         next += 1;
     }
+    labs.into_iter().find(|lab| graded_at(lab) > graded_at(folder))
 }
 
 /// Reads the summary of the earlier lab in `folder`.

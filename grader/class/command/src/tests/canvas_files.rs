@@ -68,9 +68,9 @@ fn outdated_late_report_raises_one_question() {
     ];
     course.download("subs", &uploads);
     let grading = course.grade("@/subs");
-    assert_contains(&grading.question().text, "the report or the download is outdated");
+    assert_contains(&grading.question().text, "One of the two files is outdated");
     assert_eq!(grading.exported(), "103=72");
-    let answered = course.grade(&format!("@/subs {}", grading.answer("provisional-days")));
+    let answered = course.grade(&format!("@/subs {}", grading.answer("provisional-grades")));
     assert_eq!(answered.exported(), "101=72 102=72 103=72");
 }
 
@@ -81,7 +81,7 @@ fn download_that_is_older_than_the_late_report_raises_one_question() {
     let time = "2026-09-19 10:00:00 UTC";
     course.write_late_report(&[(102, "Lab 3", DUE, time), (103, "Lab 3", DUE, time)]);
     let grading = course.grade(WITH_REPORT);
-    assert_contains(&grading.question().text, "The download lacks uploads");
+    assert_contains(&grading.question().text, "One of the two files is outdated");
     assert_eq!(grading.exported(), "101=80");
 
     let uploads =
@@ -300,6 +300,10 @@ fn extension_of_the_uploader_raises_a_question_about_the_partner() {
         course.write_late_report(&[]);
         let answer = course.grade(WITH_REPORT).answer(name);
         assert_eq!(course.grade(&format!("@/subs {answer}")).exported(), expected);
+        // The answer also applies if the instructor passes the old files again.
+        course.download("subs", &[("abaraada_LATE_101_1001", 2)]);
+        course.write_late_report(&[(101, "Lab 3", DUE, "2026-09-19 10:00:00 UTC")]);
+        assert_eq!(course.grade(WITH_REPORT).exported(), expected);
     }
 }
 

@@ -279,3 +279,15 @@ fn grader_warns_when_grace_days_are_used_without_specifying_earlier_labs() {
     course.grade("t/1", "--earlier none");
     assert_eq!(warning("t/1"), None);
 }
+
+#[test]
+fn export_can_detect_that_an_earlier_lab_was_graded_again() {
+    let course = Course::with_two_labs();
+    course.grade("t/3", "--earlier @/t/2/grades");
+    let regraded = || crate::term::regraded_earlier_lab(&course.path("t/3/grades"));
+    assert_eq!(regraded(), None);
+    let ledger = fs::File::open(course.path("t/1/grades/ledger.json")).expect("a ledger");
+    let later = std::time::SystemTime::now() + std::time::Duration::from_mins(1);
+    ledger.set_modified(later).expect("a time");
+    assert!(regraded().is_some_and(|lab| lab.ends_with("t/1/grades")));
+}

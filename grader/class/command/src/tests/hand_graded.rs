@@ -20,7 +20,7 @@ fn late_penalty_applies_to_hand_graded_points_but_not_to_a_bonus() {
     assert_contains(
         &course.read("subs-grades/reports/102/student.txt"),
         "90.2 of 100 points, graded\n80 of 80 points for the tests, +18 for the hand-graded part, \
-         -9.8 for the late penalty, +2 for the instructor's adjustment;",
+         -9.8 for the late penalty, +2 for the instructor's adjustment\n",
     );
     course.write_gradebook(50, &[]);
     assert_eq!(course.grade(GRADE).exported(), "101=49 102=45.1");
@@ -61,7 +61,7 @@ fn partner_without_hand_graded_points_gets_the_points_of_the_team() {
     let group_page = |id| course.read(&format!("subs-grades/reports/{id}/group.txt"));
     assert_contains(
         &group_page(101),
-        "80 of 80 points for the tests + 18 for the hand-graded part",
+        "80 of 80 points for the tests, +18 for the hand-graded part",
     );
     assert_contains(&group_page(103), "40 of 80 points for the tests, graded");
 }

@@ -9,20 +9,13 @@ use crate::doubt::{Doubt, Role, id_of};
 use crate::penalty::{Timing, When};
 use crate::stored_keys::{self, TimeFacts};
 
-const OUTDATED_REPORT: Cause = Cause {
-    text: "The report on late assignments has no time for the current upload, so the report or the \
-           download is outdated. Should the provisional late days apply? If not, download both \
-           files again.",
-    name: "provisional-days",
-    meaning: "yes, use the late days that the summary shows",
-};
-
-const OUTDATED_DOWNLOAD: Cause = Cause {
-    text: "The download lacks uploads for which {} students have a submission time. Should the \
-           students be graded without these uploads? If not, download the uploads again, and \
-           check that the times and the groups are current.",
-    name: "this-download",
-    meaning: "yes, grade only the uploads in this download",
+const OUTDATED_FILE: Cause = Cause {
+    text: "For {} students, the download and the file with the submission times do not describe \
+           the same uploads. One of the two files is outdated, or the groups are wrong. Should the \
+           provisional grades apply? If not, download the uploads again, together with the report \
+           on late assignments or the student list.",
+    name: "provisional-grades",
+    meaning: "yes, use the grades that the summary shows",
 };
 
 /// Which of two conflicting deadlines applies.
@@ -185,7 +178,7 @@ impl TimedUpload<'_> {
                 "this-download",
                 "yes, grade that upload as on time",
             )
-            .caused_by(&OUTDATED_DOWNLOAD)
+            .caused_by(&OUTDATED_FILE)
     }
 
     /// Creates the question for a student whose files have not changed, although the student list
@@ -395,7 +388,7 @@ impl TimedUpload<'_> {
             "give-zero",
             "yes, give 0 points because the student submitted nothing",
         )
-        .caused_by(&OUTDATED_DOWNLOAD)
+        .caused_by(&OUTDATED_FILE)
     }
 
     /// Creates the question for a submission that was reopened on the course platform. The download
@@ -432,8 +425,11 @@ const CORRECT_THE_DEADLINE: &str =
 
 /// Rewords `doubt`, which is about the time of an upload, to name the outdated report as its cause.
 pub(crate) fn with_outdated_report(mut doubt: TypedDoubt<Arrival>) -> TypedDoubt<Arrival> {
-    OUTDATED_REPORT.text.clone_into(&mut doubt.doubt.text);
-    doubt.caused_by(&OUTDATED_REPORT)
+    let text = "The report on late assignments has no time for the current upload, so the report \
+                or the download is outdated. Should the provisional late days apply? If not, \
+                download both files again.";
+    text.clone_into(&mut doubt.doubt.text);
+    doubt.caused_by(&OUTDATED_FILE)
 }
 
 fn arrival(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<Arrival> {

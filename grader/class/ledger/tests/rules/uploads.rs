@@ -83,6 +83,17 @@ fn grader_selects_the_latest_or_best_of_several_uploads() {
             },
             "b 0.8",
         ),
+        (
+            "the best, if the penalty on the hand-graded points outweighs the better tests",
+            |class| {
+                class.policy.counts = Some(Counts::Best);
+                class.policy.maximum = Some(6.0);
+                class.students[0].hand_graded = Some(5.0);
+                class.upload_by("ann", "bad", -9);
+                class.upload_by("ann", "b", 30);
+            },
+            "bad 5",
+        ),
     ]);
 }
 

@@ -31,7 +31,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
     pub(super) fn settle_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'a>) {
         let hand_in = upload.hand_in;
         if let Some(late) = self.deadline.late {
-            if upload.when == When::ON_TIME && hand_in.is_present {
+            if upload.when == When::ON_TIME {
                 self.reconsider_missing_mark(upload, stated);
             }
             let by_platform = upload.when;
@@ -78,22 +78,24 @@ impl<'r, 'a> Scenario<'r, 'a> {
     fn reconsider_missing_mark(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>) {
         let (row, serial) = (self.row, upload.hand_in.serial());
         match row.student.listing.late_mark {
-            LateMark::Missing => upload.when = When::MarkedLate,
+            LateMark::Missing if upload.hand_in.is_present => upload.when = When::MarkedLate,
             LateMark::ForUploader
                 if row.student.id != upload.account && stated.time().is_none() =>
             {
                 let mut copies = self.hand_ins(upload.account, Kind::Upload).into_iter();
-                let marked = copies.find(|copy| {
-                    copy.hand_in.serial() == serial && copy.hand_in.handed_in.is_late == Some(true)
+                let marked = copies.find(|Candidate { hand_in, .. }| {
+                    hand_in.serial() == serial
+                        && hand_in.handed_in.is_late == Some(true)
+                        && hand_in.first_seen < upload.hand_in.first_seen
                 });
                 if let Some(marked) = marked.filter(|_| serial > 0)
                     && self.choose(self.timed_upload(upload, stated).mark_was_removed())
                         == DueTime::Own
                 {
-                    upload.when = marked.when;
+                    upload.when = marked.hand_in.stated_time.map_or(marked.when, When::At);
                 }
             }
-            LateMark::ForUploader | LateMark::ForGroup => {}
+            _ => {}
         }
     }
 
