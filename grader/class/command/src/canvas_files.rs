@@ -30,8 +30,9 @@ pub(crate) struct CanvasFiles {
 }
 
 impl CanvasFiles {
-    /// Uses the files that the instructor has passed, or else the copy in the first of the grades
-    /// `folders` that has one. The value `none` means that there is no such file.
+    /// Locates the two files. `groups` and `late_report` are the paths from the flags or settings,
+    /// where the word `none` turns the file off. If a path is not given, searches the grades
+    /// `folders`, in order, for a stored copy of the file.
     pub(crate) fn find<'a>(
         groups: Option<PathBuf>,
         late_report: Option<PathBuf>,
@@ -41,9 +42,11 @@ impl CanvasFiles {
             Some(file) => Some(file).filter(|file| file.as_os_str() != "none"),
             None => folders.clone().map(|folder| folder.join(name)).find(|copy| copy.is_file()),
         };
-        let (groups, late_report) =
-            (find(groups, GROUPS_COPY), find(late_report, LATE_REPORT_COPY));
-        Self { groups, late_report, late_uploads: None }
+        Self {
+            groups: find(groups, GROUPS_COPY),
+            late_report: find(late_report, LATE_REPORT_COPY),
+            late_uploads: None,
+        }
     }
 
     pub(crate) fn paths(&self) -> impl Iterator<Item = &PathBuf> {

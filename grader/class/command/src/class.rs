@@ -170,7 +170,7 @@ impl LoadedClass {
                 let download_doubt = download_doubt
                     .get_or_insert_with(|| other_folders::check(&plan, state, tests.suites))
                     .clone();
-                let (full_score, takes_runs) = (tests.full_score, tests.can_run);
+                let TestInfo { full_score, can_run: takes_runs, .. } = tests;
                 let policy = Policy { full_score, takes_runs, download_doubt, ..policy };
                 grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
                 if !tests.can_run {
@@ -307,12 +307,7 @@ impl DecidedClass {
                 facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
             }
         }
-        if self
-            .policy
-            .groups_doubt
-            .as_ref()
-            .is_none_or(|doubt| ledger.answers.contains_key(&doubt.id))
-        {
+        if policy::is_roster_trusted(self.policy.groups_doubt.as_ref(), ledger) {
             ledger.confirm_groups(&self.policy.students, &self.decision.grades);
         }
         facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());

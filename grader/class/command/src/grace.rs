@@ -101,8 +101,11 @@ pub(crate) fn with_uncounted_lab(spent: GraceSpent, plan: &ClassPlan, term: &Ter
     let report = plan.canvas_files.late_uploads.as_ref();
     let title = report.and_then(|report| report.earlier_assignment.as_ref());
     let Some(title) = title.filter(|_| !term.stored.states_earlier_labs()) else { return spent };
-    let (lab, display_name) = (title.clone(), title.clone());
-    let doubt = GraceDoubt { lab, display_name, problem: GraceProblem::NotCounted };
+    let doubt = GraceDoubt {
+        lab: title.clone(),
+        display_name: title.clone(),
+        problem: GraceProblem::NotCounted,
+    };
     GraceSpent { doubt: Some(doubt), ..spent }
 }
 

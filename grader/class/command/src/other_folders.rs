@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use class_ledger::doubt::Doubt;
 use class_ledger::download::label;
 use class_ledger::ledger::Ledger;
-use class_ledger::overlap::Overlap;
+use class_ledger::overlap::{Overlap, first_use};
 use class_ledger::policy::Policy;
 use reports::class::{Class, Topic};
 use reports::{Shard, replay};
@@ -49,9 +49,8 @@ pub(crate) fn check(plan: &ClassPlan, state: &ClassState, suites: &[String]) -> 
         } else {
             !plan.is_out_chosen && common > 0 && common * 4 >= in_both
         };
-        let first_use = download.first_use.as_ref().map(|(_, time)| *time);
         let doubt = || doubt(&state.ledger, folder, &overlap, common, is_other_lab);
-        is_suspicious.then(|| (first_use, doubt()))
+        is_suspicious.then(|| (first_use(download), doubt()))
     };
     let (_, doubt) = folders.iter().filter_map(compare).min_by_key(|(first_use, _)| *first_use)?;
     Some(doubt)

@@ -119,7 +119,8 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
 /// Returns a line that says how the lab's maximum relates to the points of the tests. Returns
 /// `None` if the course states no maximum.
 pub(crate) fn describe_maximum(policy: &Policy) -> Option<String> {
-    let (maximum, tests) = (policy.maximum?, rounded(policy.full_score, 2));
+    let maximum = policy.maximum?;
+    let tests = rounded(policy.full_score, 2);
     let rest = match rounded(maximum - tests, 2) {
         0.0 => String::new(),
         extra @ ..0.0 => format!(", so {} points are extra credit", -extra),

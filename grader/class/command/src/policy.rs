@@ -190,9 +190,7 @@ pub(crate) fn build(
     checks::check_hand_graded_are_new(&students, &state.term)?;
     let groups_doubt =
         plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
-    // Record no teams from a roster that may be wrong, so that the right roster changes no team.
-    let is_roster_trusted =
-        groups_doubt.as_ref().is_none_or(|doubt| state.ledger.answers.contains_key(&doubt.id));
+    let is_roster_trusted = is_roster_trusted(groups_doubt.as_ref(), &state.ledger);
     Ok(Policy {
         scheme: plan.scoring.scheme.clone(),
         full_score: 0.0,
@@ -215,6 +213,12 @@ pub(crate) fn build(
         doubts: skeleton_doubts(plan),
         students: state.ledger.assign_teams(students, is_roster_trusted),
     })
+}
+
+/// Returns `false` while a question about the roster of groups is open. No team is recorded from
+/// such a roster, so that passing the right roster later does not count as a change of teams.
+pub(crate) fn is_roster_trusted(groups_doubt: Option<&Doubt>, ledger: &Ledger) -> bool {
+    groups_doubt.is_none_or(|doubt| ledger.answers.contains_key(&doubt.id))
 }
 
 /// Returns the entries of `extras` for the student `id`. An entry for one of the student's

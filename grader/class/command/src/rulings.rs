@@ -152,11 +152,9 @@ pub(crate) fn apply_to_hand_ins(class: &mut DecidedClass) -> Result<bool> {
             let result = id.and_then(|id| {
                 let is_other = |(other, other_id): &(usize, _)| *other == index && *other_id != id;
                 if action == Action::Use && chosen.iter().any(is_other) {
-                    return Err(
-                        "another `--use` chooses a different submission for this student. \
-                                Pass only one of them"
-                            .to_owned(),
-                    );
+                    let problem = "another `--use` chooses a different submission for this \
+                                   student. Pass only one of them";
+                    return Err(problem.to_owned());
                 }
                 chosen.extend((action == Action::Use).then(|| (index, id.clone())));
                 apply(action, &student, &id, &mut class.state.ledger)

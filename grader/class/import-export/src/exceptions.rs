@@ -116,7 +116,8 @@ impl Exceptions {
             |column| if is_summary { table.exactly(column) } else { table.first(column) };
         let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
         let reason = find_column(Column::Reason);
-        let (extra_grace_days, hand_graded) = (table.extra_grace_days(), table.hand_graded());
+        let extra_grace_days = table.extra_grace_days();
+        let hand_graded = table.hand_graded();
         let used_columns = [submitted, due, points, bonus, extra_grace_days, hand_graded, reason];
         let mut remarks = table.remarks.clone();
         remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);

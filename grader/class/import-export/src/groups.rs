@@ -115,18 +115,20 @@ pub fn contradiction(members: &[Member]) -> Option<Doubt> {
     Some(Doubt::new(Topic::Class, &facts, &text).with_accept("use-roster", "yes, use the roster"))
 }
 
-/// What happens to the groups if the student list has lost its column for groups.
+/// The result of [`restore`], if the previous student list had groups but the current list has
+/// none.
 #[derive(Debug)]
 pub enum LostGroups {
-    /// The earlier groups still apply. Contains the question until the instructor confirms that.
+    /// The groups of the previous list apply. Contains the question about these groups, unless the
+    /// instructor has answered it.
     Kept(Option<Question>),
     /// The instructor has confirmed that the class has no groups.
     Dropped,
 }
 
-/// Checks whether `list` has lost the groups that the `previous` list had. This happens if the
-/// instructor added the groups by hand, and has downloaded the list again. Copies the groups to
-/// `list`, unless the instructor has answered that they no longer apply.
+/// Copies the groups of the `previous` student list to `list`, if `list` has no groups. This is
+/// needed if the instructor added the groups by hand, and has downloaded the list again. Copies
+/// nothing if the instructor has answered that the students worked alone.
 pub fn restore(previous: &StoredList, list: &mut List, answers: &Answers) -> Option<LostGroups> {
     let lines = previous.lines.iter().map(|line| line.cells.clone());
     let previous = Table::from_lines(&previous.headings, lines).ok()?;

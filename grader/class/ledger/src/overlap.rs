@@ -66,7 +66,7 @@ impl Ledger {
 }
 
 /// Returns when `download` was first graded. `None` sorts first, and means version 1.3.
-pub(crate) fn first_use(download: &Download) -> Option<Timestamp> {
+pub fn first_use(download: &Download) -> Option<Timestamp> {
     download.first_use.as_ref().map(|(_, time)| *time)
 }
 

@@ -133,14 +133,16 @@ pub struct Listing {
     pub late_mark: LateMark,
 }
 
-/// What the mark "late" on an upload, or its absence, says about a student. The platform compares
-/// the upload with the due date of only one student, whose ID is in the file name.
+/// Whether the word `LATE` in the file name of a Canvas upload is reliable for a member of a team.
+///
+/// Canvas adds that mark if the upload missed the due date of the student whose ID is in the file
+/// name. The other members of the team may have different due dates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LateMark {
-    /// The mark is all that the platform says about the student's partners.
+    /// The mark is certain only for the uploader. Canvas reports nothing about the partners.
     #[default]
     ForUploader,
-    /// The platform's report lists each late member of a group, and agrees with the mark.
+    /// Canvas's report on late assignments lists each late member, and agrees with the mark.
     ForGroup,
     /// The upload is late, but lacks the mark because the student in its name has an extension.
     Missing,

@@ -3,11 +3,13 @@
 
 use std::fmt::Write;
 use std::fs;
+use std::ops::Deref;
 use std::path::PathBuf;
 
 use class_import_export::export::feedback::Feedback;
 use reports::class::{Answer, Class, Question};
 
+use super::test_folder::TestFolder;
 use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
 
@@ -27,15 +29,23 @@ pub(crate) const LATE: &str =
     "[late]\ndue = '2026-09-18 17:00'\ntime-zone = 'America/Chicago'\npenalty = 10\ndays = 3\n";
 
 pub(crate) struct CanvasCourse {
-    folder: tempfile::TempDir,
+    folder: TestFolder,
     student_count: usize,
+}
+
+impl Deref for CanvasCourse {
+    type Target = TestFolder;
+
+    fn deref(&self) -> &TestFolder {
+        &self.folder
+    }
 }
 
 impl CanvasCourse {
     /// Creates a course whose assignment is worth `maximum` points on Canvas. `settings` follow the
     /// points of the tests in the table `[points]`.
     pub(crate) fn new(student_count: usize, maximum: u32, settings: &str) -> Self {
-        let course = Self { folder: tempfile::tempdir().expect("a folder"), student_count };
+        let course = Self { folder: TestFolder::create(), student_count };
         course.set(settings);
         course.write_gradebook(maximum, &[]);
         course
@@ -44,20 +54,6 @@ impl CanvasCourse {
     pub(crate) fn set(&self, settings: &str) {
         let class = "[class]\nlist = 'gradebook.csv'\nexport = 'canvas'\n";
         self.write("grader.toml", &format!("{class}[points]\nsuites = {{ s = 80 }}\n{settings}"));
-    }
-
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    pub(crate) fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.path(name)).expect(name)
-    }
-
-    pub(crate) fn write(&self, name: &str, text: &str) {
-        let path = self.path(name);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
     }
 
     /// Writes the gradebook. It has a column `group` if `groups` is not empty.
@@ -78,7 +74,9 @@ impl CanvasCourse {
             "name,canvas_user_id,user_id,login_id,sections,group_name,canvas_group_id,group_id\n"
                 .to_owned();
         for (index, (name, group)) in NAMES.iter().zip(groups).enumerate() {
-            let (id, sis_id) = (101 + index, 102 + index);
+            let id = 101 + index;
+            // This is the next student's Canvas ID, so matching on the wrong column fails a test.
+            let sis_id = id + 1;
             let _ = writeln!(text, "\"{name}\",{id},{sis_id},s{index},A and B,{group},7,");
         }
         self.write("groups.csv", &text);
@@ -111,7 +109,7 @@ impl CanvasCourse {
     /// Runs `grader class` with `args`, in which `@` stands for the course's folder.
     pub(crate) fn try_grade(&self, args: &str) -> Result<Grading, String> {
         let args = format!("{args} --count 1 --seed 1");
-        let plan = parse_plan(&args, self.folder.path(), &self.path("grader.toml"));
+        let plan = parse_plan(&args, self.root(), &self.path("grader.toml"));
         let plan = plan.map_err(|stop| stop.message)?;
         let out = plan.out_folder.clone();
         run_plan(plan, &FakeExaminer).map_err(|stop| stop.message)?;

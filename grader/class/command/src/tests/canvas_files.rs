@@ -46,7 +46,8 @@ fn later_due_date_in_the_late_report_is_an_extension() {
 #[test]
 fn late_report_needs_the_assignment_if_two_are_due_together() {
     let course = course_with_two_late_uploads();
-    let (early, later) = ("2026-09-19 10:00:00 UTC", "2026-09-21 10:00:00 UTC");
+    let early = "2026-09-19 10:00:00 UTC";
+    let later = "2026-09-21 10:00:00 UTC";
     let lines = [(102, "Lab 3", DUE, early), (103, "Lab 3", DUE, early), (102, "Quiz", DUE, later)];
     course.write_late_report(&lines);
     assert_contains(&course.error(WITH_REPORT), "`Lab 3`, `Quiz`. Pass the lab's title");

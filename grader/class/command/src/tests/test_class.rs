@@ -1,7 +1,7 @@
 //! A class in a temporary folder, for tests that grade several downloads in turn.
 
 use std::fs;
-use std::path::PathBuf;
+use std::ops::Deref;
 use std::process::Command;
 use std::sync::Mutex;
 
@@ -10,6 +10,7 @@ use grader_core::plan::submission::{Executable, Source};
 use reports::Report;
 use reports::class::{Class, Row};
 
+use super::test_folder::TestFolder;
 use crate::exit::Result;
 use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{
@@ -20,14 +21,21 @@ use crate::plan::ClassPlan;
 /// A temporary folder with the download in `class`. As an `Examiner`, it lets every submission pass
 /// and records what was tested.
 pub(crate) struct TestClass {
-    folder: tempfile::TempDir,
+    folder: TestFolder,
     tested: Mutex<Vec<Source>>,
+}
+
+impl Deref for TestClass {
+    type Target = TestFolder;
+
+    fn deref(&self) -> &TestFolder {
+        &self.folder
+    }
 }
 
 impl TestClass {
     pub(crate) fn new(settings: &str) -> Self {
-        let class =
-            Self { folder: tempfile::tempdir().expect("a folder"), tested: Mutex::default() };
+        let class = Self { folder: TestFolder::create(), tested: Mutex::default() };
         class.write("grader.toml", settings);
         class.write("passing/src/lib.rs", &library_source(2, 0));
         class
@@ -40,20 +48,6 @@ impl TestClass {
         let status = Command::new("tar").args(["xzf", archive, "-C"]).arg(class.path("")).status();
         assert!(status.expect("tar").success());
         class
-    }
-
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    pub(crate) fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.path(name)).expect(name)
-    }
-
-    pub(crate) fn write(&self, name: &str, text: &str) {
-        let path = self.path(name);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
     }
 
     pub(crate) fn remove(&self, folder: &str) {
@@ -75,7 +69,7 @@ impl TestClass {
     /// Parses `args`, in which `@` stands for the temporary folder.
     pub(crate) fn plan(&self, args: &str) -> ClassPlan {
         let args = format!("@/class --count 1 --seed 1 {args}");
-        parse_plan(&args, self.folder.path(), &self.path("grader.toml")).expect("a plan")
+        parse_plan(&args, self.root(), &self.path("grader.toml")).expect("a plan")
     }
 
     /// Grades the class. Returns the exit code and the submissions that were tested.

@@ -54,6 +54,7 @@ impl<'a> Scenario<'_, 'a> {
         }
         let doubt = points::no_hand_graded_points(&row.id, &counted.work.digest, policy);
         if self.choose(doubt) == MissingPoints::NotEnteredYet {
+            // Any positive number will do. This scenario only shows that the grade could change.
             self.hand_graded = Some(HandGraded { points: 1.0, is_same_for_team: false });
         }
     }

@@ -78,9 +78,9 @@ pub fn decide(ledger: &Ledger, policy: &Policy) -> Decision {
     }
     class::check_whole_class(ledger, policy, &mut grades);
     let shared = class::share_questions(&mut grades);
-    wrong_inputs::check(ledger, policy, &mut grades);
-    let assignment_doubt = downloads::doubt_about_assignment(ledger, policy).map(|doubt| doubt.id);
-    Decision { grades, shared, assignment_doubt, facts }
+    let assignment_doubt = downloads::doubt_about_assignment(ledger, policy);
+    wrong_inputs::check(ledger, policy, assignment_doubt.as_ref(), &mut grades);
+    Decision { grades, shared, assignment_doubt: assignment_doubt.map(|doubt| doubt.id), facts }
 }
 
 impl Decision {

@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use reports::class::{Question, Topic};
 
 use super::class::raise;
-use super::downloads;
 use crate::doubt::Doubt;
 use crate::grade::Grade;
 use crate::ledger::Ledger;
@@ -16,7 +15,12 @@ use crate::policy::Policy;
 use crate::questions;
 
 /// Adds the doubts about the input files to `grades`. Each doubt hides the doubts before it.
-pub(super) fn check(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
+pub(super) fn check(
+    ledger: &Ledger,
+    policy: &Policy,
+    assignment_doubt: Option<&Doubt>,
+    grades: &mut [Grade],
+) {
     let open = grades.iter().flat_map(|grade| &grade.questions);
     let symptoms = open.filter(|question| is_about_uploads(question));
     let symptoms: BTreeSet<&String> = symptoms.map(|question| &question.id).collect();
@@ -32,8 +36,8 @@ pub(super) fn check(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
                 || !grade.questions.is_empty()
         });
     }
-    if let Some(doubt) = downloads::doubt_about_assignment(ledger, policy) {
-        ask_instead(ledger, &doubt, grades, |grade| {
+    if let Some(doubt) = assignment_doubt {
+        ask_instead(ledger, doubt, grades, |grade| {
             grade.counted.is_some() || !grade.questions.is_empty()
         });
     }

@@ -1,0 +1,31 @@
+//! A temporary folder whose files a test can read and write by their relative names.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+pub(crate) struct TestFolder(tempfile::TempDir);
+
+impl TestFolder {
+    pub(crate) fn create() -> Self {
+        Self(tempfile::tempdir().expect("a folder"))
+    }
+
+    pub(crate) fn root(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.root().join(name)
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).expect(name)
+    }
+
+    /// Writes the file `name`, and creates its parent folders if needed.
+    pub(crate) fn write(&self, name: &str, text: &str) {
+        let path = self.path(name);
+        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
+        fs::write(path, text).expect("written");
+    }
+}
