@@ -161,8 +161,7 @@ fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Vec<Element> 
 /// requirement of the test, such as a check or an RPC limit. Other problems, such as a panic or a
 /// deadlock, are an *error*.
 fn is_error(failure: &FailureGroup) -> bool {
-    use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, Safety, Style, TimeLimit};
-    !matches!(failure.kind, Check | Safety | Liveness | TimeLimit | RpcLimit | ByteLimit | Style)
+    !failure.kind.is_symptom() && !matches!(failure.kind, FailureKind::Safety | FailureKind::Style)
 }
 
 fn rerun(suite: &SuiteReport, test: &TestReport, failure: &FailureGroup) -> Element {

@@ -75,8 +75,6 @@ pub(crate) fn adapt_result(
     request: &Request,
     lives: &Lives,
 ) -> (Option<Failure>, Vec<String>) {
-    use FailureKind::{BusyWait, ByteLimit, Check, Liveness, RpcLimit, TimeLimit, TooManyThreads};
-
     let Some(command) = &request.command else { return (failure, notes) };
     // Remove the runtime's notes about the toolkit's threads that communicate with the servers,
     // because these notes do not help a student.
@@ -86,18 +84,18 @@ pub(crate) fn adapt_result(
         return (check_determinism(failure, request, lives), notes);
     };
     let is_caused_by_timer = |failure: &Failure| match failure.kind {
-        BusyWait => true,
-        Check | Liveness | TimeLimit | RpcLimit | ByteLimit | TooManyThreads => timer.floods(),
-        _ => false,
+        FailureKind::BusyWait => true,
+        FailureKind::TooManyThreads => timer.floods(),
+        kind => kind.is_symptom() && timer.floods(),
     };
     match failure {
         // Skip the determinism check. A run with a very short timer has so many events that
         // replaying them would only double the waiting time.
         Some(failure) if is_caused_by_timer(&failure) => {
-            let consequence = (failure.kind != BusyWait)
+            let consequence = (failure.kind != FailureKind::BusyWait)
                 .then(|| format!("the busy wait led to this failure: {}", failure.message));
             let failure = Failure {
-                kind: BusyWait,
+                kind: FailureKind::BusyWait,
                 message: timer.describe(),
                 location: timer.place(&command.folder),
                 details: consequence.into_iter().chain(failure.details).collect(),

@@ -27,11 +27,9 @@ pub(crate) fn timing_cause(
     test_time: Duration,
     context: Option<&Context>,
 ) -> Option<Cause> {
-    use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
-
     let may_be_delay = clock == Clock::Real
         && test_time >= MIN_DISTURBANCE
-        && matches!(kind, Check | Liveness | TimeLimit | RpcLimit | ByteLimit)
+        && kind.is_symptom()
         && context.is_none_or(Context::depends_on_timing);
     may_be_delay.then_some(Cause::Timing)
 }

@@ -67,7 +67,7 @@ impl Work {
                 // and the other servers follow.
                 let catch_up_s = 2.0 * scenario.catch_up_time().as_secs_f64();
                 let time_s = safety_s + explorer.recovery_s + catch_up_s + SCENARIO_MARGIN_S;
-                Limits { time_s: Some(time_s), ..Limits::default() }
+                Limits { time_s: Some(time_s), ..protocol::limits::DEFAULTS }
             }
         }
     }

@@ -257,7 +257,7 @@ impl Test {
         description: "",
         steps: &[],
         points: 1,
-        time_limit_s: 120.0,
+        time_limit_s: protocol::limits::DEFAULT_TIME_LIMIT_S,
         rpc_limit: None,
         byte_limit: None,
         knobs: None,

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Failure;
 use crate::hint::{Explanation, Hint};
-use crate::{Failure, FailureKind};
 
 /// The separator in a failure message between the observed facts and the hint about which code to
 /// inspect. Reports print the hint on a separate line.
@@ -42,11 +42,8 @@ impl Clue {
     /// This only applies to a failed check, a lack of progress, or an exceeded limit on time, RPCs
     /// or bytes. Other failures already state their cause, and are returned unchanged.
     pub fn explain(&self, mut failure: Failure) -> Failure {
-        use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
         let Self { fact, code } = self;
-        let is_symptom =
-            matches!(failure.kind, Check | Liveness | TimeLimit | RpcLimit | ByteLimit);
-        if is_symptom {
+        if failure.kind.is_symptom() {
             let symptom = Explanation::parse(&failure.message).facts;
             let facts = format!("{symptom}. Possible cause: {fact}");
             failure.message = Explanation::new(facts, Hint::parse(code)).into();

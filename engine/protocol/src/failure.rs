@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::hint::{Explanation, Hint};
+use crate::limits;
 use crate::trace::VerdictKind;
 
 /// The category of a failure. It shows which check detected the failure, and whether the submission
@@ -73,6 +74,16 @@ pub enum FailureKind {
     Undetermined,
     /// The harness itself failed. This is not evidence for or against the submission.
     Internal,
+}
+
+impl FailureKind {
+    /// Returns whether this kind is only a symptom of a mistake: a failed check, a lack of
+    /// progress, or a measured value above its limit. Other kinds, such as a panic, state their
+    /// cause.
+    #[doc(hidden)]
+    pub fn is_symptom(self) -> bool {
+        matches!(self, Self::Check | Self::Liveness) || limits::is_limit_failure(self)
+    }
 }
 
 impl fmt::Display for FailureKind {

@@ -1,85 +1,119 @@
-//! Defines the limits on the time and the network traffic of one run.
+//! Defines the limits of one run, such as the RPC limit.
+//!
+//! The table below is the only list of these limits. The flags, environment variables, settings,
+//! replay commands, JSON schemas and tables in the manual are derived from the table. See "Adding a
+//! limit" in CONTRIBUTING.md.
 
-use serde::{Deserialize, Serialize};
+mod definition;
 
-use crate::{Failure, FailureKind};
+pub use definition::{Field, RunLimit};
 
-/// The limits for one run. A field that is `None` falls back to the next source, in this order:
-/// command-line flag, settings file, the test's own limit.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Limits {
+use self::definition::{Check, Count, Seconds, define_limits};
+use crate::{Failure, FailureKind, Record};
+
+/// Time limit of a test that declares no other limit, in seconds on the run's clock.
+pub const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
+
+define_limits! {
     /// Maximum duration of the run, in seconds on the run's clock (simulated or real).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub time_s: Option<f64>,
+    time_s: Seconds {
+        name: "time-limit",
+        default: Some(DEFAULT_TIME_LIMIT_S),
+        summary: "Fail a run that takes longer than this many seconds",
+        details: "The limit is in simulated seconds, unless you use `--clock real`. By default, \
+            each test uses its own limit.",
+        check: Some(Check {
+            measure: |record| record.virtual_s,
+            kind: FailureKind::TimeLimit,
+            message: |used, limit| format!(
+                "the run took {used:.3} s on the test's clock (simulated or real), but the limit \
+                 is {limit} s"
+            ),
+        }),
+    }
+
     /// Maximum total number of RPCs that the run may send.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rpcs: Option<u64>,
+    rpcs: Count {
+        name: "rpc-limit",
+        default: None,
+        summary: "Fail a run that sends more than N RPCs",
+        details: "By default, each test uses its own limit.",
+        check: Some(Check {
+            measure: |record| record.rpcs as f64,
+            kind: FailureKind::RpcLimit,
+            message: |used, limit| format!("the run sent {used} RPCs, but the limit is {limit}"),
+        }),
+    }
+
     /// Maximum total size of the encoded requests and delivered replies, in bytes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bytes: Option<u64>,
+    bytes: Count {
+        name: "byte-limit",
+        default: None,
+        summary: "Fail a run that sends more than N bytes",
+        details: "By default, each test uses its own limit.",
+        check: Some(Check {
+            measure: |record| record.bytes as f64,
+            kind: FailureKind::ByteLimit,
+            message: |used, limit| format!(
+                "the run sent and received {used} bytes over the network, but the limit is {limit} \
+                 bytes"
+            ),
+        }),
+    }
+
     /// Maximum number of busy-waiting threads. Up to this number, each such thread only causes a
     /// warning. Busy waiting is detected on the simulated clock.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub busy: Option<u64>,
+    busy: Count {
+        name: "busy-limit",
+        default: None,
+        summary: "Fail a run in which more than N threads busy-wait",
+        details: "A thread busy-waits if it polls in a loop instead of blocking. Use 0 to forbid \
+            busy-waiting. This limit applies only on the simulated clock. By default, busy-waiting \
+            only causes a warning.",
+        // `harness::busy_wait` checks this limit, because the failure names a thread and its line.
+        check: None,
+    }
 }
 
 impl Limits {
-    /// Returns these limits, with each unset field taken from `fallback`.
-    #[must_use]
-    pub fn or(self, fallback: Self) -> Self {
-        Self {
-            time_s: self.time_s.or(fallback.time_s),
-            rpcs: self.rpcs.or(fallback.rpcs),
-            bytes: self.bytes.or(fallback.bytes),
-            busy: self.busy.or(fallback.busy),
-        }
-    }
-
     /// Returns a failure for the first limit that the given measurements exceed, or `None` if they
     /// are within all limits. The message gives the limit and the measured value. `time_s` is in
     /// seconds on the run's clock (simulated or real).
     pub fn exceeded(&self, time_s: f64, rpcs: u64, bytes: u64) -> Option<Failure> {
-        if let Some(limit) = self.time_s
-            && time_s > limit
-        {
-            let message = format!(
-                "the run took {time_s:.3} s on the test's clock (simulated or real), but the limit \
-                 is {limit} s"
-            );
-            return Some(limit_failure(FailureKind::TimeLimit, message, "time-limit"));
-        }
-        if let Some(limit) = self.rpcs
-            && rpcs > limit
-        {
-            let message = format!("the run sent {rpcs} RPCs, but the limit is {limit}");
-            return Some(limit_failure(FailureKind::RpcLimit, message, "rpc-limit"));
-        }
-        if let Some(limit) = self.bytes
-            && bytes > limit
-        {
-            let message = format!(
-                "the run sent and received {bytes} bytes over the network, but the limit is \
-                 {limit} bytes"
-            );
-            return Some(limit_failure(FailureKind::ByteLimit, message, "byte-limit"));
-        }
-        None
+        let used =
+            Self { time_s: Some(time_s), rpcs: Some(rpcs), bytes: Some(bytes), ..Self::default() };
+        ALL.iter().find_map(|limit| limit.failure(*self, limit.number(used)?))
+    }
+
+    /// Returns a failure for the first limit that the finished run in `record` exceeds, or `None`
+    /// if the run is within all limits.
+    #[doc(hidden)]
+    pub fn exceeded_by(&self, record: &Record) -> Option<Failure> {
+        ALL.iter().find_map(|limit| limit.failure(*self, (limit.check?.measure)(record)))
+    }
+
+    /// Returns the name and the value of each limit that is set. The value is formatted as on the
+    /// command line.
+    #[doc(hidden)]
+    pub fn named_values(self) -> impl Iterator<Item = (&'static str, String)> {
+        ALL.iter().filter_map(move |limit| Some((limit.name, limit.text(self)?)))
     }
 }
 
-/// Creates the failure for an exceeded limit, with a hint that a course can raise the setting
-/// `key`.
-fn limit_failure(kind: FailureKind, message: String, key: &str) -> Failure {
-    let details = vec![format!(
-        "the instructor can raise this limit by setting `{key}` under `[limits]` in `grader.toml`"
-    )];
-    Failure { details, ..Failure::new(kind, message) }
+/// Returns whether a failure of this `kind` means that a measured value, such as the time or the
+/// number of RPCs, has exceeded its limit.
+pub(crate) fn is_limit_failure(kind: FailureKind) -> bool {
+    ALL.iter().filter_map(|limit| limit.check).any(|check| check.kind == kind)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Request;
+
+    fn passed_record() -> Record {
+        Record::passed(&Request::new("suite/test", 1, "nonce"))
+    }
 
     #[test]
     fn exceeded_limit_error_shows_the_limit_and_the_actual_value() {
@@ -90,5 +124,17 @@ mod tests {
         assert_eq!(failure.message, "the run sent 11 RPCs, but the limit is 10");
         let failure = limits.exceeded(120.5, 11, 0).unwrap();
         assert_eq!(failure.kind, FailureKind::TimeLimit);
+    }
+
+    #[test]
+    fn byte_limit_fails_a_record_only_above_the_limit() {
+        let limits = Limits { bytes: Some(70), ..Limits::default() };
+        assert_eq!(limits.exceeded_by(&Record { bytes: 70, ..passed_record() }), None);
+        let failure = limits.exceeded_by(&Record { bytes: 71, ..passed_record() }).unwrap();
+        assert_eq!(failure.kind, FailureKind::ByteLimit);
+        assert_eq!(
+            failure.message,
+            "the run sent and received 71 bytes over the network, but the limit is 70 bytes"
+        );
     }
 }

@@ -6,9 +6,9 @@
 
 mod download;
 mod in_submission;
+mod listed_keys;
 mod profile;
 mod reading;
-mod report_keys;
 mod tables;
 mod wording;
 
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 pub use go_labs::settings::GoSettings;
-use protocol::{Clock, Policy};
+use protocol::{Clock, Limits, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
@@ -27,12 +27,13 @@ use crate::files::{self, Links, SETTINGS_CAP, absolute};
 use crate::package;
 use crate::terminal::{self, Color, ProgressMode};
 pub use download::DownloadSettings;
+use listed_keys::deserialize_limits;
 use reading::{deserialize_text, word};
 pub use reading::{excerpt, parse};
 pub(crate) use tables::TestChange;
 pub use tables::{
-    AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, LimitSettings,
-    PointSettings, ProofSettings, ResultSettings, SuiteSettings, TestOutput, TestSettings,
+    AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, PointSettings,
+    ProofSettings, ResultSettings, SuiteSettings, TestOutput, TestSettings,
 };
 
 /// Name of the settings file.
@@ -42,10 +43,9 @@ pub const FILE_NAME: &str = "grader.toml";
 ///
 /// The tables in `docs/settings.md` are generated from the doc comments of these fields.
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
-// With `remote = "Self"`, serde derives only an inherent function. The module `report_keys`
-// implements `Deserialize` by calling that function.
-#[serde(remote = "Self")]
+// The module `listed_keys` implements `Deserialize`.
+#[serde(remote = "Self", rename_all = "kebab-case", default)]
+#[serde(expecting = "a TOML table of settings")]
 pub struct Settings {
     /// See `--submission`.
     pub submission: Option<PathBuf>,
@@ -141,8 +141,9 @@ pub struct Settings {
     /// The URLs from which dev containers, CI jobs and autograders download the prebuilt `grader`.
     pub download: DownloadSettings,
     /// Limits that apply to every test.
-    pub limits: LimitSettings,
-    /// Settings for individual suites, by suite ID.
+    #[serde(deserialize_with = "deserialize_limits")]
+    pub limits: Limits,
+    /// Settings for individual suites, by suite ID. A limit applies to each test of the suite.
     pub suites: BTreeMap<String, SuiteSettings>,
     /// Settings for individual tests, by full test ID. Put the ID in quotation marks.
     pub tests: BTreeMap<String, TestSettings>,
@@ -496,7 +497,7 @@ mod tests {
         assert_eq!(settings.suite_time_limit, Some(Seconds(600.0)));
         assert_eq!(settings.session_time, Some(TimeSpan(std::time::Duration::from_mins(9))));
         assert_eq!(settings.sandbox, Some(SandboxMode::Require));
-        assert_eq!(Limits::from(settings.limits).time_s, Some(120.0));
+        assert_eq!(settings.limits.time_s, Some(120.0));
         assert_eq!(settings.points.flaky, Some(Flaky::AtLeast(18)));
         assert_eq!(settings.late.due, Some("2026-03-01 23:59 -0500".parse().expect("a time")));
         assert_eq!((settings.late.days, settings.late.penalty), (Some(3), Some(Percent(10.0))));
@@ -506,9 +507,9 @@ mod tests {
         assert_eq!(settings.points.tests["part2/re-election"], Points(2.5));
         assert_eq!(settings.class.explore, Some(ExploreLimit::Runs(500)));
         assert_eq!(settings.class.deadline, Some(TimeSpan(std::time::Duration::from_hours(2))));
-        assert_eq!(settings.suites["part2"].limits().rpcs, Some(1000));
-        assert_eq!(settings.suites["part2"].limits().busy, Some(0));
-        assert_eq!(settings.tests["part2/re-election"].byte_limit, Some(5));
+        assert_eq!(settings.suites["part2"].run_limits.rpcs, Some(1000));
+        assert_eq!(settings.suites["part2"].run_limits.busy, Some(0));
+        assert_eq!(settings.tests["part2/re-election"].run_limits.bytes, Some(5));
     }
 
     #[test]

@@ -12,6 +12,7 @@ use std::borrow::Cow;
 use std::marker::PhantomData;
 
 use protocol::FailureKind;
+use protocol::limits::{self, Field};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -53,23 +54,30 @@ pub(crate) enum Policy {
     },
 }
 
-/// The resource limits for one run.
-#[derive(Deserialize, JsonSchema)]
-#[serde(remote = "protocol::Limits")]
-pub(crate) struct Limits {
-    /// Maximum duration of the run, in seconds on the clock in use (simulated or real).
-    #[serde(skip_serializing_if = "Option::is_none")]
-    time_s: Option<f64>,
-    /// Maximum total number of RPCs sent.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rpcs: Option<u64>,
-    /// Maximum encoded size of all requests and delivered replies, in bytes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    bytes: Option<u64>,
-    /// Maximum number of threads that poll instead of blocking. Such threads are detected on the
-    /// simulated clock.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    busy: Option<u64>,
+/// The JSON schema of [`protocol::Limits`], derived from the table of limits.
+pub(crate) struct Limits;
+
+impl JsonSchema for Limits {
+    fn schema_name() -> Cow<'static, str> {
+        "Limits".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut properties = serde_json::Map::new();
+        for limit in limits::ALL {
+            let mut property = match limit.field {
+                Field::Seconds(_) => generator.subschema_for::<Option<f64>>(),
+                Field::Count(_) => generator.subschema_for::<Option<u64>>(),
+            };
+            property.insert("description".to_owned(), limit.field_doc.into());
+            properties.insert(limit.field_name.to_owned(), property.into());
+        }
+        json_schema!({
+            "description": "The resource limits for one run.",
+            "type": "object",
+            "properties": properties,
+        })
+    }
 }
 
 /// The failure of one run of an exploration.

@@ -9,7 +9,7 @@ use regex_lite::Regex;
 use crate::exit::{Result, Stop};
 
 /// Default time limit of a test in seconds, measured on the clock that the run uses.
-pub(super) const DEFAULT_LIMIT_S: f64 = 120.0;
+pub(super) const DEFAULT_LIMIT_S: f64 = protocol::limits::DEFAULT_TIME_LIMIT_S;
 
 /// Regular expression for the suffix of a test name that identifies its suite, such as `4A`,
 /// `Part2` or `P2Unit`.

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueEnum};
-use protocol::{Clock, Limits, Policy};
+use protocol::{Clock, Policy};
 
 use super::batch::{self, BatchArgs};
 use super::values::{self, Count, ExploreLimit, Seconds};
-use super::{GoArgs, StarterArgs};
+use super::{GoArgs, LimitArgs, StarterArgs};
 use crate::terminal::{Color, Detail, ProgressMode};
 
 /// The options that every command accepts.
@@ -178,48 +178,9 @@ pub struct WorldArgs {
     /// network's messages.
     #[arg(long, env = "GRADER_VLEVEL", value_name = "N", hide_env_values = true)]
     pub vlevel: Option<u8>,
-    /// Fail a run that takes longer than this many seconds
-    ///
-    /// The limit is in simulated seconds, unless you use `--clock real`. By default, each test uses
-    /// its own limit.
-    #[arg(long, env = "GRADER_TIME_LIMIT", value_name = "SECONDS", hide_env_values = true)]
-    #[arg(allow_hyphen_values = true)]
-    pub time_limit: Option<Seconds>,
-    /// Fail a run that sends more than N RPCs
-    ///
-    /// By default, each test uses its own limit.
-    #[arg(long, env = "GRADER_RPC_LIMIT", value_name = "N", hide_env_values = true)]
-    #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::parse_amount)]
-    pub rpc_limit: Option<u64>,
-    /// Fail a run that sends more than N bytes
-    ///
-    /// By default, each test uses its own limit.
-    #[arg(long, env = "GRADER_BYTE_LIMIT", value_name = "N", hide_env_values = true)]
-    #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::parse_amount)]
-    pub byte_limit: Option<u64>,
-    /// Fail a run in which more than N threads busy-wait
-    ///
-    /// A thread busy-waits if it polls in a loop instead of blocking. Use 0 to forbid busy-waiting.
-    /// This limit applies only on the simulated clock. By default, busy-waiting only causes a
-    /// warning.
-    #[arg(long, env = "GRADER_BUSY_LIMIT", value_name = "N", hide_env_values = true)]
-    #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::parse_amount)]
-    pub busy_limit: Option<u64>,
-}
-
-impl WorldArgs {
-    /// Returns the limits for each run that were set by `--time-limit` and the related flags.
-    pub fn limits(&self) -> Limits {
-        Limits {
-            time_s: self.time_limit.map(|seconds| seconds.0),
-            rpcs: self.rpc_limit,
-            bytes: self.byte_limit,
-            busy: self.busy_limit,
-        }
-    }
+    /// The options that set the limits of each run.
+    #[command(flatten)]
+    pub limits: LimitArgs,
 }
 
 /// The options that select the tests and control how they are run.

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::builder::BoolishValueParser;
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use reports::format::{self, Format};
+
+use super::flag::flag_with_variable;
 
 /// The options that select report formats and their files. The file name `-` means standard output,
 /// which only one report can use.
@@ -47,14 +49,10 @@ impl ReportFiles {
 
 impl Args for ReportFiles {
     fn augment_args(command: Command) -> Command {
-        command.args(format::ALL.iter().map(|&Format { name, help, .. }| {
-            let long_help = format!(
-                "{help}\n\nIf FILE is `-`, the report goes to standard output, and messages go to \
-                 standard error."
-            );
-            let flag = Arg::new(name).long(name).help(help).long_help(long_help);
-            let variable = format!("GRADER_{}", name.to_uppercase().replace('-', "_"));
-            let flag = flag.env(variable).hide_env_values(true);
+        let details = "If FILE is `-`, the report goes to standard output, and messages go to \
+                       standard error.";
+        command.args(format::ALL.iter().map(|format| {
+            let flag = flag_with_variable(format.name, format.help, details);
             flag.value_name("FILE").value_parser(value_parser!(PathBuf))
         }))
     }

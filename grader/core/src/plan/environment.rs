@@ -40,7 +40,7 @@ impl RunEnvironment {
             clock: args.clock.or(settings.clock).unwrap_or(Clock::Sim),
             policy: args.policy.or(settings.policy).unwrap_or_default(),
             vlevel: args.vlevel.or(settings.vlevel).unwrap_or(0),
-            limits: LimitRules::new(args.limits(), settings),
+            limits: LimitRules::new(args.limits.0, settings),
         }
     }
 

@@ -84,7 +84,7 @@ pub(super) fn plan_rerun(
 fn earlier_limits(test: &TestReport) -> Option<Limits> {
     let words = replay::words(&test.failures.first()?.replay)?;
     match cli::parse(words).ok()?.command {
-        Command::Replay(args) => Some(args.world.limits()),
+        Command::Replay(args) => Some(args.world.limits.0),
         _ => None,
     }
 }

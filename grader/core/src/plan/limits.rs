@@ -33,15 +33,12 @@ impl fmt::Display for LimitRules {
         let mut scopes =
             vec![("flags".to_owned(), self.flags), ("[limits]".to_owned(), self.all_tests)];
         let suites = self.suites.iter();
-        scopes.extend(suites.map(|(id, suite)| (format!("[suites.{id}]"), suite.limits())));
+        scopes.extend(suites.map(|(id, suite)| (format!("[suites.{id}]"), suite.run_limits)));
         scopes.extend(self.tests.iter().map(|(id, limits)| (format!("[tests.{id:?}]"), *limits)));
         let mut parts = Vec::new();
-        for (scope, Limits { time_s, rpcs, bytes, busy }) in scopes {
-            let time = time_s.map(|time_s| format!("{scope} time-limit = {time_s}"));
-            let others = [("rpc", rpcs), ("byte", bytes), ("busy", busy)];
-            let others =
-                others.map(|(kind, limit)| Some(format!("{scope} {kind}-limit = {}", limit?)));
-            parts.extend(time.into_iter().chain(others.into_iter().flatten()));
+        for (scope, limits) in scopes {
+            let values = limits.named_values();
+            parts.extend(values.map(|(name, value)| format!("{scope} {name} = {value}")));
         }
         let budgets = self.suites.iter().filter_map(|(id, suite)| Some((id, suite.budget?)));
         parts.extend(budgets.map(|(id, budget)| format!("[suites.{id}] budget = {}", budget.0)));
@@ -53,10 +50,10 @@ impl fmt::Display for LimitRules {
 impl LimitRules {
     /// Combines the limits in `flags` with the limits in the settings file.
     pub fn new(flags: Limits, settings: &Settings) -> Self {
-        let tests = settings.tests.iter().map(|(id, limits)| (id.clone(), limits.run_limits()));
+        let tests = settings.tests.iter().map(|(id, test)| (id.clone(), test.run_limits));
         Self {
             flags,
-            all_tests: settings.limits.into(),
+            all_tests: settings.limits,
             suites: settings.suites.clone(),
             tests: tests.collect(),
             earlier_limits: BTreeMap::new(),
@@ -81,8 +78,7 @@ impl LimitRules {
     /// an earlier session, and then the settings for the test, for its suite and for all tests.
     pub fn overrides(&self, test: &str) -> Limits {
         let suite = test.split_once('/').map_or(test, |(suite, _)| suite);
-        let suite_limits =
-            self.suites.get(suite).map_or_else(Limits::default, SuiteSettings::limits);
+        let suite_limits = self.suites.get(suite).map(|suite| suite.run_limits).unwrap_or_default();
         let test_limits = self.tests.get(test).copied().unwrap_or_default();
         let earlier = self.earlier_limits.get(test).copied().unwrap_or_default();
         self.flags.or(earlier).or(test_limits).or(suite_limits).or(self.all_tests)
@@ -165,7 +161,8 @@ mod tests {
 
     #[test]
     fn most_specific_setting_wins_for_each_limit() {
-        let suite = SuiteSettings { rpc_limit: Some(2), byte_limit: Some(2), ..Default::default() };
+        let suite =
+            SuiteSettings { run_limits: limits(None, Some(2), Some(2)), ..Default::default() };
         let rules = LimitRules {
             flags: limits(Some(4.0), None, None),
             all_tests: limits(Some(1.0), Some(1), Some(1)),

@@ -32,6 +32,7 @@ pub(crate) mod usual_time;
 
 use std::ops::Range;
 
+use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{
     Clock, FailureKind, Isolation, Limits, Policy, Request, SuiteInfo, SuiteKind, Weight,
 };
@@ -113,11 +114,6 @@ pub struct PlannedTest {
 /// The placeholder test ID for runs that execute a scenario.
 pub(crate) const SCENARIO_TEST_ID: &str = "explore";
 
-/// Default time limit in seconds, used if neither the test nor the user sets a limit. A scenario
-/// gets this time in addition to its own duration. The grader uses the value only to decide when to
-/// kill the process of a real-clock run. The test itself does not check this limit.
-const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
-
 impl PlannedTest {
     /// Plans the runnable tests of the implemented `suites` with the settings in `environment`. The
     /// tests in `suites` must already have their effective limits.
@@ -175,6 +171,7 @@ impl PlannedTest {
     pub fn from_scenario(scenario: &Scenario, environment: &RunEnvironment) -> Self {
         let overrides = environment.limits.overrides(SCENARIO_TEST_ID);
         let scenario_s = f64::from(scenario.until.0) / 1000.0;
+        // This time only decides when `grader` kills the process of a run on the real clock.
         let time_s = overrides.time_s.unwrap_or(scenario_s + DEFAULT_TIME_LIMIT_S);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(environment.clock, time_s) };
         let load = Load::of(environment.clock, Weight::Normal);

@@ -184,17 +184,8 @@ impl ReplayLine<'_> {
         if self.policy != Policy::default() && self.clock == Clock::Sim {
             option("--policy", self.policy.to_string());
         }
-        if let Some(time_s) = self.limits.time_s {
-            option("--time-limit", time_s.to_string());
-        }
-        if let Some(rpcs) = self.limits.rpcs {
-            option("--rpc-limit", rpcs.to_string());
-        }
-        if let Some(bytes) = self.limits.bytes {
-            option("--byte-limit", bytes.to_string());
-        }
-        if let Some(busy) = self.limits.busy {
-            option("--busy-limit", busy.to_string());
+        for (name, value) in self.limits.named_values() {
+            option(&format!("--{name}"), value);
         }
         if self.origin.is_sandbox_off {
             option("--sandbox", Mode::Off.to_string());
@@ -227,8 +218,10 @@ mod tests {
     use std::ffi::OsStr;
     use std::os::unix::ffi::OsStrExt;
 
+    use protocol::limits::{self, Field};
+
     use super::*;
-    use crate::cli::values::{Seconds, Seed};
+    use crate::cli::values::Seed;
     use crate::cli::{self, Command, ReplayArgs, SandboxMode};
     use crate::package::Package;
 
@@ -275,7 +268,13 @@ mod tests {
             is_sandbox_off: true,
             ..origin(Source::Package(package))
         };
-        let limits = Limits { time_s: Some(0.1), rpcs: Some(7), bytes: Some(8), busy: Some(0) };
+        let mut limits = Limits::default();
+        for (limit, index) in limits::ALL.iter().zip(0..) {
+            match limit.field {
+                Field::Seconds(field) => *field(&mut limits) = Some(0.1),
+                Field::Count(field) => *field(&mut limits) = Some(u64::MAX - index),
+            }
+        }
         let policy = Policy::Pct { depth: 2, length: 9 };
         let line =
             ReplayLine { policy, limits, ..replay_line(&origin, ReplayTarget::Test("part2/x")) };
@@ -287,9 +286,7 @@ mod tests {
         assert_eq!(args.seed, Some(Seed(u64::MAX)));
         assert_eq!((args.world.clock, args.world.policy), (None, Some(policy)));
         assert_eq!(args.was, "3fa91c".parse().ok());
-        assert_eq!(args.world.time_limit, Some(Seconds(0.1)));
-        assert_eq!((args.world.rpc_limit, args.world.byte_limit), (Some(7), Some(8)));
-        assert_eq!(args.world.busy_limit, Some(0));
+        assert_eq!(args.world.limits.0, limits);
     }
 
     #[test]

@@ -314,32 +314,14 @@ pub struct ClassSettings {
     pub deadline: Option<TimeSpan>,
 }
 
-/// The `[limits]` settings, which specify the limits for every test.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
-pub struct LimitSettings {
-    /// See `--time-limit`.
-    pub time_limit: Option<Seconds>,
-    /// See `--rpc-limit`.
-    pub rpc_limit: Option<u64>,
-    /// See `--byte-limit`.
-    pub byte_limit: Option<u64>,
-    /// See `--busy-limit`.
-    pub busy_limit: Option<u64>,
-}
-
 /// The settings for one test. If `scenario` is set, they define a new test.
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+// The module `listed_keys` implements `Deserialize`.
+#[serde(remote = "Self", rename_all = "kebab-case", default)]
 pub struct TestSettings {
-    /// See `--time-limit`.
-    pub time_limit: Option<Seconds>,
-    /// See `--rpc-limit`.
-    pub rpc_limit: Option<u64>,
-    /// See `--byte-limit`.
-    pub byte_limit: Option<u64>,
-    /// See `--busy-limit`.
-    pub busy_limit: Option<u64>,
+    /// The limits for each run of the test.
+    #[serde(skip)]
+    pub run_limits: Limits,
     /// New values for the limits inside the test, such as `{ idle-rpcs = 80 }`.
     /// `grader list --steps` prints the names of these limits.
     pub limits: BTreeMap<String, LimitValue>,
@@ -355,54 +337,18 @@ pub struct TestSettings {
     pub hidden: bool,
 }
 
-impl TestSettings {
-    /// Returns the time, RPC, byte and busy limits for each run of the test.
-    pub fn run_limits(&self) -> Limits {
-        let Self { time_limit, rpc_limit, byte_limit, busy_limit, .. } = *self;
-        LimitSettings { time_limit, rpc_limit, byte_limit, busy_limit }.into()
-    }
-}
-
 /// Settings for one suite.
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+// The module `listed_keys` implements `Deserialize`.
+#[serde(remote = "Self", rename_all = "kebab-case", default)]
 pub struct SuiteSettings {
-    /// See `--time-limit`. Applies to each test of the suite.
-    pub time_limit: Option<Seconds>,
-    /// See `--rpc-limit`. Applies to each test of the suite.
-    pub rpc_limit: Option<u64>,
-    /// See `--byte-limit`. Applies to each test of the suite.
-    pub byte_limit: Option<u64>,
-    /// See `--busy-limit`. Applies to each test of the suite.
-    pub busy_limit: Option<u64>,
+    /// The limits for each test of the suite.
+    #[serde(skip)]
+    pub run_limits: Limits,
     /// New values for the limits inside the suite's tests, such as `{ agreement-s = 20 }`.
     /// `grader list --steps` prints the names of these limits.
     pub limits: BTreeMap<String, LimitValue>,
     /// Time budget, in seconds, for running each test of the suite once. A suite that takes longer
     /// is marked as slow.
     pub budget: Option<Seconds>,
-}
-
-impl From<LimitSettings> for Limits {
-    fn from(settings: LimitSettings) -> Self {
-        Self {
-            time_s: settings.time_limit.map(|seconds| seconds.0),
-            rpcs: settings.rpc_limit,
-            bytes: settings.byte_limit,
-            busy: settings.busy_limit,
-        }
-    }
-}
-
-impl SuiteSettings {
-    /// Returns the limits for each test of the suite.
-    pub fn limits(&self) -> Limits {
-        LimitSettings {
-            time_limit: self.time_limit,
-            rpc_limit: self.rpc_limit,
-            byte_limit: self.byte_limit,
-            busy_limit: self.busy_limit,
-        }
-        .into()
-    }
 }

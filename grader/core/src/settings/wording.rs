@@ -17,13 +17,11 @@ pub(super) fn simplify_error(message: &str) -> String {
 /// `None` for other kinds of message.
 fn reword_unknown_key(message: &str) -> Option<String> {
     let (key, valid_keys) = message.strip_prefix("unknown field `")?.split_once("`, expected ")?;
-    let mut valid_keys: Vec<&str> = valid_keys.split('`').skip(1).step_by(2).collect();
+    let valid_keys: Vec<&str> = valid_keys.split('`').skip(1).step_by(2).collect();
     let is_top_level = valid_keys.contains(&"toolkit");
-    if is_top_level {
-        valid_keys.extend(reports::format::ALL.iter().map(|format| format.name));
-    }
     let suggestion = match (hint(key, valid_keys.iter().copied()), valid_keys.len()) {
-        _ if LIMIT_KEYS.contains(&key) && is_top_level => {
+        // A user may expect a limit at the top level, because the limit is also a flag.
+        _ if protocol::limits::NAMES.contains(&key) && is_top_level => {
             " (move this key into the `[limits]` table)".to_owned()
         }
         (suggestion, _) if !suggestion.is_empty() => suggestion,
@@ -34,10 +32,6 @@ fn reword_unknown_key(message: &str) -> Option<String> {
     let ellipsis = if short_key.len() < key.len() { "…" } else { "" };
     Some(format!("unknown key `{short_key}{ellipsis}`{suggestion}"))
 }
-
-/// Keys that belong in the `[limits]` table. A user may expect them at the top level, because each
-/// key is also the name of a command-line flag.
-const LIMIT_KEYS: &[&str] = &["time-limit", "rpc-limit", "byte-limit", "busy-limit"];
 
 /// Maximum number of characters of an unknown key that an error message shows.
 const MAX_KEY_CHARS: usize = 60;

@@ -33,6 +33,7 @@ fn fill_sections(page: &str, mut generate: impl FnMut(&str) -> String) -> String
 fn generate_section(name: &str) -> String {
     match name {
         "settings" => crate::settings::describe_settings(),
+        "limits" => crate::settings::describe_limits(),
         "lab" => crate::settings::describe_lab(),
         _ => panic!("the code writes no part `{name}`"),
     }
@@ -40,7 +41,7 @@ fn generate_section(name: &str) -> String {
 
 #[test]
 fn settings_tables_in_the_manual_match_the_code() {
-    let mut missing = vec!["settings", "lab"];
+    let mut missing = vec!["settings", "lab", "limits"];
     for path in markdown_files(&repository_root().join("docs")) {
         let page = fill_sections(&fs::read_to_string(&path).expect("a page"), |name| {
             missing.retain(|id| *id != name);

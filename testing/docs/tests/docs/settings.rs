@@ -1,11 +1,11 @@
 //! Generates the tables that document the keys of `grader.toml` and `lab.toml`, from the source of
-//! the structs that those files are parsed into.
+//! the structs that those files are parsed into. Also generates the table of the limits of a run.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::mem::take;
 
-use reports::format::Format;
+use protocol::limits;
 
 use crate::files::repository_root;
 
@@ -32,7 +32,11 @@ pub(crate) fn describe_settings() -> String {
     let source =
         sources.map(|file| fs::read_to_string(repository_root().join(file)).expect("the source"));
     let source = source.concat().replace("pub(crate) ", "pub ");
-    let structs = parse_structs(&source);
+    let mut structs = parse_structs(&source);
+    structs.insert("Limits", limits::NAMES.iter().copied().map(flag_key).collect());
+    for table in ["SuiteSettings", "TestSettings"] {
+        structs.insert(table, [&structs["Limits"][..], &structs[table]].concat());
+    }
     let mut top_level_fields = Vec::new();
     let mut tables = Vec::new();
     // Skip the field that stores the path of the settings file, because it is not a key in the
@@ -48,12 +52,23 @@ pub(crate) fn describe_settings() -> String {
                 tables.push(format!("\n### `[{key}{id_suffix}]`\n\n{description}\n\n{table}"));
             }
             _ if kind == "ReportFiles" => {
-                top_level_fields.extend(reports::format::ALL.iter().map(format_key));
+                top_level_fields
+                    .extend(reports::format::ALL.iter().map(|format| flag_key(format.name)));
             }
             _ => top_level_fields.push(field.clone()),
         }
     }
     markdown_table(&top_level_fields, "run") + &tables.concat()
+}
+
+/// Returns a Markdown table of the limits of a run.
+pub(crate) fn describe_limits() -> String {
+    let mut table = "| flag and setting | effect | default |\n| --- | --- | --- |\n".to_owned();
+    table.extend(limits::ALL.iter().map(|limit| {
+        let default = limit.text(limits::DEFAULTS).unwrap_or_else(|| "no limit".to_owned());
+        format!("| `--{}` | {}. | {default} |\n", limit.name, limit.summary)
+    }));
+    table
 }
 
 /// Returns a Markdown table of all keys of `lab.toml`.
@@ -129,8 +144,8 @@ fn markdown_table(fields: &[Field], command: &str) -> String {
     std::iter::once(TABLE_HEADER.to_owned()).chain(flags).chain(others).collect()
 }
 
-/// Returns the settings key that corresponds to a report format.
-fn format_key(&Format { name, .. }: &Format) -> Field {
+/// Returns the settings key that corresponds to the flag `--name`.
+fn flag_key(name: &str) -> Field {
     let description = format!("See `--{name}`.");
     Field { key: name.to_owned(), type_name: String::new(), description, has_default: true }
 }

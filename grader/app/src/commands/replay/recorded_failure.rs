@@ -10,7 +10,7 @@ use reports::units::plural;
 use reports::{Report, replay};
 
 use crate::cli::values::Count;
-use crate::cli::{self, Command, ReplayArgs, WorldArgs};
+use crate::cli::{self, Command, LimitArgs, ReplayArgs, WorldArgs};
 use crate::commands::history;
 use crate::exit::{NO_TESTS, Result, SETUP, Stop};
 use crate::files::current_folder;
@@ -182,9 +182,6 @@ fn apply_overrides(overrides: &WorldArgs, recorded: WorldArgs) -> WorldArgs {
             recorded.isolation
         },
         vlevel: overrides.vlevel.or(recorded.vlevel),
-        time_limit: overrides.time_limit.or(recorded.time_limit),
-        rpc_limit: overrides.rpc_limit.or(recorded.rpc_limit),
-        byte_limit: overrides.byte_limit.or(recorded.byte_limit),
-        busy_limit: overrides.busy_limit.or(recorded.busy_limit),
+        limits: LimitArgs(overrides.limits.0.or(recorded.limits.0)),
     }
 }

@@ -1,7 +1,7 @@
 //! Groups the options of all commands by task, for the headings of `--help`.
 
 /// The headings in `--help`, in display order. Each heading comes with the long names of its
-/// options.
+/// options. Consecutive entries with the same heading form one group.
 ///
 /// The table applies to every command. A command's `HelpPage` can also define one group of its own,
 /// which is shown first and can take options from this table. Every visible option must be in this
@@ -54,19 +54,8 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
         ],
     ),
     ("Control how tests run", &["clock", "policy", "isolation", "vlevel"]),
-    (
-        "Set limits",
-        &[
-            "time-limit",
-            "rpc-limit",
-            "byte-limit",
-            "busy-limit",
-            "suite-time-limit",
-            "session-time",
-            "submission-time",
-            "deadline",
-        ],
-    ),
+    ("Set limits", protocol::limits::NAMES),
+    ("Set limits", &["suite-time-limit", "session-time", "submission-time", "deadline"]),
     ("Labs in Go", &["tests", "race", "confirm", "date"]),
     ("Use several machines", &["shard", "part", "costs", "merge"]),
 ];
