@@ -152,8 +152,8 @@ impl RoutingTable {
     /// Returns the client end that connects the same two servers as `end`, in the opposite
     /// direction.
     pub(crate) fn reverse_end(&self, end: EndId) -> Option<EndId> {
-        let End { owner, destination: leads_to, .. } = self.ends[end.0 as usize];
-        self.ends_by_pair.get(&(leads_to?, owner?)).copied()
+        let End { owner, destination, .. } = self.ends[end.0 as usize];
+        self.ends_by_pair.get(&(destination?, owner?)).copied()
     }
 
     /// Enables a client end.

@@ -42,8 +42,8 @@ impl State {
     /// Returns `None` if all servers have replied, or if this server is not a candidate.
     fn time_until_resend(&self, now: Instant) -> Option<Duration> {
         match &self.role {
-            Role::Candidate { unanswered, resend_at: ask_again, .. } if !unanswered.is_empty() => {
-                Some(ask_again.saturating_duration_since(now))
+            Role::Candidate { unanswered, resend_at, .. } if !unanswered.is_empty() => {
+                Some(resend_at.saturating_duration_since(now))
             }
             _ => None,
         }
@@ -52,10 +52,10 @@ impl State {
     /// Returns the RequestVote request and the servers that have not replied to it. Also schedules
     /// the next resend.
     fn prepare_resend(&mut self, now: Instant) -> (RequestVoteArgs, Vec<ServerId>) {
-        let Role::Candidate { unanswered, resend_at: ask_again, .. } = &mut self.role else {
+        let Role::Candidate { unanswered, resend_at, .. } = &mut self.role else {
             panic!("only a candidate may request votes (Figure 4)");
         };
-        *ask_again = now + BALLOT;
+        *resend_at = now + BALLOT;
         let voters = unanswered.iter().copied().collect();
         (self.ballot(), voters)
     }

@@ -400,8 +400,6 @@ fn deserialize_sandbox<'de, D: Deserializer<'de>>(
 #[cfg(test)]
 mod tests {
     use handin::Points;
-
-    use protocol::Limits;
     use reports::score::Flaky;
 
     use super::tables::Percent;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use protocol::{Clock, SuiteInfo, SuiteKind};
+use protocol::{Catalogue, Clock, SuiteInfo, SuiteKind};
 use reports::Report;
 use reports::model::{Spread, TestReport};
 use reports::score::Flaky;
@@ -32,24 +32,24 @@ const SLOW_PROCESSOR_FACTOR: f64 = 1.7;
 /// `REFERENCE_COSTS` lists the CPU time for Rust first, and then for these languages in this order.
 const LANGUAGES: [&str; 3] = ["go", "python", "java"];
 
-/// The cost of the toolkit's reference solutions, as (suite ID, number of tests, CPU seconds for
-/// one iteration in Rust and in each of `LANGUAGES`). docs/figures.md shows how to measure them.
-/// Zero means that the toolkit has no solution in that language.
-const REFERENCE_COSTS: [(&str, u32, [f64; 4]); 14] = [
-    ("part1", 2, [0.07, 0.11, 0.32, 1.1]),
-    ("p2unit", 58, [0.4, 0.0, 0.0, 0.0]),
-    ("part2", 7, [0.56, 0.93, 1.8, 6.1]),
-    ("part3", 3, [0.69, 1.7, 4.7, 16.8]),
-    ("part4", 2, [0.5, 0.94, 2.4, 9.0]),
-    ("4a", 3, [0.19, 0.32, 0.75, 2.7]),
-    ("4b", 16, [5.9, 13.5, 14.6, 40.9]),
-    ("raft-plus", 34, [6.7, 11.5, 32.0, 118.0]),
-    ("snapshots", 14, [2.6, 2.9, 7.4, 27.4]),
-    ("kv", 18, [3.6, 5.3, 15.3, 54.6]),
-    ("weather", 32, [1.8, 0.0, 0.0, 0.0]),
-    ("bank", 16, [0.24, 0.0, 0.0, 0.0]),
-    ("mapreduce", 15, [6.9, 0.0, 0.0, 0.0]),
-    ("mapreduce-plus", 5, [0.52, 0.0, 0.0, 0.0]),
+/// The cost of the toolkit's reference solutions, as (suite ID, CPU seconds for one iteration in
+/// Rust and in each of `LANGUAGES`). docs/figures.md shows how to measure them. Zero means that the
+/// toolkit has no solution in that language.
+const REFERENCE_COSTS: [(&str, [f64; 4]); 14] = [
+    ("part1", [0.07, 0.11, 0.32, 1.1]),
+    ("p2unit", [0.4, 0.0, 0.0, 0.0]),
+    ("part2", [0.56, 0.93, 1.8, 6.1]),
+    ("part3", [0.69, 1.7, 4.7, 16.8]),
+    ("part4", [0.5, 0.94, 2.4, 9.0]),
+    ("4a", [0.19, 0.32, 0.75, 2.7]),
+    ("4b", [5.9, 13.5, 14.6, 40.9]),
+    ("raft-plus", [6.7, 11.5, 32.0, 118.0]),
+    ("snapshots", [2.6, 2.9, 7.4, 27.4]),
+    ("kv", [3.6, 5.3, 15.3, 54.6]),
+    ("weather", [1.8, 0.0, 0.0, 0.0]),
+    ("bank", [0.24, 0.0, 0.0, 0.0]),
+    ("mapreduce", [6.9, 0.0, 0.0, 0.0]),
+    ("mapreduce-plus", [0.52, 0.0, 0.0, 0.0]),
 ];
 
 /// CPU seconds for one random scenario of `grader explore`, for a solution in Rust and in each of
@@ -128,21 +128,27 @@ pub(crate) struct Estimate {
 }
 
 impl Estimate {
-    /// Estimates the time for running `suites` and the random scenarios of `exploration`.
+    /// Estimates the time for running `suites` and the random scenarios of `exploration`. `suites`
+    /// contains the selected tests of `catalogue`.
     ///
     /// `measured` contains the times of the course's own reference solution. For a suite that is
     /// not in `measured`, the estimate uses the toolkit's solution in `language`. `language` is
     /// `None` for Rust.
     pub(crate) fn new(
         suites: &[SuiteInfo],
+        catalogue: &Catalogue,
         clock: Clock,
         exploration: Option<ExploreLimit>,
         language: Option<&Language>,
         measured: &SuiteTimes,
     ) -> Self {
         let suite_s = |suite: &SuiteInfo| {
-            let reference_s = || reference_time(&suite.id, Some(suite.tests.len()), language);
-            let reference_s = || Some(reference_s()?.max(waiting_time(suite, clock)));
+            let reference_s = || {
+                let whole_suite = catalogue.suites.iter().find(|whole| whole.id == suite.id)?;
+                let fraction = suite.tests.len() as f64 / whole_suite.tests.len() as f64;
+                let cpu_s = reference_time(&suite.id, language)? * fraction;
+                Some(cpu_s.max(waiting_time(suite, clock)))
+            };
             measured.get(&suite.id).copied().or_else(reference_s).unwrap_or(0.0)
         };
         let exploration_s = match exploration {
@@ -193,17 +199,16 @@ pub(crate) fn fitting_count(
     language: Option<&Language>,
     platform: Platform,
 ) -> u64 {
-    let times = suites.iter().filter_map(|id| reference_time(id, None, language));
+    let times = suites.iter().filter_map(|id| reference_time(id, language));
     let iteration_s = times.fold(0.0, |sum, time| sum + time);
     platform.max_count(Estimate { fixed_s: BUILD_S, iteration_s })
 }
 
 /// Returns the time that the toolkit's reference solution needs for one iteration of the suite
-/// `id`. `tests` is the number of selected tests, or `None` for all tests.
-fn reference_time(id: &str, tests: Option<usize>, language: Option<&Language>) -> Option<f64> {
-    let (_, all_tests, costs) = REFERENCE_COSTS.iter().find(|(suite, ..)| *suite == id)?;
-    let fraction = tests.map_or(1.0, |tests| tests as f64 / f64::from(*all_tests));
-    Some(scaled(*costs, language) * fraction)
+/// `id`.
+fn reference_time(id: &str, language: Option<&Language>) -> Option<f64> {
+    let (_, costs) = REFERENCE_COSTS.iter().find(|(suite, _)| *suite == id)?;
+    Some(scaled(*costs, language))
 }
 
 /// Estimates the time that one iteration of `suite` spends waiting on the real clock. The time is
@@ -256,7 +261,7 @@ mod tests {
     #[test]
     fn every_default_test_suite_has_a_time_estimate() {
         for id in Labs::all().iter().flat_map(|lab| &lab.starter.suites) {
-            assert!(reference_time(id, None, None).is_some_and(|time| time > 0.0), "{id}");
+            assert!(reference_time(id, None).is_some_and(|time| time > 0.0), "{id}");
         }
     }
 

@@ -208,3 +208,34 @@ impl<'de> DeserializeSeed<'de> for OneOf<'_> {
         Err(de::Error::custom(format!("unknown field `{key}`, expected one of `{valid_keys}`")))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::parse;
+
+    #[test]
+    fn every_limit_can_be_set_for_all_tests_for_a_suite_and_for_a_test() {
+        for name in limits::NAMES {
+            let text =
+                format!("[limits]\n{name} = 1\n[suites.s]\n{name} = 2\n[tests.t]\n{name} = 3");
+            let settings: Settings = parse(&text).expect(&text);
+            let tables =
+                [settings.limits, settings.suites["s"].run_limits, settings.tests["t"].run_limits];
+            for (table, value) in tables.into_iter().zip(["1", "2", "3"]) {
+                assert_eq!(Vec::from_iter(table.named_values()), [(*name, value.to_owned())]);
+            }
+        }
+    }
+
+    #[test]
+    fn misspelled_limit_gets_a_suggestion_and_its_line_number_in_every_table() {
+        for table in ["limits", "suites.s", "tests.t"] {
+            let error = parse::<Settings>(&format!("[{table}]\ntime-limit = 1\nrpc-limt = 2"));
+            assert_eq!(
+                error.expect_err(table).to_string(),
+                ":3: unknown key `rpc-limt` (did you mean `rpc-limit`?). The line is `rpc-limt = 2`"
+            );
+        }
+    }
+}

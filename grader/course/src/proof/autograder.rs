@@ -56,8 +56,8 @@ pub fn check_settings(
             suites.retain(|suite| measured.contains_key(&suite.id));
         }
         let exploration = tests.exploration_limit(catalogue);
-        let estimate =
-            Estimate::new(&suites, tests.environment.clock, exploration, language, &measured);
+        let clock = tests.environment.clock;
+        let estimate = Estimate::new(&suites, catalogue, clock, exploration, language, &measured);
         let time_warning = estimate.warning(tests.count, scoring.scheme.flaky, platform);
         let warnings = [time_warning, platform.timeout_warning()];
         warnings.iter().flatten().for_each(|warning| terminal::warn(warning));

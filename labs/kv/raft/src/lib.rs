@@ -5,3 +5,5 @@
 //! registry.
 
 pub use raft::Server;
+#[doc(hidden)]
+pub use raft::timing;

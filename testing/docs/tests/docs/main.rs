@@ -3,14 +3,16 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `counts` | generates the sections that count the tests and the solutions of the corpus |
 //! | `files` | finds the Markdown files of this repository |
 //! | `links` | checks links, anchors and the table of contents |
 //! | `manifests` | checks that manifests declare which libraries have unit tests and doctests |
 //! | `repeated` | checks the sections of pages that are generated from the code |
-//! | `settings` | generates the section that lists the keys of `grader.toml` |
+//! | `settings` | generates the sections that list the keys of `grader.toml` and the limits of a run |
 
 #![allow(clippy::disallowed_methods, reason = "it reads files")]
 
+mod counts;
 mod files;
 mod links;
 mod manifests;

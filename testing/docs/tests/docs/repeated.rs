@@ -34,15 +34,18 @@ fn generate_section(name: &str) -> String {
     match name {
         "settings" => crate::settings::describe_settings(),
         "limits" => crate::settings::describe_limits(),
+        "counts" => crate::counts::describe_labs(),
+        "totals" => crate::counts::describe_totals(),
         "lab" => crate::settings::describe_lab(),
         _ => panic!("the code writes no part `{name}`"),
     }
 }
 
 #[test]
-fn settings_tables_in_the_manual_match_the_code() {
-    let mut missing = vec!["settings", "lab", "limits"];
-    for path in markdown_files(&repository_root().join("docs")) {
+fn generated_sections_of_the_manual_match_the_code() {
+    let mut missing = vec!["settings", "lab", "limits", "counts", "totals"];
+    let readme = repository_root().join("README.md");
+    for path in markdown_files(&repository_root().join("docs")).into_iter().chain([readme]) {
         let page = fill_sections(&fs::read_to_string(&path).expect("a page"), |name| {
             missing.retain(|id| *id != name);
             generate_section(name)

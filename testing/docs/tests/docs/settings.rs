@@ -63,7 +63,7 @@ pub(crate) fn describe_settings() -> String {
 
 /// Returns a Markdown table of the limits of a run.
 pub(crate) fn describe_limits() -> String {
-    let mut table = "| flag and setting | effect | default |\n| --- | --- | --- |\n".to_owned();
+    let mut table = "| flag | effect | default |\n| --- | --- | --- |\n".to_owned();
     table.extend(limits::ALL.iter().map(|limit| {
         let default = limit.text(limits::DEFAULTS).unwrap_or_else(|| "no limit".to_owned());
         format!("| `--{}` | {}. | {default} |\n", limit.name, limit.summary)

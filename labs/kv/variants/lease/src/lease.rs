@@ -16,10 +16,10 @@ use labrt::time::{Duration, Instant};
 /// Time after a leader's message during which a follower promises not to vote. This value equals
 /// Raft's minimum election timeout, so the follower does not start an election during this time
 /// either.
-const NO_VOTE_PERIOD: Duration = Duration::from_millis(350);
+const NO_VOTE_PERIOD: Duration = *kv_raft::timing::ELECTION_TIMEOUT.start();
 /// Duration of a leader's lease. It is less than 0.9 / 1.1 of `NO_VOTE_PERIOD`, because the
 /// leader's clock may run slow while a follower's clock runs fast.
-const LEASE_DURATION: Duration = Duration::from_millis(280);
+const LEASE_DURATION: Duration = NO_VOTE_PERIOD.saturating_mul(4).checked_div(5).unwrap();
 
 /// The latest acknowledged `AppendEntries` request for each server, as the request's term and send
 /// time. A reply counts as an acknowledgement if it has the same term as the request.

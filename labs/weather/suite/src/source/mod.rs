@@ -1,10 +1,16 @@
 //! Searches the aggregator function for locks that bypass the runtime.
 //!
-//! The grader inspects the compiled code when it builds a submission. That result is not available
-//! in a student's `cargo test`, so this module then parses the source text instead. The debug
-//! information of the running program gives the file of the function. The search starts at that
-//! file, and follows references to other modules of the package transitively. Test-only code is
-//! skipped.
+//! Two searches exist, and neither can replace the other:
+//!
+//! - `grader` searches the compiled code when it builds a submission (`grader_core::build::locks`).
+//!   Grades need this search, because it also finds locks behind macros and inside libraries.
+//! - This module searches the source text if cargo has linked the suites with the solution. That
+//!   happens with `harness::main`, and with the feature `linked` of `labtest`. Cargo produces no
+//!   LLVM IR to search, and without a search a forbidden lock would pass the student's own tests.
+//!
+//! The debug information of the running program gives the file of the function. The source search
+//! starts at that file, and follows references to other modules of the package transitively.
+//! Test-only code is skipped.
 //!
 //! | module | purpose |
 //! | --- | --- |
