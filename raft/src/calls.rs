@@ -48,8 +48,8 @@ mod tests {
             calls.begin(1);
         }
         assert!(!calls.may_begin(1));
-        assert!(calls.may_begin(0), "other servers are counted apart");
-        assert!(calls.end(1), "someone may wait for this end");
+        assert!(calls.may_begin(0), "each server has its own count");
+        assert!(calls.end(1), "a thread may wait for this call to end");
         assert!(calls.may_begin(1));
         assert!(!calls.end(1));
     }

@@ -179,7 +179,7 @@ mod tests {
     fn candidate_resends_vote_requests_until_each_server_replies() {
         let mut state = follower();
         let now = Instant::now();
-        assert_eq!(state.time_until_resend(now), None, "a follower asks nobody");
+        assert_eq!(state.time_until_resend(now), None, "a follower requests no votes");
         let ballot = state.start_election();
         assert!(state.time_until_resend(now).is_some_and(|time| !time.is_zero()));
 

@@ -70,7 +70,8 @@ impl fmt::Display for CorruptImage {
 impl Image {
     /// Creates an image with a zeroed header, the snapshot in `base`, and no log entries.
     pub(crate) fn new(base: &SnapshotWithTerm) -> Self {
-        let bytes = postcard::to_stdvec(&(Header::default(), base)).expect("it can be encoded");
+        let bytes =
+            postcard::to_stdvec(&(Header::default(), base)).expect("encoding into memory works");
         Self { entries_start: bytes.len(), bytes, entry_ends: Vec::new() }
     }
 

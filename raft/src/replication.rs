@@ -61,7 +61,7 @@ impl State {
     /// Builds the next AppendEntries request for `peer`, and records it as sent. A heartbeat is
     /// built in the same way, and may have no entries.
     fn next_append(&mut self, peer: ServerId, now: Instant) -> AppendEntriesArgs {
-        let progress = self.progress(peer).expect("only a leader appends");
+        let progress = self.progress(peer).expect("only a leader sends AppendEntries");
         // An unresponsive follower gets heartbeats instead of a snapshot, so its next index may
         // point into the compacted part of the log. Start no earlier than the snapshot's index.
         let prev = (progress.next_index - 1).max(self.stable.snapshot().index);
@@ -77,7 +77,7 @@ impl State {
             term: self.current_term(),
             leader_id: self.me,
             prev_log_index: prev,
-            prev_log_term: self.log().term_at(prev).expect("next is at most last + 1"),
+            prev_log_term: self.log().term_at(prev).expect("prevLogIndex is in the log"),
             entries,
             leader_commit: self.commit_index,
         }

@@ -20,7 +20,7 @@ impl State {
         if self.killed || snapshot.index <= self.stable.snapshot().index {
             return;
         }
-        let term = self.log().term_at(snapshot.index).expect("what was applied is in the log");
+        let term = self.log().term_at(snapshot.index).expect("an applied entry is in the log");
         self.stable.compact(snapshot, term);
     }
 

@@ -8,7 +8,7 @@
 //! | `links` | checks links, anchors and the table of contents |
 //! | `manifests` | checks that manifests declare which libraries have unit tests and doctests |
 //! | `repeated` | checks the sections of pages that are generated from the code |
-//! | `settings` | generates the sections that list the keys of `grader.toml` and the limits of a run |
+//! | `settings` | generates the sections that list the settings and the limits of a run |
 
 #![allow(clippy::disallowed_methods, reason = "it reads files")]
 
