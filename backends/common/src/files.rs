@@ -38,6 +38,17 @@ pub fn current_folder() -> exit::Result<PathBuf> {
         .map_err(|error| Stop::new(SETUP, format!("cannot determine the current folder: {error}")))
 }
 
+/// Writes `files` below `folder`, and creates the folders that they need. Each entry is a relative
+/// path and the file's contents.
+#[doc(hidden)]
+pub fn write_all(folder: &Path, files: &[(impl AsRef<Path>, impl AsRef<[u8]>)]) -> io::Result<()> {
+    files.iter().try_for_each(|(path, contents)| {
+        let file = folder.join(path);
+        std::fs::create_dir_all(file.parent().unwrap_or(folder))?;
+        std::fs::write(file, contents)
+    })
+}
+
 /// Writes `contents` to `file` unless the file already has these contents, and returns whether it
 /// wrote. An unchanged file must keep its modification time, because cargo uses that time to decide
 /// what to rebuild.

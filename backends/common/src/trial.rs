@@ -10,7 +10,7 @@
 //! with the machine. The grading of a whole class's Go submissions also starts with a trial. That
 //! trial uses the same clock and the same number of jobs as the grading.
 
-use std::{fs, io};
+use std::io;
 
 use crate::exit::{Defect, LISTING_FAILED, MACHINE, Result, Stop};
 use crate::machine;
@@ -39,11 +39,7 @@ fn may_be_machine_fault(stop: &Stop) -> bool {
 pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
     let write = || -> io::Result<_> {
         let folder = tempfile::Builder::new().prefix("sample-").tempdir()?;
-        for (name, text) in files {
-            let file = folder.path().join(name);
-            fs::create_dir_all(file.parent().unwrap_or(folder.path()))?;
-            fs::write(file, text)?;
-        }
+        crate::files::write_all(folder.path(), files)?;
         Ok(folder)
     };
     write().map_err(|error| {

@@ -176,28 +176,28 @@ impl<'a> Grading<'a> {
             tests
         };
         let mut tests = plan_tests(&plan.environment);
-        let on_real_clock = match (self.source.has_contracts(), plan.environment.clock) {
+        let real_clock_tests = match (self.source.has_contracts(), plan.environment.clock) {
             (false, Clock::Sim) => plan_tests(&plan.environment.with_clock(Clock::Real)),
             _ => Vec::new(),
         };
-        for (test, real_clock_test) in tests.iter_mut().zip(&on_real_clock) {
+        for (test, real_clock_test) in tests.iter_mut().zip(&real_clock_tests) {
             test.allow_go_attempts(real_clock_test);
         }
-        let repeats = tests.iter().filter(|_| self.points_rule.is_some()).map(|test| {
+        let retries = tests.iter().filter(|_| self.points_rule.is_some()).map(|test| {
             let program = programs.get(&test.id).unwrap_or(&program);
             RetryState::new(plan.count, program.starts.is_some())
         });
-        let first_program = program.command.clone().map(|command| Program {
+        let first_run_program = program.command.clone().map(|command| Program {
             command: Some(NodeCommand { check_determinism: true, ..command }),
             ..program.clone()
         });
         let failure_limit = self.points_rule.map(|rule| FailureLimit {
             max_failed_runs: rule.max_failed_runs(plan.count),
-            may_be_overruled: !on_real_clock.is_empty(),
+            may_be_overruled: !real_clock_tests.is_empty(),
         });
         Session {
-            retries: repeats.collect(),
-            first_run_program: first_program,
+            retries: retries.collect(),
+            first_run_program,
             program,
             programs_by_test: programs,
             hang_tracker: HangTracker::new(
@@ -205,7 +205,7 @@ impl<'a> Grading<'a> {
                 failure_limit,
             ),
             tests,
-            real_clock_tests: on_real_clock,
+            real_clock_tests,
             order: self.order,
             count: plan.count,
             jobs: plan.jobs,
@@ -378,9 +378,9 @@ impl<'a> Grading<'a> {
         report.totals.cpu_s = 0.0;
         report.add_time(Duration::ZERO, holder.cpu_time().saturating_sub(earlier_cpu_time));
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
-            let mut tests_with_repeats = session.tests.iter().zip(&session.retries);
-            let entry = tests_with_repeats.find(|(planned, _)| planned.id == test.id);
-            test.disturbed_runs = entry.map_or(0, |(_, repeats)| repeats.replaced_runs());
+            let mut tests_with_retries = session.tests.iter().zip(&session.retries);
+            let entry = tests_with_retries.find(|(planned, _)| planned.id == test.id);
+            test.disturbed_runs = entry.map_or(0, |(_, retries)| retries.replaced_runs());
         }
         report
     }

@@ -65,15 +65,15 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
         return invocation::show_questions(class);
     }
     let environment = &Environment { base: &base, builder, interrupt };
-    let local_paths = [toolkit.root().to_owned(), toolkit.target_dir(), env::temp_dir()];
-    let local_paths = local_paths.into_iter().chain(env::home_dir()).collect();
+    let private_folders = [toolkit.root().to_owned(), toolkit.target_dir(), env::temp_dir()];
+    let private_folders = private_folders.into_iter().chain(env::home_dir()).collect();
     Invocation {
         examiner: environment,
         catalogue,
         folders,
         interrupt,
         progress: base.progress,
-        private_folders: local_paths,
+        private_folders,
         start,
     }
     .grade(class)

@@ -51,9 +51,8 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
                        a file name instead of `-`";
         return Err(Stop::usage(message));
     }
-    let ShardedOptions { seed, input_path: place, time_limit: time } =
-        ShardedOptions::from_command(command)?;
-    check_input_path(place.as_deref(), engine)?;
+    let ShardedOptions { seed, input_path, time_limit } = ShardedOptions::from_command(command)?;
+    check_input_path(input_path.as_deref(), engine)?;
     let out = out.unwrap_or_else(|| engine.default_folder().into());
     if !typed.command.iter().any(|word| word == "--seed") {
         let seed = seed.or(base.settings.seed).or_else(|| cluster::existing_seed(engine, &out));
@@ -63,7 +62,7 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     // CI services run their jobs in the root of the repository, so their result files go there by
     // default.
     let results_folder = if engine.default_folder().is_empty() { Path::new("") } else { &out };
-    let work = ShardedCommand { command_line: typed, shards, shard_time_limit: time }
+    let work = ShardedCommand { command_line: typed, shards, shard_time_limit: time_limit }
         .with_results_in(results_folder);
     folder::add_files(&out, &work.files(engine, &out, &base.settings)?)?;
     if submit {

@@ -18,6 +18,7 @@ use runner::shares::Shares;
 
 use self::time_limit::Timing;
 use super::next_step;
+use crate::build::backends::BuildContext;
 use crate::build::{self, Harness, Needs};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
@@ -200,7 +201,7 @@ impl RunCommand<'_> {
             isolation: tests.environment.isolation,
         };
         if is_graded {
-            return build::harness_for_points(source, needs, base, interrupt)
+            return build::build_for_points(&BuildContext::new(base, interrupt), source, needs)
                 .map_err(|stop| autograder::attribute_build_error(stop, source, base, interrupt));
         }
         build::check_names(source, base, interrupt, |catalogue| tests.selection.check(catalogue))?;

@@ -1,5 +1,6 @@
-//! Implements the backend [interface](backend::interface) for each kind of submission. The
-//! implementation for labs in Go is in a separate crate.
+//! Selects the builder for each kind of submission, and implements the backend
+//! [interface](backend::interface) for these kinds. The implementation for labs in Go is in a
+//! separate crate.
 
 use std::ffi::OsString;
 use std::ops::Deref;
@@ -7,18 +8,19 @@ use std::path::{Path, PathBuf};
 
 use backend::interface::{Build, Buildable, List, add};
 use backend::work::{Files, Rules};
+use go_labs::build::GoBuilder;
 use protocol::{Catalogue, Isolation};
 use reports::model::TestReport;
 use sha2::Sha256;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::go::{GoCourse, GoScenarioBuilder};
+use super::go::{self, GoCourse};
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::sources::Sources;
 use super::{
-    Harness, Needs, apply_course_changes, build_reference, harness_from_executable, is_reference,
-    trial, with_builder,
+    COURSE_INPUT_NAME, Harness, Needs, apply_course_changes, build_reference, course_hash,
+    harness_from_executable, is_reference, trial, with_builder,
 };
 use crate::exit::{Result, Stop};
 use crate::lab;
@@ -26,7 +28,7 @@ use crate::machine::tools::Tool;
 use crate::package::Package;
 use crate::plan::BaseConfig;
 use crate::plan::command::ServerSpec;
-use crate::plan::submission::{Executable, GoPackage, Source, dispatch};
+use crate::plan::submission::{Executable, GoPackage, Source};
 use crate::signals::Interrupt;
 
 /// The builder that all submissions of a class share.
@@ -65,24 +67,56 @@ impl<'a> BuildContext<'a> {
         Self { base, interrupt, shared_builder: None }
     }
 
-    /// Builds `source` with the builder for its kind. See [`Build::build`].
+    /// Builds `source` for the runs that `needs` describes, and lists its tests.
     pub fn build(self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-        if let Some(package) = source.package().filter(|_| self.shared_builder.is_none())
-            && is_reference(package, self.base)?
-        {
-            return build_reference(None, needs, self.base, self.interrupt);
+        let Self { base, interrupt, shared_builder } = self;
+        match source {
+            Source::Package(package)
+                if shared_builder.is_none() && is_reference(package, base)? =>
+            {
+                build_reference(None, needs, base, interrupt)
+            }
+            Source::Package(package) => self
+                .with_rust_builder(|builder| builder.harness_for_package(package, needs.isolation)),
+            Source::Command(servers) => {
+                self.with_rust_builder(|builder| builder.harness_for_servers(servers))
+            }
+            Source::Go(package) => self.with_go_builder(package, |builder| {
+                go::harness_with_player(builder, package, needs, &base.settings.build)
+            }),
+            Source::Harness(Executable(program)) => {
+                let isolation = Some(needs.isolation).filter(|level| *level != Isolation::Full);
+                let harness = harness_from_executable(program, &base.sandbox, interrupt)?;
+                apply_course_changes(Harness { isolation, ..harness }, &base.settings.build)
+            }
         }
-        dispatch!(source, submission => {
-            submission.with_builder(self, |builder| builder.build(submission, needs))
-        })
     }
 
     /// Checks that this machine works, by building a known-good submission of the same kind as
     /// `source`. See [`Build::trial`].
     pub fn trial(self, source: &Source, output: &str) -> Result<()> {
-        dispatch!(source, submission => {
-            submission.with_builder(self, |builder| builder.trial(submission, output))
-        })
+        match source {
+            Source::Package(_) => self.with_rust_builder(trial::check_rust),
+            Source::Command(servers) => self
+                .with_rust_builder(|builder| trial::check_tools_used_by(servers, output, builder)),
+            Source::Go(package) => {
+                self.with_go_builder(package, |builder| Build::trial(builder, package, output))
+            }
+            // The executable was built elsewhere, and has no language whose tools could be checked.
+            Source::Harness(_) => Ok(()),
+        }
+    }
+
+    /// Calls `work` with the builder for the lab in Go `package`.
+    fn with_go_builder<T>(
+        self,
+        package: &GoPackage,
+        work: impl FnOnce(&GoBuilder<'_>) -> Result<T>,
+    ) -> Result<T> {
+        match self.shared_builder {
+            Some(Builder::Go(course)) => work(&course.tests.builder),
+            _ => work(&self.base.go_builder(package.race, self.interrupt, true)?),
+        }
     }
 
     /// Calls `work` with the builder for Rust packages.
@@ -98,30 +132,19 @@ impl<'a> BuildContext<'a> {
 }
 
 /// Returns the toolkit path and the settings file that a replay command for `source` must specify.
-pub(crate) fn build_inputs<'a>(source: &Source, base: &'a BaseConfig) -> BuildInputs<'a> {
-    dispatch!(source, submission => submission.inputs(base))
+/// Each is `Some` only if the build depends on it.
+pub(crate) fn build_inputs<'a>(
+    source: &Source,
+    base: &'a BaseConfig,
+) -> (Option<PathBuf>, Option<&'a Path>) {
+    let settings = &base.settings;
+    match source {
+        Source::Package(_) => (base.toolkit_override(), settings.file_affecting_build()),
+        Source::Command(_) => (base.toolkit_override(), settings.file_defining_course()),
+        Source::Go(_) => (None, settings.file_affecting_go().or(settings.file_defining_course())),
+        Source::Harness(_) => (None, settings.file_defining_course()),
+    }
 }
-
-/// The toolkit path and the settings file. Each is `Some` only if the build depends on it.
-type BuildInputs<'a> = (Option<PathBuf>, Option<&'a Path>);
-
-/// Connects a kind of submission to its builder and to the inputs that its build depends on.
-trait Backend: Sized {
-    /// Calls `work` with the builder for this kind of submission.
-    fn with_builder<T>(
-        &self,
-        tools: BuildContext<'_>,
-        work: impl BuilderCallback<Self, T>,
-    ) -> Result<T>;
-
-    /// Returns the toolkit path and the settings file that the build depends on. See
-    /// [`build_inputs`].
-    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a>;
-}
-
-/// A callback that receives a builder for submissions of the kind `S`.
-trait BuilderCallback<S, T>: FnOnce(&dyn Build<S>) -> Result<T> {}
-impl<S, T, F: FnOnce(&dyn Build<S>) -> Result<T>> BuilderCallback<S, T> for F {}
 
 impl handin::Gradable for Source {
     fn path(&self) -> &Path {
@@ -130,39 +153,6 @@ impl handin::Gradable for Source {
 
     fn digest(source: Result<&Self, &handin::NoPackage>) -> String {
         super::digest(source)
-    }
-}
-
-impl Backend for GoPackage {
-    fn with_builder<T>(
-        &self,
-        tools: BuildContext<'_>,
-        work: impl BuilderCallback<Self, T>,
-    ) -> Result<T> {
-        let settings = &tools.base.settings.build;
-        let work = |builder| work(&GoScenarioBuilder { builder, settings });
-        match tools.shared_builder {
-            Some(Builder::Go(course)) => work(&course.tests.builder),
-            _ => work(&tools.base.go_builder(self.race, tools.interrupt, true)?),
-        }
-    }
-
-    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
-        (None, base.settings.file_affecting_go().or(base.settings.file_defining_course()))
-    }
-}
-
-impl Backend for Package {
-    fn with_builder<T>(
-        &self,
-        tools: BuildContext<'_>,
-        work: impl BuilderCallback<Self, T>,
-    ) -> Result<T> {
-        tools.with_rust_builder(|builder| work(builder))
-    }
-
-    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
-        (base.toolkit_override(), base.settings.file_affecting_build())
     }
 }
 
@@ -194,32 +184,20 @@ impl Buildable for Package {
     }
 }
 
-impl Build<Package> for RustBuilder<'_> {
-    /// Builds the package and adds the style suite, which only reads the source code.
-    ///
-    /// The isolation `auto` becomes `full` if the suites would first have to be built for
-    /// single-process runs. Isolated runs do not need that build.
-    fn build(&self, package: &Package, Needs { isolation, .. }: Needs<'_>) -> Result<Harness> {
-        let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
-        let isolation = if would_wait { Isolation::Full } else { isolation };
-        let mut harness =
-            self.harness_for_submission(&self.build_programs(package, isolation)?, isolation)?;
-        harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
-        Ok(harness)
-    }
-
-    fn trial(&self, _: &Package, _: &str) -> Result<()> {
-        trial::check_rust(self)
-    }
-}
-
 impl List for RustBuilder<'_> {
     fn suites(&self) -> Result<Catalogue> {
         self.suites()
     }
 
     fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        self.terms()
+        let mut terms = vec![
+            ("sandbox", self.sandbox.mode().to_string()),
+            ("build.allow-unsafe", self.settings.allow_unsafe.to_string()),
+            ("build.dependencies", self.settings.dependencies.to_string()),
+        ];
+        terms.extend(self.artifacts.terms()?);
+        terms.extend(course_hash(self.settings)?.map(|course| (COURSE_INPUT_NAME, course)));
+        Ok(terms)
     }
 
     fn folder(&self) -> Option<&Path> {
@@ -232,20 +210,6 @@ impl List for RustBuilder<'_> {
             files.map(|(file, text)| (folder.join(file), text))
         });
         (files.collect(), format!("id: {:?}", test.short_id()))
-    }
-}
-
-impl Backend for ServerSpec {
-    fn with_builder<T>(
-        &self,
-        tools: BuildContext<'_>,
-        work: impl BuilderCallback<Self, T>,
-    ) -> Result<T> {
-        tools.with_rust_builder(|builder| work(builder))
-    }
-
-    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
-        (base.toolkit_override(), base.settings.file_defining_course())
     }
 }
 
@@ -282,30 +246,6 @@ impl Buildable for ServerSpec {
     }
 }
 
-impl Build<ServerSpec> for RustBuilder<'_> {
-    fn build(&self, servers: &ServerSpec, _: Needs<'_>) -> Result<Harness> {
-        self.harness_for_servers(servers)
-    }
-
-    fn trial(&self, servers: &ServerSpec, output: &str) -> Result<()> {
-        trial::check_tools_used_by(servers, output, self)
-    }
-}
-
-impl Backend for Executable {
-    fn with_builder<T>(
-        &self,
-        tools: BuildContext<'_>,
-        work: impl BuilderCallback<Self, T>,
-    ) -> Result<T> {
-        work(&tools)
-    }
-
-    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
-        (None, base.settings.file_defining_course())
-    }
-}
-
 impl Buildable for Executable {
     fn path(&self) -> &Path {
         &self.0
@@ -317,19 +257,5 @@ impl Buildable for Executable {
 
     fn options(&self) -> Vec<OsString> {
         vec!["--harness".into(), (&self.0).into()]
-    }
-}
-
-impl Build<Executable> for BuildContext<'_> {
-    fn build(&self, Executable(program): &Executable, needs: Needs<'_>) -> Result<Harness> {
-        let isolation = Some(needs.isolation).filter(|level| *level != Isolation::Full);
-        let harness = harness_from_executable(program, &self.base.sandbox, self.interrupt)?;
-        apply_course_changes(Harness { isolation, ..harness }, &self.base.settings.build)
-    }
-
-    /// Does nothing, because the executable was built elsewhere and has no language whose tools
-    /// could be checked.
-    fn trial(&self, _: &Executable, _: &str) -> Result<()> {
-        Ok(())
     }
 }

@@ -148,8 +148,7 @@ pub(super) fn build_command(
         manifest: toolkit.root().join("Cargo.toml"),
         packages: vec![name.to_owned()],
         features: None,
-        target_dir: toolkit.target_dir(),
-        working_dir: toolkit.root().to_owned(),
+        toolkit,
         toolchain: None,
         estimated_cpu_time: COMMAND_BUILD_CPU_TIME,
         advice: &|| None,
@@ -172,12 +171,10 @@ pub(super) struct BuildRequest<'a> {
     pub(super) packages: Vec<String>,
     /// The exact features to enable, or `None` for the default features.
     pub(super) features: Option<&'a [String]>,
-    /// Cargo's target directory.
-    pub(super) target_dir: PathBuf,
-    /// The working directory for cargo, which is the toolkit's folder. Cargo and the rustup proxy
-    /// read configuration files from their working directory, and the grader may have been started
-    /// inside a submission.
-    pub(super) working_dir: PathBuf,
+    /// The toolkit, which provides cargo's target directory and working directory. Cargo and the
+    /// rustup proxy read configuration files from their working directory, and the grader may have
+    /// been started inside a submission.
+    pub(super) toolkit: &'a Toolkit,
     /// The rustup toolchain to use instead of the default toolchain.
     pub(super) toolchain: Option<&'static str>,
     /// Estimated CPU time of the build on a slow machine, if nothing has been built yet.
@@ -205,7 +202,7 @@ impl BuildRequest<'_> {
         interrupt: &Interrupt,
         to_error: impl FnOnce(String) -> Stop,
     ) -> Result<BuildOutputs> {
-        let memo = CargoCache::new(&self.command(), &self.working_dir, &self.target_dir, compiler);
+        let memo = CargoCache::new(&self.command(), self.toolkit, compiler);
         if let Some(built) = memo.load() {
             return Ok(built);
         }
@@ -217,8 +214,10 @@ impl BuildRequest<'_> {
         let lists: Vec<PathBuf> = lists.map(|(_, list)| list.clone()).collect();
         let programs = built.executables.iter().map(|(_, file)| file.clone());
         let outputs = built.library_and_metadata_files().into_iter().chain(programs).collect();
-        let manifests =
-            manifests.chain(workspace_files).chain([self.working_dir.join("Cargo.toml")]).collect();
+        let manifests = manifests
+            .chain(workspace_files)
+            .chain([self.toolkit.root().join("Cargo.toml")])
+            .collect();
         memo.store(&built, manifests, &lists, outputs);
         Ok(built)
     }
@@ -274,8 +273,8 @@ impl BuildRequest<'_> {
             format,
             "--manifest-path",
         ]);
-        command.arg(&self.manifest).arg("--target-dir").arg(&self.target_dir);
-        command.current_dir(&self.working_dir);
+        command.arg(&self.manifest).arg("--target-dir").arg(self.toolkit.target_dir());
+        command.current_dir(self.toolkit.root());
         // Force the progress bar on, because cargo reports the total number of steps nowhere else.
         command.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         command.envs(self.toolchain.map(|name| ("RUSTUP_TOOLCHAIN", name)));

@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::memo::Memo;
+use crate::plan::toolkit::Toolkit;
 
 /// The cache for the result of one cargo command.
 pub(super) struct CargoCache {
@@ -21,8 +22,8 @@ pub(super) struct CargoCache {
 }
 
 impl CargoCache {
-    /// Creates the cache in `target` for `command`, which runs in `folder` and uses `compiler`.
-    pub(super) fn new(command: &Command, folder: &Path, target: &Path, compiler: &Path) -> Self {
+    /// Creates the cache for `command`, which runs in the folder of `toolkit` and uses `compiler`.
+    pub(super) fn new(command: &Command, toolkit: &Toolkit, compiler: &Path) -> Self {
         let affects_cargo = |name: &str| {
             ["CARGO", "RUST", "CC", "PATH"].iter().any(|prefix| name.starts_with(prefix))
         };
@@ -31,10 +32,13 @@ impl CargoCache {
             format!("{command:?} {:?} {}", variables.collect::<BTreeSet<_>>(), compiler.display());
         let home = env::var_os("CARGO_HOME").map(PathBuf::from);
         let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
-        let config_dirs = folder.ancestors().map(|ancestor| ancestor.join(".cargo")).chain(home);
+        let config_dirs =
+            toolkit.root().ancestors().map(|ancestor| ancestor.join(".cargo")).chain(home);
         let config_files =
             config_dirs.flat_map(|dir| [dir.join("config.toml"), dir.join("config")]);
-        let file = target.join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes())));
+        let file = toolkit
+            .target_dir()
+            .join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes())));
         super::cache::hold_until_exit(&file);
         Self {
             memo: Memo::new(file),

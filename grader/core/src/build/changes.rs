@@ -9,14 +9,10 @@ use runner::Adjustment;
 
 use super::exploration;
 use crate::exit::{Result, Stop};
-use crate::lab::{self, Labs, RAFT, is_valid_name};
+use crate::lab::{self, Labs, NETWORK_SUITE, RAFT, is_valid_name};
 use crate::settings::{BuildSettings, FILE_NAME, TestChange};
 use crate::suggest::hint;
 use crate::terminal;
-
-/// ID of the suite that tests the toolkit's own network. This suite needs no contract from a
-/// submission, so it may omit `needs`.
-const NETWORK_SUITE: &str = "labrpc";
 
 /// Adds the course's scenarios to `catalogue` as tests. Returns the scenario and the limit
 /// overrides of each affected test, keyed by test ID.
@@ -30,8 +26,7 @@ pub(super) fn apply(
     let mut adjustments = BTreeMap::<String, Adjustment>::new();
     // A suite that is created for a scenario always tests Raft. Otherwise, adding a lab to the
     // course could change what an existing scenario tests.
-    let suite_template =
-        exploration::suite_for_lab(Labs::all().iter().next().expect("Raft"), catalogue);
+    let suite_template = exploration::suite_for_lab(Labs::raft(), catalogue);
     for (id, scenario) in settings.scenarios() {
         let suite = add_scenario_test(catalogue, id, settings, &suite_template)?;
         let lab = Labs::explorable().find(|lab| suite.tests_kind(&lab.contracts[0]));
@@ -217,8 +212,8 @@ pub(super) fn add_scenario_test<'a>(
              names may contain only the letters a to z, digits and hyphens",
         ));
     };
-    let TestChange { description, is_from_submission: is_own, .. } = &settings.changes[id];
-    let author = if *is_own { "package" } else { "course" };
+    let TestChange { description, is_from_submission, .. } = &settings.changes[id];
+    let author = if *is_from_submission { "package" } else { "course" };
     let index = catalogue.suites.iter().position(|suite| suite.id == name).unwrap_or_else(|| {
         let index =
             catalogue.suites.iter().take_while(|suite| suite.kind == SuiteKind::Runs).count();
@@ -259,7 +254,7 @@ pub(super) fn add_scenario_test<'a>(
         course_name,
         description,
         steps,
-        points: (!is_own).into(),
+        points: (!is_from_submission).into(),
         limits,
     });
     Ok(suite)

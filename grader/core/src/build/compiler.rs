@@ -91,7 +91,7 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
     let Some((proxy, home)) = find_rustup(rustc.as_ref()) else {
         return Ok(Compiler { sysroot: run_sysroot_query(&mut command)?, rustup_name });
     };
-    let cache = CargoCache::new(&command, toolkit.root(), &toolkit.target_dir(), &proxy);
+    let cache = CargoCache::new(&command, toolkit, &proxy);
     if let Some((cached_home, sysroot)) = cache.load::<(PathBuf, PathBuf)>()
         && cached_home == home
     {

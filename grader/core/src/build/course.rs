@@ -24,8 +24,8 @@ use super::rustc::{
 };
 use crate::exit::{Result, Stop};
 use crate::lab::course::{self, CourseCrate};
-use crate::machine;
 use crate::terminal::Activity;
+use crate::{files, machine};
 
 /// Name of the generated library that contains the `main` function of the course's judge. The judge
 /// is the executable that tests submissions.
@@ -338,11 +338,7 @@ impl Builder<'_> {
             unit.incremental_origin.as_ref().and_then(|origin| self.lock_work_folder(origin).ok());
         let folder = work_folder.as_ref().map_or(out, |(folder, _lock)| folder);
         let sources = folder.canonicalize().map_err(build_io_error)?.join(SOURCES_DIR);
-        for (path, text) in &unit.files {
-            let file = sources.join(path);
-            let mkdir_result = file.parent().map_or(Ok(()), fs::create_dir_all);
-            mkdir_result.and_then(|()| fs::write(file, text)).map_err(build_io_error)?;
-        }
+        files::write_all(&sources, &unit.files).map_err(build_io_error)?;
         let mut command = Command::new(&self.tools.rustc);
         command.current_dir(&sources).args(["--crate-name", &unit.name, "--crate-type", kind]);
         if work_folder.is_some() {

@@ -14,11 +14,6 @@ pub const TEST_ID: &str = "explore/any-scenario";
 /// median run takes longer.
 const BUDGET_S: f64 = 60.0;
 
-/// Returns the exploration suite for a submission that has the suites in `catalogue`.
-pub fn suite(catalogue: &Catalogue) -> SuiteInfo {
-    suite_for_lab(Labs::default_to_explore(), catalogue)
-}
-
 /// Returns an error if the `lab.toml` of a course's `lab` enables exploration, but the judge has no
 /// explorer for that lab.
 pub(crate) fn check_explorer(lab: &Lab, catalogue: &Catalogue) -> Result<()> {

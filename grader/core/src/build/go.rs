@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use backend::interface::{Build, List};
+use backend::interface::List;
 use go_labs::CourseTests;
 use go_labs::build::GoBuilder;
 use go_labs::scenarios::{self, SNAPSHOTS};
@@ -16,7 +16,7 @@ use scenario::Scenario;
 
 use super::{COURSE_INPUT_NAME, Harness, Needs, changes, course_hash, exploration};
 use crate::exit::{Result, Stop};
-use crate::lab::{Labs, RAFT};
+use crate::lab::Labs;
 use crate::plan::submission::GoPackage;
 use crate::settings::BuildSettings;
 
@@ -46,59 +46,48 @@ impl List for GoCourse<'_> {
     }
 }
 
-/// A builder for labs in Go that also builds the scenario player, which is the test binary that
-/// runs scenarios. The player is only built if a selected suite needs it.
-pub(super) struct GoScenarioBuilder<'a> {
-    pub(super) builder: &'a GoBuilder<'a>,
-    pub(super) settings: &'a BuildSettings,
-}
-
-impl Build<GoPackage> for GoScenarioBuilder<'_> {
-    fn build(&self, package: &GoPackage, needs: Needs<'_>) -> Result<Harness> {
-        // Ignore errors in the settings here, because the next call of `with_scenarios` reports
-        // them.
-        let select_suites = |go_catalogue: &Catalogue| {
-            (needs.suites)(
-                with_scenarios(go_catalogue, self.settings).as_ref().unwrap_or(go_catalogue),
-            )
-        };
-        let mut harness = self.builder.harness(package, &select_suites)?;
-        let selected_suites = select_suites(&harness.catalogue);
-        harness.catalogue = with_scenarios(&harness.catalogue, self.settings)?;
-        let mut scenario_tests = harness.catalogue.clone();
-        scenario_tests.suites.retain_mut(|suite| {
-            // Keep only scenario tests. `course_name` is the name of a Go test function. A scenario
-            // test has no such function, so its `course_name` is empty.
-            suite.tests.retain(|test| test.course_name.is_empty());
-            !suite.tests.is_empty() && selected_suites.contains(&suite.id)
-        });
-        if scenario_tests.suites.is_empty() {
-            return Ok(harness);
-        }
-        let mut player = self.builder.player(package, &scenario_tests)?;
-        let adjustments = self.settings.scenarios().map(|(id, scenario)| {
-            (
-                id.clone(),
-                Adjustment { scenario: Some(scenario.to_string()), ..Adjustment::default() },
-            )
-        });
-        player.program.adjustments = Arc::new(adjustments.collect::<BTreeMap<_, _>>());
-        harness.course = course_hash(self.settings)?;
-        harness.notes.extend(player.notes.iter().cloned());
-        harness.parts.push(player);
-        Ok(harness)
+/// Builds the lab in Go `package`. Also builds the scenario player, which is the test binary that
+/// runs scenarios, if a selected suite needs the player.
+pub(super) fn harness_with_player(
+    builder: &GoBuilder<'_>,
+    package: &GoPackage,
+    needs: Needs<'_>,
+    settings: &BuildSettings,
+) -> Result<Harness> {
+    // Ignore errors in the settings here, because the next call of `with_scenarios` reports
+    // them.
+    let select_suites = |go_catalogue: &Catalogue| {
+        (needs.suites)(with_scenarios(go_catalogue, settings).as_ref().unwrap_or(go_catalogue))
+    };
+    let mut harness = builder.harness(package, &select_suites)?;
+    let selected_suites = select_suites(&harness.catalogue);
+    harness.catalogue = with_scenarios(&harness.catalogue, settings)?;
+    let mut scenario_tests = harness.catalogue.clone();
+    scenario_tests.suites.retain_mut(|suite| {
+        // Keep only scenario tests. `course_name` is the name of a Go test function. A scenario
+        // test has no such function, so its `course_name` is empty.
+        suite.tests.retain(|test| test.course_name.is_empty());
+        !suite.tests.is_empty() && selected_suites.contains(&suite.id)
+    });
+    if scenario_tests.suites.is_empty() {
+        return Ok(harness);
     }
-
-    fn trial(&self, package: &GoPackage, output: &str) -> Result<()> {
-        Build::trial(self.builder, package, output)
-    }
+    let mut player = builder.player(package, &scenario_tests)?;
+    let adjustments = settings.scenarios().map(|(id, scenario)| {
+        (id.clone(), Adjustment { scenario: Some(scenario.to_string()), ..Adjustment::default() })
+    });
+    player.program.adjustments = Arc::new(adjustments.collect::<BTreeMap<_, _>>());
+    harness.course = course_hash(settings)?;
+    harness.notes.extend(player.notes.iter().cloned());
+    harness.parts.push(player);
+    Ok(harness)
 }
 
 /// Returns the course's `go_catalogue` extended with the exploration suite and the scenario tests.
 /// The catalogue is unchanged if the lab contains no Raft implementation.
 fn with_scenarios(go_catalogue: &Catalogue, settings: &BuildSettings) -> Result<Catalogue> {
     let mut catalogue = go_catalogue.clone();
-    let raft = exploration::suite_for_lab(Labs::find_explorable(RAFT)?, go_catalogue);
+    let raft = exploration::suite_for_lab(Labs::raft(), go_catalogue);
     if go_catalogue.explorers.is_none()
         || go_catalogue.suites.iter().any(|suite| suite.id == raft.id)
     {

@@ -9,6 +9,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use backend::interface::add;
 use sha2::{Digest, Sha256};
 
 use super::cache::{self, short_name};
@@ -77,9 +78,7 @@ pub(super) fn common_folder(files: &[PathBuf], target: &Path) -> io::Result<Path
 fn folder_name_for(files: &[PathBuf]) -> String {
     let mut hash = Sha256::new();
     for file in files {
-        let path = file.as_os_str().as_encoded_bytes();
-        hash.update((path.len() as u64).to_le_bytes());
-        hash.update(path);
+        add(&mut hash, file.as_os_str().as_encoded_bytes());
     }
     short_name(hash)
 }

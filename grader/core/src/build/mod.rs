@@ -81,6 +81,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop, USAGE};
+use crate::lab::Labs;
 use crate::package::{NoPackage, Package};
 use crate::plan::command::ServerSpec;
 use crate::plan::select::Selection;
@@ -178,7 +179,7 @@ fn course_hash(settings: &BuildSettings) -> Result<Option<String>> {
 /// Adds the exploration suite to `catalogue`. The grader itself generates the random scenarios of
 /// this suite.
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
-    catalogue.suites.push(exploration::suite(&catalogue));
+    catalogue.suites.push(exploration::suite_for_lab(Labs::default_to_explore(), &catalogue));
     catalogue
 }
 
@@ -223,12 +224,8 @@ pub fn minimal_harness(
         }
         _ => features::required_by(source, settings).map(|feature_set| {
             with_builder(BuildFor::OneSubmission(&feature_set), base, interrupt, |builder| {
-                let shared = Some(&Builder::Rust(RustBuilder { ..*builder }));
-                build_or_blame(
-                    BuildContext { base, interrupt, shared_builder: shared },
-                    source,
-                    needs,
-                )
+                let shared_builder = Some(&Builder::Rust(RustBuilder { ..*builder }));
+                build_or_blame(BuildContext { base, interrupt, shared_builder }, source, needs)
             })
         }),
     };
@@ -293,20 +290,9 @@ fn build_or_blame(tools: BuildContext<'_>, source: &Source, needs: Needs<'_>) ->
     })
 }
 
-/// Builds the submission like [`harness_for`], for a session that gives points. A failed build
-/// would cost points. Even after an ordinary compiler error, the function therefore checks the
-/// machine by building a known-good submission (a [trial]).
-pub fn harness_for_points(
-    source: &Source,
-    needs: Needs<'_>,
-    base: &BaseConfig,
-    interrupt: &Interrupt,
-) -> Result<Harness> {
-    build_for_points(&BuildContext::new(base, interrupt), source, needs)
-}
-
-/// Builds a submission for grading. A build failure is blamed on the submission only if a second
-/// build also fails and the machine can build a known-good submission (a [trial]).
+/// Builds a submission for grading. A failed build would cost points. Even an ordinary compiler
+/// error is therefore blamed on the submission only if a second build also fails and the machine
+/// can build a known-good submission (a [trial]).
 pub fn build_for_points(
     tools: &BuildContext<'_>,
     source: &Source,
@@ -387,6 +373,19 @@ impl RustBuilder<'_> {
         })
     }
 
+    /// Builds `package` and adds the style suite, which only reads the source code.
+    ///
+    /// The isolation `auto` becomes `full` if the suites would first have to be built for
+    /// single-process runs. Isolated runs do not need that build.
+    fn harness_for_package(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
+        let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
+        let isolation = if would_wait { Isolation::Full } else { isolation };
+        let mut harness =
+            self.harness_for_submission(&self.build_programs(package, isolation)?, isolation)?;
+        harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
+        Ok(harness)
+    }
+
     /// Creates the harness for a submission's `programs`, for runs with the given `isolation`.
     fn harness_for_submission(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
         let mut harness = self.harness_for_program(&programs.node)?;
@@ -405,7 +404,7 @@ impl RustBuilder<'_> {
         // class would fill the disk.
         let cache_dir =
             self.show_progress.then(|| self.toolkit.target_dir().join("grader/servers"));
-        let PreparedServers { command, readable_folders: reads, staging_dir: stage, notes } =
+        let PreparedServers { command, readable_folders, staging_dir, notes } =
             servers::prepare(servers, cache_dir.as_deref(), self)?;
         let executable = place(self.artifacts.judge()?, self.sandbox)?;
         adopt_orphans();
@@ -424,7 +423,8 @@ impl RustBuilder<'_> {
         // launcher.
         let (path, locks) = (program.path.clone(), protocol::Locks::default());
         let judge = Some(Judge { path, locks, anew: false, obeys: true });
-        let program = Program { sources: reads, command: Some(command), judge, ..program };
+        let program =
+            Program { sources: readable_folders, command: Some(command), judge, ..program };
         let mut harness = Harness {
             notes: servers::isolation_warning(self.sandbox)
                 .into_iter()
@@ -434,7 +434,7 @@ impl RustBuilder<'_> {
             toolkit_time: self.artifacts.build_time(),
             ..Harness::new(
                 program,
-                (vec![executable], stage),
+                (vec![executable], staging_dir),
                 self.sandbox,
                 with_exploration(catalogue),
             )

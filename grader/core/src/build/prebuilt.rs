@@ -356,8 +356,7 @@ fn run_cargo(
         manifest: manifest.clone(),
         packages: packages.iter().map(|&name| name.to_owned()).collect(),
         features: selection.features.as_deref(),
-        target_dir: toolkit.target_dir(),
-        working_dir: toolkit.root().to_owned(),
+        toolkit,
         toolchain: compiler.rustup_name,
         estimated_cpu_time: match scope {
             BuildScope::Node => NODE_BUILD_CPU_TIME,
@@ -381,7 +380,7 @@ fn run_cargo(
     // Pin the executables while `selection` still holds its lock. The lock ensures that no other
     // grader process has overwritten them since this build.
     for (_, program) in &mut built.executables {
-        *program = pin_executable(program, &request.target_dir).map_err(|error| {
+        *program = pin_executable(program, &toolkit.target_dir()).map_err(|error| {
             machine::fault("cannot save a copy of the compiled test program", error)
         })?;
     }

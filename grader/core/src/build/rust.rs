@@ -24,8 +24,9 @@ use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
 use super::rustc::{self, BuildError, CompileError, extern_arguments, option, path_argument};
 use super::sources::Sources;
-use super::stage::{DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild};
-use super::{COURSE_INPUT_NAME, course_hash};
+use super::stage::{Code, DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild};
+use crate::terminal::Activity;
+
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
@@ -89,22 +90,15 @@ impl<'a> RustBuilder<'a> {
             hidden_tests: &base.hidden_tests,
         }
     }
+
+    /// Starts a progress indicator with `description`, which is invisible unless this builder
+    /// displays its progress.
+    pub(super) fn activity(&self, description: String) -> Activity {
+        if self.show_progress { Activity::new(description) } else { Activity::unseen() }
+    }
 }
 
 impl RustBuilder<'_> {
-    /// Returns the build settings and tool versions that a grade depends on, as pairs of a
-    /// descriptive name and a value.
-    pub fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        let mut terms = vec![
-            ("sandbox", self.sandbox.mode().to_string()),
-            ("build.allow-unsafe", self.settings.allow_unsafe.to_string()),
-            ("build.dependencies", self.settings.dependencies.to_string()),
-        ];
-        terms.extend(self.artifacts.terms()?);
-        terms.extend(course_hash(self.settings)?.map(|course| (COURSE_INPUT_NAME, course)));
-        Ok(terms)
-    }
-
     /// Builds the programs of the submission in `package`, for runs with the given `isolation`.
     pub fn build_programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
         let refused = |refusals: Vec<Refusal>| refused(&package.name, &package.path, &refusals);
@@ -114,17 +108,10 @@ impl RustBuilder<'_> {
             Isolation::Auto | Isolation::None => self.artifacts.both_sides()?,
         };
         let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refused)?;
-        let name = sources.manifest.name.clone();
         let incremental_dir = self.incremental_folder(package, &sources, &prebuilt.library_folder);
-        let parts = ProgramInputs {
-            prebuilt,
-            name,
-            sources: Some(sources),
-            dependencies,
-            library: None,
-            incremental_dir,
-        };
-        self.build_all(&parts, isolation)
+        let inputs =
+            ProgramInputs { prebuilt, code: Code::Sources(sources), dependencies, incremental_dir };
+        self.build_all(&inputs, isolation)
             .map_err(|failure| failure.into_stop(|error| submission_build_error(package, &error)))
     }
 
@@ -143,13 +130,10 @@ impl RustBuilder<'_> {
         let prebuilt = self.artifacts.node_side()?;
         let dependencies = resolve_dependencies(&sources, prebuilt)
             .map_err(|refusals| sample_build_error(CompileError::Other(refusals[0].to_string())))?;
-        let (name, sources) = ("nothing".into(), Some(sources));
         Ok(ProgramInputs {
             prebuilt,
-            name,
-            sources,
+            code: Code::Sources(sources),
             dependencies,
-            library: None,
             incremental_dir: None,
         })
     }
@@ -163,9 +147,9 @@ impl RustBuilder<'_> {
         };
         cache::check()?;
         let stage = cache::temp_folder(&self.toolkit.programs_folder(), "trial").map_err(failed)?;
-        let (parts, folder) = (self.empty_submission()?, stage.path());
+        let (inputs, folder) = (self.empty_submission()?, stage.path());
         let stage =
-            StagedBuild { builder: self, parts: &parts, staging_dir: folder, final_dir: folder };
+            StagedBuild { builder: self, inputs: &inputs, staging_dir: folder, final_dir: folder };
         stage.build().map_err(|failure| failure.into_stop(sample_build_error))?;
         self.harness_for_program(&folder.join(PROGRAM)).map(drop)
     }
@@ -181,12 +165,10 @@ impl RustBuilder<'_> {
         };
         let prebuilt = self.artifacts.both_sides()?;
         let library = prebuilt.reference.clone().ok_or_else(missing)?;
-        let parts = ProgramInputs {
+        let inputs = ProgramInputs {
             prebuilt,
-            name: "reference".into(),
-            sources: None,
+            code: Code::Reference(library),
             dependencies: Vec::new(),
-            library: Some(library),
             incremental_dir: None,
         };
         let link_error = |error: CompileError| {
@@ -197,7 +179,7 @@ impl RustBuilder<'_> {
             )
             .with_details(details)
         };
-        self.build_all(&parts, isolation).map_err(|failure| failure.into_stop(link_error))
+        self.build_all(&inputs, isolation).map_err(|failure| failure.into_stop(link_error))
     }
 
     /// Builds the node executable, which hosts the submission's servers. Unless `isolation` is
@@ -207,18 +189,18 @@ impl RustBuilder<'_> {
     /// order of some hash maps, are then the same as in a graded run.
     fn build_all(
         &self,
-        parts: &ProgramInputs<'_>,
+        inputs: &ProgramInputs<'_>,
         isolation: Isolation,
     ) -> Result<Programs, BuildError> {
         #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
         let (node, node_hold) =
-            self.get_or_build(parts, &parts.prebuilt.node, |stage| stage.build())?;
+            self.get_or_build(inputs, &inputs.prebuilt.node, |stage| stage.build())?;
         if isolation == Isolation::Full {
             return Ok(Programs { node, single_process: None, _holds: vec![node_hold] });
         }
-        let harness = &parts.prebuilt.suites().harness;
+        let harness = &inputs.prebuilt.suites().harness;
         let (program, hold) =
-            self.get_or_build(parts, harness, |stage| stage.link_with_judge(&node, harness))?;
+            self.get_or_build(inputs, harness, |stage| stage.link_with_judge(&node, harness))?;
         Ok(Programs { node, single_process: Some(program), _holds: vec![node_hold, hold] })
     }
 
@@ -227,7 +209,7 @@ impl RustBuilder<'_> {
     /// program's `main` function.
     fn get_or_build(
         &self,
-        parts: &ProgramInputs<'_>,
+        inputs: &ProgramInputs<'_>,
         host: &Path,
         build: impl FnOnce(&StagedBuild<'_>) -> Result<(), BuildError>,
     ) -> Result<(PathBuf, Hold), BuildError> {
@@ -244,8 +226,8 @@ impl RustBuilder<'_> {
         let programs_dir = self.toolkit.programs_folder();
         let folder = programs_dir.join(format!(
             "{}-{}",
-            parts.name,
-            self.cache_key(parts, host).map_err(failed)?
+            inputs.code.name(),
+            self.cache_key(inputs, host).map_err(failed)?
         ));
         let program = folder.join(PROGRAM);
         let hold = cache::hold(&folder);
@@ -254,7 +236,7 @@ impl RustBuilder<'_> {
         }
         let stage = cache::temp_folder(&programs_dir, "building").map_err(failed)?;
         let staged =
-            StagedBuild { builder: self, parts, staging_dir: stage.path(), final_dir: &folder };
+            StagedBuild { builder: self, inputs, staging_dir: stage.path(), final_dir: &folder };
         if let Err(error) = build(&staged) {
             // Check whether a full or read-only cache caused the failure. Do that now, before the
             // files of the failed build are deleted and their space is free again.
@@ -268,12 +250,9 @@ impl RustBuilder<'_> {
     }
 
     /// Returns the cache key of a program, which is a hash of all its inputs.
-    fn cache_key(&self, parts: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
+    fn cache_key(&self, inputs: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
-        let mut add = |bytes: &[u8]| {
-            hash.update((bytes.len() as u64).to_le_bytes());
-            hash.update(bytes);
-        };
+        let mut add = |bytes: &[u8]| backend::interface::add(&mut hash, bytes);
         add(&[CACHE_KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
         if self.for_debugger {
             add(DEBUGGER_FLAGS.concat().as_bytes());
@@ -281,15 +260,15 @@ impl RustBuilder<'_> {
         if !rustc::should_optimize() {
             add(b"unoptimized");
         }
-        if parts.incremental_dir.is_some() {
+        if inputs.incremental_dir.is_some() {
             add(CACHE_DIR.as_bytes());
         }
         // Include the sandbox mode, because an unsandboxed compiler may have read files that a
         // sandboxed compiler cannot read.
         add(self.sandbox.mode().to_string().as_bytes());
-        add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
-        let libraries = parts.dependencies.iter().map(|(_, file)| file).chain(&parts.library);
-        for file in libraries.map(PathBuf::as_path).chain([host]) {
+        add(inputs.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
+        let dependencies = inputs.dependencies.iter().map(|(_, file)| file.as_path());
+        for file in dependencies.chain(inputs.code.compiled_library()).chain([host]) {
             let metadata = file.metadata()?;
             let mtime =
                 metadata.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
@@ -300,12 +279,14 @@ impl RustBuilder<'_> {
             add(&metadata.len().to_le_bytes());
             add(&mtime.as_nanos().to_le_bytes());
         }
-        for (name, _) in &parts.dependencies {
+        for (name, _) in &inputs.dependencies {
             add(name.as_bytes());
         }
-        for (file, text) in parts.sources.iter().flat_map(|sources| &sources.files) {
-            add(file.as_os_str().as_encoded_bytes());
-            add(text.as_bytes());
+        if let Code::Sources(sources) = &inputs.code {
+            for (file, text) in &sources.files {
+                add(file.as_os_str().as_encoded_bytes());
+                add(text.as_bytes());
+            }
         }
         Ok(short_name(hash))
     }

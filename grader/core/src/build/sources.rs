@@ -6,8 +6,7 @@
 //! submission's folder.
 
 use std::ffi::OsStr;
-use std::fs;
-use std::io;
+
 use std::path::{Path, PathBuf};
 
 use backend::work::{Files, LeftOut, Rules};
@@ -73,21 +72,8 @@ impl Sources {
         files.push((Manifest::FILE.into(), text));
         files.sort();
         let read_config = |file| files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).ok();
-        let rustfmt = RUSTFMT_FILES.iter().find_map(read_config);
-        Ok(Self { manifest, files, rustfmt_config: rustfmt })
-    }
-
-    /// Writes the source files and the manifest to `folder`.
-    ///
-    /// # Errors
-    /// Fails if a file or folder cannot be written.
-    pub(super) fn write(&self, folder: &Path) -> io::Result<()> {
-        for (file, text) in &self.files {
-            let file = folder.join(file);
-            fs::create_dir_all(file.parent().unwrap_or(folder))?;
-            fs::write(file, text)?;
-        }
-        Ok(())
+        let rustfmt_config = RUSTFMT_FILES.iter().find_map(read_config);
+        Ok(Self { manifest, files, rustfmt_config })
     }
 }
 
@@ -192,6 +178,7 @@ fn collect_sources(
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::ffi::OsStrExt;
     use std::os::unix::fs::symlink;
 

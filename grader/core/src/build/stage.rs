@@ -19,8 +19,8 @@ use super::rustc::{
     path_argument, remap_path_arguments,
 };
 use super::sources::Sources;
-use crate::machine;
 use crate::terminal::Activity;
+use crate::{files, machine};
 
 /// Name of the folder next to the program that contains the submission's sources.
 const SOURCE_DIR: &str = "source";
@@ -46,23 +46,41 @@ const MAX_LLVM_IR_BYTES: u64 = 256 << 20;
 pub(super) struct ProgramInputs<'a> {
     /// The toolkit's prebuilt libraries.
     pub(super) prebuilt: &'a Prebuilt,
-    /// The program's name, which is shown in progress messages and is the prefix of its cache
-    /// folder.
-    pub(super) name: String,
-    /// The sources of the submission's library, or `None` if the library is already compiled.
-    pub(super) sources: Option<Sources>,
+    pub(super) code: Code,
     /// The dependencies of the sources, each as its name in the source code and its library file.
     pub(super) dependencies: Vec<(String, PathBuf)>,
-    /// Path of the submission's library, if it is already compiled.
-    pub(super) library: Option<PathBuf>,
     /// The folder in which the sources are compiled [incrementally](super::incremental), if any.
     pub(super) incremental_dir: Option<PathBuf>,
+}
+
+/// The code of a submission's library.
+pub(super) enum Code {
+    /// The sources, which must be compiled.
+    Sources(Sources),
+    /// Path of the library with the toolkit's reference solutions, which cargo has compiled.
+    Reference(PathBuf),
+}
+
+impl Code {
+    /// Returns the program's name, which is shown in progress messages and is the prefix of its
+    /// cache folder.
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Sources(sources) => &sources.manifest.name,
+            Self::Reference(_) => "reference",
+        }
+    }
+
+    /// Returns the path of the library, if the library is already compiled.
+    pub(super) fn compiled_library(&self) -> Option<&Path> {
+        if let Self::Reference(library) = self { Some(library) } else { None }
+    }
 }
 
 /// The build of one program in a temporary staging folder.
 pub(super) struct StagedBuild<'a> {
     pub(super) builder: &'a RustBuilder<'a>,
-    pub(super) parts: &'a ProgramInputs<'a>,
+    pub(super) inputs: &'a ProgramInputs<'a>,
     /// The temporary folder in which the program is built.
     pub(super) staging_dir: &'a Path,
     /// The folder that the finished program is moved to.
@@ -71,17 +89,13 @@ pub(super) struct StagedBuild<'a> {
 
 impl StagedBuild<'_> {
     fn activity(&self) -> Activity {
-        if self.builder.show_progress {
-            Activity::new(format!("building `{}`", self.parts.name))
-        } else {
-            Activity::unseen()
-        }
+        self.builder.activity(format!("building `{}`", self.inputs.code.name()))
     }
 
     pub(super) fn build(&self) -> Result<(), BuildError> {
         let mut activity = self.activity();
         let Some(Ok(incremental_dir)) =
-            self.parts.incremental_dir.as_deref().map(IncrementalDir::acquire)
+            self.inputs.incremental_dir.as_deref().map(IncrementalDir::acquire)
         else {
             return self.build_in(None, &mut activity);
         };
@@ -114,8 +128,8 @@ impl StagedBuild<'_> {
         };
         let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
         self.write_sources(compile_dir).map_err(failed)?;
-        let (library, locks) = match (&self.parts.sources, &self.parts.library) {
-            (Some(sources), _) => {
+        let (library, locks) = match &self.inputs.code {
+            Code::Sources(sources) => {
                 activity.at("compiling");
                 // Skip the lock search in a build for a debugger, because a debugged run uses the
                 // search results of the normal program.
@@ -135,12 +149,9 @@ impl StagedBuild<'_> {
                     search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default(),
                 )
             }
-            // Skip the search for locks. A precompiled library contains the reference solutions,
-            // which use only the runtime's locks.
-            (None, Some(library)) => (library.clone(), Locks::default()),
-            (None, None) => {
-                unreachable!("a program must have either source files or a compiled library")
-            }
+            // Skip the search for locks, because the reference solutions use only the runtime's
+            // locks.
+            Code::Reference(library) => (library.clone(), Locks::default()),
         };
         activity.at("linking");
         // Remove the submission's sources before linking. The linker can interpret a text file as a
@@ -148,7 +159,7 @@ impl StagedBuild<'_> {
         std::fs::remove_dir_all(compile_dir.join(SOURCE_DIR)).map_err(failed)?;
         let locks_json = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
         std::fs::write(self.staging_dir.join(LOCKS_FILE), locks_json).map_err(failed)?;
-        self.link(&library, ("node", &self.parts.prebuilt.node))?;
+        self.link(&library, ("node", &self.inputs.prebuilt.node))?;
         self.write_sources(self.staging_dir).map_err(failed)?;
         // Restore the sources in the incremental folder, because the debug information refers to
         // the folder in which they were compiled.
@@ -160,13 +171,9 @@ impl StagedBuild<'_> {
     pub(super) fn link_with_judge(&self, node: &Path, harness: &Path) -> Result<(), BuildError> {
         let mut activity = self.activity();
         activity.waits("linking the submission with the test suites");
-        let Some(sources) = &self.parts.sources else {
-            let library = self
-                .parts
-                .library
-                .as_ref()
-                .expect("a program must have either source files or a compiled library");
-            return self.link(library, ("harness", harness));
+        let sources = match &self.inputs.code {
+            Code::Sources(sources) => sources,
+            Code::Reference(library) => return self.link(library, ("harness", harness)),
         };
         // Copy the library, because the linker must not have access to the sources next to the
         // original file.
@@ -188,9 +195,9 @@ impl StagedBuild<'_> {
     fn write_sources(&self, folder: &Path) -> io::Result<()> {
         let source = folder.join(SOURCE_DIR);
         std::fs::create_dir(&source)?;
-        match &self.parts.sources {
-            Some(sources) => sources.write(&source),
-            None => Ok(()),
+        match &self.inputs.code {
+            Code::Sources(sources) => files::write_all(&source, &sources.files),
+            Code::Reference(_) => Ok(()),
         }
     }
 
@@ -203,9 +210,9 @@ impl StagedBuild<'_> {
         is_searched: bool,
     ) -> Result<(), BuildError> {
         let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
-        let ProgramInputs { dependencies: uses, prebuilt, .. } = self.parts;
+        let ProgramInputs { dependencies, prebuilt, .. } = self.inputs;
         let mut arguments = rustc::diagnostic_arguments();
-        arguments.extend(library_arguments(sources, uses, prebuilt, self.builder.settings));
+        arguments.extend(library_arguments(sources, dependencies, prebuilt, self.builder.settings));
         arguments.extend(option("--emit", "link"));
         arguments.extend(option("--out-dir", compile_dir));
         if incremental_dir.is_some() {
@@ -237,7 +244,7 @@ impl StagedBuild<'_> {
         let call = ToolInvocation {
             working_dir: &compile_dir.join(SOURCE_DIR),
             output_dir: compile_dir,
-            library_dir: &self.parts.prebuilt.library_folder,
+            library_dir: &self.inputs.prebuilt.library_folder,
             env_vars: &cargo_env_vars(&sources.manifest),
             ..self.rustc_invocation(arguments)
         };
@@ -276,7 +283,7 @@ impl StagedBuild<'_> {
         std::fs::write(self.staging_dir.join(MAIN_FILE), main).map_err(|error| {
             machine::fault("cannot write the generated file `main.rs` to the build folder", error)
         })?;
-        let prebuilt = self.parts.prebuilt;
+        let prebuilt = self.inputs.prebuilt;
         let mut arguments = rustc::diagnostic_arguments();
         arguments.extend(rustc::flags("2024"));
         arguments.extend(option("--crate-name", PROGRAM));
@@ -293,22 +300,16 @@ impl StagedBuild<'_> {
         arguments.extend(extern_arguments(CONTRACTS, &prebuilt.contracts));
         arguments.extend(extern_arguments("submission", library));
         arguments.push(MAIN_FILE.into());
-        let reads = self
-            .parts
-            .library
-            .as_deref()
-            .into_iter()
-            .chain([host])
-            .flat_map(with_metadata)
-            .collect();
-        let call = ToolInvocation { readable_files: reads, ..self.rustc_invocation(arguments) };
+        let libraries = self.inputs.code.compiled_library().into_iter().chain([host]);
+        let readable_files = libraries.flat_map(with_metadata).collect();
+        let call = ToolInvocation { readable_files, ..self.rustc_invocation(arguments) };
         call.compile(self.builder.interrupt)
     }
 
     /// Returns a compiler invocation that may read all prebuilt libraries. The linker needs this
     /// access.
     fn rustc_invocation(&self, arguments: Vec<OsString>) -> ToolInvocation<'_> {
-        let (prebuilt, sandbox) = (self.parts.prebuilt, self.builder.sandbox);
+        let (prebuilt, sandbox) = (self.inputs.prebuilt, self.builder.sandbox);
         ToolInvocation {
             tool: "rustc",
             compiler: &prebuilt.compiler,

@@ -87,12 +87,12 @@ pub(super) fn speed_up_startup(
         .find(|id| *id == RAFT_SAMPLE_TEST && servers.implements.iter().any(|kind| kind == RAFT))
         .filter(|id| !builder.hidden_tests.is_match(id))
         .unwrap_or(test);
-    let visible_test = Some(test).filter(|id| !builder.hidden_tests.is_match(id));
+    let sample_test = Some(test).filter(|id| !builder.hidden_tests.is_match(id));
     let mut optimizer = StartupOptimizer {
         servers,
         program,
         command,
-        sample_test: visible_test,
+        sample_test,
         builder,
         added_files: Files::default(),
     };

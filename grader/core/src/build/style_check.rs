@@ -18,10 +18,11 @@ use super::rust::{RustBuilder, cargo_env_vars, library_arguments, resolve_depend
 use super::rustc::{ToolExit, ToolInvocation, option};
 use super::sources::Sources;
 use crate::exit::Result;
+use crate::files::write_all;
 use crate::machine;
 use crate::package::Package;
 use crate::process::Line;
-use crate::terminal::Activity;
+
 use backend::refusal::refused;
 
 /// Subfolder of the style check's work folder that contains the sources. The tools write their
@@ -63,11 +64,7 @@ impl RustBuilder<'_> {
         };
         check.write_inputs().map_err(io_fault)?;
 
-        let mut activity = if self.show_progress {
-            Activity::new(format!("checking the code style of `{}`", package.name))
-        } else {
-            Activity::unseen()
-        };
+        let mut activity = self.activity(format!("checking the code style of `{}`", package.name));
         activity.at("running rustfmt");
         let rust_sources = check.rust_sources();
         let mut formatted = BTreeMap::new();
@@ -93,7 +90,7 @@ impl StyleCheck<'_> {
         let source = self.work_folder.join(SOURCE_FOLDER);
         fs::create_dir(&source)?;
         fs::create_dir(self.work_folder.join(CLIPPY_CONFIG_FOLDER))?;
-        self.sources.write(&source)?;
+        write_all(&source, &self.sources.files)?;
         // Always write a `rustfmt.toml`, even an empty one. Without it, rustfmt would search the
         // parent folders and use the toolkit's settings.
         fs::write(

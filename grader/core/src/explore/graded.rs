@@ -8,7 +8,7 @@ use runner::{CancelToken, RunResult};
 
 use super::exploration::for_each_run;
 use super::findings::{Findings, RunFailure, Violation};
-use super::plan::{DEFAULT_SHRINK_TIME, SearchConfig, ShrinkBudget as Work};
+use super::plan::{DEFAULT_SHRINK_TIME, SearchConfig, ShrinkBudget};
 use super::progress::show_findings;
 use super::reporting;
 use super::runs::{ExploreWorkers, RunSpec, is_violation};
@@ -66,8 +66,8 @@ pub fn explore(
         collector.forecast.iter_mut().for_each(Forecast::record_explored_hang);
     }
     let Some(first) = findings.take_violations().into_iter().next() else { return };
-    let effort = Work { max_time: DEFAULT_SHRINK_TIME, max_runs: None };
-    let shrunk = shrink(workers, &first.first_failure, effort, cancel, progress);
+    let budget = ShrinkBudget { max_time: DEFAULT_SHRINK_TIME, max_runs: None };
+    let shrunk = shrink(workers, &first.first_failure, budget, cancel, progress);
     let outcome = violation_outcome(collector, first, shrunk);
     collector.record_explored_run(&outcome);
 }
@@ -106,7 +106,7 @@ fn violation_outcome(
     first: Violation,
     shrunk: ShrinkResult,
 ) -> RunOutcome {
-    let RunFailure { spec: drawn, record, .. } =
+    let RunFailure { spec, record, .. } =
         shrunk.smallest.as_ref().unwrap_or(&first.first_failure).clone();
     let is_out_of_budget = shrunk.is_out_of_budget;
     let mut violation = reporting::violation_report(&collector.origin, first);
@@ -125,7 +125,7 @@ fn violation_outcome(
     RunOutcome {
         test: TEST_ID.to_owned(),
         iteration: violation.run,
-        seed: drawn.seed,
+        seed: spec.seed,
         failure: Some(failure),
         is_disturbed: false,
         wall_s: record.as_ref().map_or(0.0, |record| record.wall_s),

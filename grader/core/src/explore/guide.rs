@@ -159,16 +159,16 @@ impl GuideState {
     }
 
     fn merge_feedback(&mut self, feedback: &RunFeedback) {
-        let RunFeedback { spec: drawn, rpcs, situations, leads } = feedback;
-        self.leads.extend(leads.iter().map(|lead| (*lead, Arc::clone(drawn))));
+        let RunFeedback { spec, rpcs, situations, leads } = feedback;
+        self.leads.extend(leads.iter().map(|lead| (*lead, Arc::clone(spec))));
         for situation in situations {
             let stats = self.situations.entry(*situation).or_insert_with(|| {
                 self.situation_keys.push(*situation);
-                SituationStats { run_count: 0, cheapest_run: drawn.clone(), rpcs: *rpcs }
+                SituationStats { run_count: 0, cheapest_run: spec.clone(), rpcs: *rpcs }
             });
             stats.run_count += 1;
             if *rpcs < stats.rpcs {
-                (stats.cheapest_run, stats.rpcs) = (drawn.clone(), *rpcs);
+                (stats.cheapest_run, stats.rpcs) = (spec.clone(), *rpcs);
             }
         }
     }

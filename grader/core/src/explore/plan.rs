@@ -84,26 +84,25 @@ impl SearchConfig {
             contract: (lab != Labs::default_to_explore()).then(|| lab.contracts[0].clone()),
             ..Options::default()
         };
-        let (runs, time, policy, shard) = (None, None, None, Shard::default());
         Self {
             lab,
-            max_runs: runs,
-            max_time: time,
+            max_runs: None,
+            max_time: None,
             seed: 0,
             generate_scenario: Scenario::draw,
             options,
             scenario: None,
-            policy,
+            policy: None,
             keep_going: false,
             stop_on_warning: false,
-            shard,
+            shard: Shard::default(),
         }
     }
 
     /// Returns a search without time or run limits for a Raft written in Go. The policy is fixed,
     /// because the Go runtime does not support scheduling policies.
     pub(crate) fn for_go_raft() -> Self {
-        let raft = Self::for_lab(Labs::all().iter().next().expect("Raft"));
+        let raft = Self::for_lab(Labs::raft());
         let options =
             Options { servers: SERVERS.into(), faults: GO_FAULTS.into(), ..Options::default() };
         Self {
@@ -168,7 +167,7 @@ fn lab_for_test(test: &str) -> Result<&'static Lab> {
             scenario::DRAWN_TEST
         )));
     };
-    Labs::find_explorable(suite).or_else(|_| Labs::find_explorable(RAFT))
+    Ok(Labs::find_explorable(suite).unwrap_or_else(|_| Labs::raft()))
 }
 
 /// Rejects the flags that are not supported for a lab in Go. `--faults all` is accepted, and means
@@ -199,8 +198,9 @@ impl ExplorePlan {
         find_source: impl FnOnce(&SubmissionArgs) -> Result<Source>,
     ) -> Result<Self> {
         let settings = &base.settings;
-        let runs = args.runs.map(Count::get);
-        let time = args.time.map(|span| span.0).or(runs.is_none().then_some(DEFAULT_EXPLORE_TIME));
+        let max_runs = args.runs.map(Count::get);
+        let max_time =
+            args.time.map(|span| span.0).or(max_runs.is_none().then_some(DEFAULT_EXPLORE_TIME));
         let lab = match &args.test {
             Some(test) => lab_for_test(test)?,
             None => {
@@ -214,7 +214,7 @@ impl ExplorePlan {
         if is_in_go {
             validate_go_flags(&args)?;
         }
-        let SearchConfig { lab, mut options, generate_scenario: draw, policy, .. } =
+        let SearchConfig { lab, mut options, generate_scenario, policy, .. } =
             if is_in_go { SearchConfig::for_go_raft() } else { SearchConfig::for_lab(lab) };
         if let Some(faults) = &args.faults {
             options.faults.clone_from(&faults.0);
@@ -225,10 +225,10 @@ impl ExplorePlan {
         }
         let search = SearchConfig {
             lab,
-            max_runs: runs,
-            max_time: time,
+            max_runs,
+            max_time,
             seed: plan::base_seed(seed)?,
-            generate_scenario: draw,
+            generate_scenario,
             options,
             scenario: None,
             policy: args.policy.or(policy),
@@ -239,14 +239,14 @@ impl ExplorePlan {
         let default_json =
             |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
         let is_shared = shard.is_some() || !args.merge.is_empty();
-        let is_own = isolation::is_own_code(&source, &args.submission, settings) && !is_shared;
+        let is_own_code = isolation::is_own_code(&source, &args.submission, settings) && !is_shared;
         let requested = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
-        let isolation = isolation::resolve(requested, is_own);
+        let isolation = isolation::resolve(requested, is_own_code);
         isolation::validate(isolation, &source)?;
         Ok(Self {
             source,
             isolation,
-            is_own_code: is_own,
+            is_own_code,
             search,
             test: args.test,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
@@ -267,16 +267,15 @@ impl ExplorePlan {
     /// Returns all settings that determine the runs, keyed by name. Shards can only be merged if
     /// these settings match.
     pub fn terms(&self, harness: &Harness) -> Terms {
-        let SearchConfig {
-            max_runs: runs, max_time: time, seed, options, policy, keep_going, ..
-        } = &self.search;
+        let SearchConfig { max_runs, max_time, seed, options, policy, keep_going, .. } =
+            &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
-        let time = time.map(|time| humantime::format_duration(time).to_string());
+        let time = max_time.map(|time| humantime::format_duration(time).to_string());
         let faults: BTreeSet<String> = options.faults.iter().map(ToString::to_string).collect();
         let mut terms = terms::from([
             ("the grader's version", env!("CARGO_PKG_VERSION").to_owned()),
             ("--seed", Seed(*seed).to_string()),
-            ("--runs", runs.map_or_else(String::new, |runs| runs.to_string())),
+            ("--runs", max_runs.map_or_else(String::new, |runs| runs.to_string())),
             ("--for", time.unwrap_or_default()),
             ("--servers", servers.join(",")),
             (FAULTS_KEY, Vec::from_iter(faults).join(",")),

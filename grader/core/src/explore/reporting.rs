@@ -51,8 +51,7 @@ pub fn build_report(
     let suite = suites.iter().find(|suite| *suite == lab.name).or(suites.first());
     let warning = |(message, runs): (String, u64)| {
         let example = findings.warning_examples.get(&shape(&message));
-        let replay =
-            example.map(|(drawn, _)| format_replay_command(origin, drawn, Mark::default()));
+        let replay = example.map(|(spec, _)| format_replay_command(origin, spec, Mark::default()));
         Warning { message: example.map_or(message, |(_, text)| text.clone()), runs, replay }
     };
     let report = Exploration {
@@ -91,8 +90,8 @@ pub fn build_report(
 
 /// Builds the report entry for a violation that has not been shrunk yet.
 pub(super) fn violation_report(origin: &RunOrigin, found: findings::Violation) -> Violation {
-    let findings::Violation { first_run: run, run_count: runs, first_failure: ended } = found;
-    let found = failed_run_report(origin, &ended);
+    let findings::Violation { first_run: run, run_count: runs, first_failure } = found;
+    let found = failed_run_report(origin, &first_failure);
     Violation { runs, run, reproduced: None, found, shrunk: None, tries: 0, shrink_s: 0.0 }
 }
 
@@ -111,19 +110,19 @@ pub fn add_shrink_result(origin: &RunOrigin, violation: &mut Violation, shrunk: 
 /// Fails if the scenario cannot be parsed.
 pub fn parse_failed_run(entry: &FailedRun) -> Result<RunFailure, ParseError> {
     let scenario = entry.scenario.parse()?;
-    let drawn = RunSpec { scenario: Arc::new(scenario), seed: entry.seed.0, policy: entry.policy };
+    let spec = RunSpec { scenario: Arc::new(scenario), seed: entry.seed.0, policy: entry.policy };
     let record = entry.virtual_s.map(|virtual_s| Record {
         virtual_s,
         history: entry.history.clone(),
         trace_hash: entry.trace_hash.clone().unwrap_or_default(),
-        ..Record::passed(&Request::new(SCENARIO_TEST_ID, drawn.seed, ""))
+        ..Record::passed(&Request::new(SCENARIO_TEST_ID, spec.seed, ""))
     });
-    Ok(RunFailure { spec: drawn, failure: entry.failure.clone(), record })
+    Ok(RunFailure { spec, failure: entry.failure.clone(), record })
 }
 
 fn failed_run_report(origin: &RunOrigin, failed_run: &RunFailure) -> FailedRun {
-    let RunFailure { spec: drawn, failure, record } = failed_run;
-    let scenario = &drawn.scenario;
+    let RunFailure { spec, failure, record } = failed_run;
+    let scenario = &spec.scenario;
     let hash = record.as_ref().map(|record| record.trace_hash.clone());
     FailedRun {
         failure: failure.clone(),
@@ -131,8 +130,8 @@ fn failed_run_report(origin: &RunOrigin, failed_run: &RunFailure) -> FailedRun {
         events: scenario.events.len(),
         servers: scenario.servers,
         until_s: f64::from(scenario.until.0) / 1000.0,
-        seed: Seed(drawn.seed),
-        policy: drawn.policy,
+        seed: Seed(spec.seed),
+        policy: spec.policy,
         history: record.as_ref().map(|record| record.history.clone()).unwrap_or_default(),
         virtual_s: record.as_ref().map(|record| rounded(record.virtual_s, 6)),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
@@ -145,13 +144,13 @@ pub fn replay_command(origin: &RunOrigin, failed_run: &RunFailure) -> String {
     format_replay_command(origin, &failed_run.spec, Mark::of(hash, Some(&failed_run.failure)))
 }
 
-pub(super) fn format_replay_command(origin: &RunOrigin, drawn: &RunSpec, mark: Mark) -> String {
+pub(super) fn format_replay_command(origin: &RunOrigin, spec: &RunSpec, mark: Mark) -> String {
     ReplayLine {
         origin,
-        target: ReplayTarget::Scenario(&drawn.scenario),
-        seed: drawn.seed,
+        target: ReplayTarget::Scenario(&spec.scenario),
+        seed: spec.seed,
         clock: Clock::Sim,
-        policy: drawn.policy,
+        policy: spec.policy,
         isolation: origin.exploration_isolation,
         limits: Limits::default(),
         mark,

@@ -118,30 +118,26 @@ pub struct ExploreWorkers<'a> {
 impl<'a> ExploreWorkers<'a> {
     /// Creates workers that execute runs with `harness`.
     pub fn new(harness: &Harness, jobs: Jobs, holder: &'a Holder<'a>) -> Self {
-        if let Some(player) = go::explorer(harness) {
-            let kinds = player.catalogue.explorers.clone().unwrap_or_default();
-            let program = player.program();
-            return Self {
-                program,
-                allowance: go_labs::scenarios::allowance(),
-                contract_kinds: kinds,
-                has_policies: false,
-                jobs,
-                holder,
-                usual_time: Mutex::default(),
-                may_hang: AtomicBool::default(),
-            };
-        }
-        let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
-        let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
-        let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
-        let kinds = implemented.filter_map(|suite| suite.needs.clone()).collect();
-        let (program, allowance) = (harness.program(), allowance.with(isolation));
+        let player = go::explorer(harness);
+        let (allowance, contract_kinds) = if let Some(player) = player {
+            (
+                go_labs::scenarios::allowance(),
+                player.catalogue.explorers.clone().unwrap_or_default(),
+            )
+        } else {
+            let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
+            let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
+            let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
+            (
+                allowance.with(isolation),
+                implemented.filter_map(|suite| suite.needs.clone()).collect(),
+            )
+        };
         Self {
-            program,
+            program: player.unwrap_or(harness).program(),
             allowance,
-            contract_kinds: kinds,
-            has_policies: true,
+            contract_kinds,
+            has_policies: player.is_none(),
             jobs,
             holder,
             usual_time: Mutex::default(),

@@ -121,8 +121,9 @@ impl Shrinker<'_> {
     /// Returns `true` if the time limit or the run limit is reached. `pending_tries` is the number
     /// of started runs that `self.tries` does not include yet.
     fn is_budget_exhausted(&self, pending_tries: u64) -> bool {
-        let ShrinkBudget { max_time: time, max_runs: runs } = self.budget;
-        self.start.elapsed() >= time || runs.is_some_and(|runs| self.tries + pending_tries >= runs)
+        let ShrinkBudget { max_time, max_runs } = self.budget;
+        self.start.elapsed() >= max_time
+            || max_runs.is_some_and(|runs| self.tries + pending_tries >= runs)
     }
 
     /// Removes the part of the scenario that comes after the failure. Returns `true` if the shorter

@@ -27,6 +27,10 @@ pub(crate) const ANY_LANGUAGE_KINDS: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
 /// rules.
 pub const RAFT_INTERNALS: &str = "raft-internals";
 
+/// ID of the suite that tests the toolkit's own network instead of a submission. This suite needs
+/// no contract from a submission, so it may omit `needs`.
+pub(crate) const NETWORK_SUITE: &str = "labrpc";
+
 /// Name of the file that describes a lab.
 pub const LAB_FILE: &str = "lab.toml";
 
@@ -370,11 +374,15 @@ impl Labs {
         Some(Self(&Self::all().0[BUILT_IN_LAB_FILES.len()..])).filter(|labs| !labs.0.is_empty())
     }
 
+    /// Returns the built-in Raft lab.
+    pub(crate) fn raft() -> &'static Lab {
+        Self::built_in().iter().find(|lab| lab.name == RAFT).expect("Raft is built in")
+    }
+
     /// Returns the lab that `grader explore` uses by default. This is the course's last explorable
     /// lab, or Raft if there is none.
     pub fn default_to_explore() -> &'static Lab {
-        let is_default = |lab: &&Lab| lab.folder.is_some() || lab.name == RAFT;
-        Self::explorable().filter(is_default).last().expect("Raft can be")
+        Self::explorable().filter(|lab| lab.folder.is_some()).last().unwrap_or_else(Self::raft)
     }
 
     /// Returns the labs that `grader explore` supports.

@@ -28,8 +28,7 @@ pub(super) fn plan_rerun(
     base: &BaseConfig,
 ) -> Result<TestPlan> {
     let store = base.history()?;
-    let reference = base.toolkit().ok().and_then(|toolkit| toolkit.reference_folder());
-    let path = Some(source.path()).filter(|path| reference.as_deref() != Some(*path));
+    let path = base.reported_path(source);
     let latest = store.entries().into_iter().find(|entry| entry.path.as_deref() == path);
     let Some(latest) = latest else {
         let (path, store) = (source.path().display(), store.folder().display());

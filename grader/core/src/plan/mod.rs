@@ -149,6 +149,13 @@ impl BaseConfig {
         Cache::new(toolkit.target_dir(), cache_home.as_deref(), self.cache_size.0)
     }
 
+    /// Returns the path by which reports and the history identify `source`. Returns `None` for the
+    /// toolkit's reference solutions.
+    pub(crate) fn reported_path<'a>(&self, source: &'a Source) -> Option<&'a Path> {
+        let reference = self.toolkit().ok().and_then(|toolkit| toolkit.reference_folder());
+        Some(source.path()).filter(|path| reference.as_deref() != Some(*path))
+    }
+
     /// Returns the toolkit that a student's package should link to.
     pub fn toolkit_to_link(&self) -> Result<Toolkit> {
         Toolkit::find_for_linking(self.toolkit_override.as_deref())

@@ -64,14 +64,14 @@ impl ScoringRules {
         };
         let results = &settings.results;
         let points = &settings.points;
-        let is_set = points.flaky.is_some()
+        let has_point_settings = points.flaky.is_some()
             || points.unobserved.is_some()
             || points.deduct_for_violations.is_some()
             || !points.suites.is_empty()
             || !points.tests.is_empty();
         Ok(Self {
             scheme,
-            has_point_settings: is_set,
+            has_point_settings,
             hidden_tests: TestPatterns::new("hidden", &settings.hidden)?,
             after_due_date: TestPatterns::new("after-due-date", &results.after_due_date)?,
             after_published: TestPatterns::new("after-published", &results.after_published)?,
@@ -177,9 +177,9 @@ impl TestPatterns {
     /// Returns the patterns of all tests that are hidden from students, either permanently or until
     /// a later time.
     pub(super) fn ever_hidden(settings: &Settings) -> Result<Self> {
-        let ScoringRules { hidden_tests: hidden, after_due_date, after_published, .. } =
+        let ScoringRules { hidden_tests, after_due_date, after_published, .. } =
             ScoringRules::new(settings)?;
-        Ok(Self([hidden.0, after_due_date.0, after_published.0].concat()))
+        Ok(Self([hidden_tests.0, after_due_date.0, after_published.0].concat()))
     }
 
     /// Returns whether there are no patterns.

@@ -104,9 +104,9 @@ impl Find<Source> for CommandFinder {
 }
 
 /// Returns the single submission in or below `folder`, or an error entry if there is not exactly
-/// one. Symlinks may not lead out of `root`.
-pub fn find_single(folder: &Path, root: &Path) -> Found<Package> {
-    require_single(folder, find_all(folder, root, MAX_SEARCH_DEPTH))
+/// one. Symlinks may not lead out of `folder`.
+pub(super) fn find_single(folder: &Path) -> Found<Package> {
+    require_single(folder, find_all(folder, folder, MAX_SEARCH_DEPTH))
 }
 
 /// Returns the only entry of `found`, the result of a search in `folder`. If there is not exactly
@@ -273,7 +273,7 @@ mod tests {
             fs::create_dir(root.join(name)).expect("made");
             fs::write(root.join(name).join(MANIFEST), SUBMISSION).expect("written");
         }
-        let NoPackage(reason) = find_single(&root, &root).package.expect_err("two");
+        let NoPackage(reason) = find_single(&root).package.expect_err("two");
         assert!(
             reason.ends_with(
                 ": expected exactly one submission, but found 2: a, b. Remove the extra \

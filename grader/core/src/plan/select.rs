@@ -7,7 +7,7 @@ use regex_lite::Regex;
 use reports::remarks;
 
 use crate::exit::{NO_TESTS, Result, Stop};
-use crate::lab::{Lab, Labs};
+use crate::lab::{Lab, Labs, NETWORK_SUITE};
 use crate::suggest::hint;
 use crate::terminal;
 
@@ -237,18 +237,12 @@ impl Selection {
     }
 
     fn select(&self, catalogue: &Catalogue) -> Vec<SuiteInfo> {
+        let is_left_out = if self.selects_whole_labs { is_unattempted } else { is_unrelated };
         catalogue
             .suites
             .iter()
             .filter(|suite| self.allows_suite(suite))
-            .filter(|suite| {
-                !self.selects_whole_labs
-                    || self.is_restricted()
-                    || !is_unattempted(catalogue, suite)
-            })
-            .filter(|suite| {
-                self.selects_whole_labs || self.is_restricted() || !is_unrelated(catalogue, suite)
-            })
+            .filter(|suite| self.is_restricted() || !is_left_out(catalogue, suite))
             .map(|suite| SuiteInfo {
                 tests: suite
                     .tests
@@ -467,7 +461,7 @@ pub fn mentions_unbuilt_lab(text: &str, catalogue: &Catalogue) -> bool {
 /// Returns whether `suite` tests the toolkit itself. The suite ID alone is not enough to decide,
 /// because a Go course may have a package with the same name.
 fn is_toolkit_suite(suite: &SuiteInfo) -> bool {
-    suite.id == TOOLKIT_SUITE_ID && split_go_suite_id(suite).is_none()
+    suite.id == NETWORK_SUITE && split_go_suite_id(suite).is_none()
 }
 
 /// Returns whether `word` occurs in the ID of `test`, or in the name that the test has in its
@@ -480,9 +474,6 @@ fn test_name_contains(test: &TestInfo, word: &str) -> bool {
 fn contains_ignore_case(name: &str, part: &str) -> bool {
     name.to_ascii_lowercase().contains(&part.to_ascii_lowercase())
 }
-
-/// ID of the suite that tests the toolkit itself instead of a submission.
-const TOOLKIT_SUITE_ID: &str = "labrpc";
 
 /// Maximum number of test IDs that an error message lists.
 const MAX_LISTED_TESTS: usize = 12;

@@ -20,6 +20,8 @@ use crate::plan::toolkit::{self, Toolkit};
 use crate::settings::GoSettings;
 
 /// The submission or prebuilt harness from which the test program is obtained.
+///
+/// `build::backends` implements the behaviour of each kind of submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
     /// A Rust package that must be built.
@@ -36,26 +38,16 @@ pub enum Source {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Executable(pub PathBuf);
 
-/// Evaluates `$body` with `$it` bound to the value inside the `Source` variant `$source`.
-///
-/// `build::backends` implements the behaviour of each kind of submission.
-macro_rules! dispatch {
-    ($source:expr, $it:ident => $body:expr) => {
-        match $source {
-            Source::Package($it) => $body,
-            Source::Go($it) => $body,
-            Source::Command($it) => $body,
-            Source::Harness($it) => $body,
-        }
-    };
-}
-pub(crate) use dispatch;
-
 impl Deref for Source {
     type Target = dyn Buildable;
 
     fn deref(&self) -> &Self::Target {
-        dispatch!(self, submission => submission)
+        match self {
+            Self::Package(package) => package,
+            Self::Go(package) => package,
+            Self::Command(servers) => servers,
+            Self::Harness(executable) => executable,
+        }
     }
 }
 
@@ -231,7 +223,7 @@ fn suggest_go_packages(folder: &Path) -> Option<String> {
 /// folder that contains exactly one submission, such as a workspace or an unpacked archive.
 fn read_package_at(path: &Path) -> anyhow::Result<Package> {
     match path.canonicalize() {
-        Ok(folder) if folder.is_dir() => Ok(search::find_single(&folder, &folder).package?),
+        Ok(folder) if folder.is_dir() => Ok(search::find_single(&folder).package?),
         _ => Package::read(path),
     }
 }

@@ -18,6 +18,7 @@ use reports::trace::{Selection, columns};
 use reports::{Report, Timeline, Trace};
 use runner::{Evidence, RunResult};
 
+use crate::files;
 use crate::terminal::WIDTH;
 use crate::trace::add_outcome;
 
@@ -151,11 +152,7 @@ pub fn save_files(evidence: &Evidence, log: &Path) -> io::Result<Option<PathBuf>
     if folder.exists() {
         fs::remove_dir_all(&folder)?;
     }
-    for (path, contents) in &evidence.files {
-        let file = folder.join(path);
-        fs::create_dir_all(file.parent().unwrap_or(&folder))?;
-        fs::write(file, contents)?;
-    }
+    files::write_all(&folder, &evidence.files)?;
     if evidence.is_incomplete {
         let note =
             "Some files of the run were not kept, because they were too large or too many.\n";

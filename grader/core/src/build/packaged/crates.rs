@@ -38,7 +38,7 @@ pub(in crate::build) fn unpack_if_compatible(
     let rustc = compiler.tool("rustc");
     let mut cache_key = Command::new(&rustc);
     cache_key.args([&folder, toolkit.root()]);
-    let memo = CargoCache::new(&cache_key, toolkit.root(), &toolkit.target_dir(), &rustc);
+    let memo = CargoCache::new(&cache_key, toolkit, &rustc);
     if let Some(built) = memo.load() {
         return Some(built);
     }

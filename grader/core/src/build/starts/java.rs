@@ -13,7 +13,7 @@ use std::time::Duration;
 use backend::work::{File, Files};
 use protocol::CONVERSATION;
 use runner::Allowance;
-use tempfile::NamedTempFile;
+
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
@@ -21,6 +21,7 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
 use crate::build::cache;
 use crate::build::servers;
+use crate::files::write_if_changed;
 use crate::plan::command::program::CLASS_PATH_OPTIONS;
 use crate::trace::TraceFile;
 
@@ -213,8 +214,5 @@ fn archive_cache_path(
 fn store_in_cache(archive: &[u8], file: &Path) -> Option<()> {
     let folder = file.parent()?;
     let _ = fs::remove_dir_all(folder);
-    let mut temp_file =
-        fs::create_dir_all(folder).and_then(|()| NamedTempFile::new_in(folder)).ok()?;
-    temp_file.write_all(archive).ok()?;
-    temp_file.persist(file).ok().map(drop)
+    fs::create_dir_all(folder).and_then(|()| write_if_changed(file, archive)).ok().map(drop)
 }

@@ -99,7 +99,6 @@ pub(crate) fn resolve_command_in(
     let mut programs: Vec<(usize, PathBuf)> = programs.into_iter().enumerate().collect();
     // Prefer `python3` to `python`, because `python` may be Python 2 if both exist.
     let may_be_python2 = |index: usize| index < exact_count && program_name == "python";
-    let is_shim = |file: &Path| file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER));
     programs.sort_by_key(|(index, file)| (is_shim(file), may_be_python2(*index)));
     let (_, first) =
         programs.first().with_context(|| format!("cannot find the program `{program_name}`"))?;
@@ -223,11 +222,14 @@ fn find_candidates(path: &OsStr, program: &str, folder: &Path) -> Vec<PathBuf> {
     programs
 }
 
+/// Returns whether `file` is a shim of a version manager. See [`SHIMS_FOLDER`].
+fn is_shim(file: &Path) -> bool {
+    file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER))
+}
+
 /// Returns whether `PATH` contains a program called `name`. Shims of version managers are ignored.
 pub fn is_installed(name: &str) -> bool {
-    let is_shim =
-        |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER));
-    !find_candidates(&search_path(None), name, Path::new("/")).iter().all(is_shim)
+    !find_candidates(&search_path(None), name, Path::new("/")).iter().all(|file| is_shim(file))
 }
 
 /// Returns the standard command name of the tool that `program` refers to, for example `python3`
