@@ -226,18 +226,6 @@ pub(crate) fn append_sentence(text: &str, sentence: &str) -> String {
     format!("{text}. {first}{}", letters.as_str())
 }
 
-impl From<handin::Error> for Stop {
-    fn from(error: handin::Error) -> Self {
-        match error {
-            handin::Error::Input(message) => Self::usage(message),
-            handin::Error::Write(message) => Self::new(WRITE_FAILED, message),
-            handin::Error::Machine { what: action, why: reason } => {
-                crate::machine::fault(action, reason)
-            }
-        }
-    }
-}
-
 /// Creates the usage error for a file passed to `--merge` that does not match the other files or
 /// the flags.
 pub fn unmergeable(error: reports::part::PartError) -> Stop {

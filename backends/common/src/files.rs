@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 pub use confine::files::{Links, bytes, text};
 pub use handin::files::{absolute, decoded, folder_name};
 
-use crate::exit::{self, SETUP, Stop};
+use crate::exit::{self, SETUP, Stop, WRITE_FAILED};
+use crate::machine;
 
 /// Maximum size in bytes of a small input file, such as a `Cargo.toml`, a settings file or a source
 /// file that the grader inspects.
@@ -61,6 +62,16 @@ pub fn write_if_changed(file: &Path, contents: impl AsRef<[u8]>) -> io::Result<b
     temp_file.write_all(contents.as_ref())?;
     temp_file.persist(file)?;
     Ok(true)
+}
+
+impl From<handin::Error> for Stop {
+    fn from(error: handin::Error) -> Self {
+        match error {
+            handin::Error::Input(message) => Self::usage(message),
+            handin::Error::Write(message) => Self::new(WRITE_FAILED, message),
+            handin::Error::Machine { what, why } => machine::fault(what, why),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -24,8 +24,8 @@ use std::process::ExitCode;
 use backend::{exit, files, machine, process, signals, terminal};
 use class_command as class;
 use grader_core::{
-    build, cli, explore, grading, history, lab, language, outputs, package, plan, session,
-    settings, trace,
+    build, cli, embedded, explore, grading, history, lab, language, outputs, package, plan,
+    session, settings, trace,
 };
 use grader_course::{intake, proof, scaffold, workers};
 use reports::suggest;

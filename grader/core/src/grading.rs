@@ -16,6 +16,7 @@ use runner::{CancelToken, Program};
 
 use crate::build::exploration::check_explorer;
 use crate::build::{Harness, exploration, go, lock_rules};
+use crate::cli::values::ExploreLimit;
 use crate::exit::{Defect, Result, Stop};
 use crate::explore::graded;
 use crate::explore::plan::SearchConfig;
@@ -133,14 +134,12 @@ impl<'a> Grading<'a> {
         self.is_first_shard() && self.suites.iter().any(|suite| suite.kind == SuiteKind::Reads)
     }
 
-    /// Returns the parameters of the exploration, or `None` if this shard does not explore
-    /// scenarios.
-    fn search(&self) -> Option<SearchConfig> {
+    /// Returns the limit of the exploration, or `None` if this shard does not explore scenarios.
+    fn exploration_limit(&self) -> Option<ExploreLimit> {
         let is_exploration =
             |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.implemented;
-        let search = || graded::search_for_session(self.plan.explore, self.plan.seed, self.source);
         let should_explore = self.is_first_shard() && self.suites.iter().any(is_exploration);
-        should_explore.then(search)
+        should_explore.then(|| self.plan.explore.unwrap_or(ExploreLimit::DEFAULT))
     }
 
     /// Returns whether this is the first shard. Only the first shard checks the source code and
@@ -311,25 +310,9 @@ impl<'a> Grading<'a> {
         cancel: &CancelToken,
         reporter: &mut dyn Reporter,
     ) -> Report {
-        let search = self.search();
         let earlier_cpu_time = holder.cpu_time();
-        let checks = self.style.as_ref().map(|style| source_checks(style, &self.origin));
-        let interim =
-            self.interim.map(|write_report| InterimReporter::new(write_report, &session_info));
-        let aggregate = empty_aggregate(self.suites, session);
-        let tests = session.tests.len();
-        let mut collector = Collector::new(aggregate, logs, self.origin, interim, tests);
-        collector.warnings_fail = self.warnings_fail;
-        collector.part_file = self.part;
-        collector.forecast = (self.deadline.zip(self.delay_meter))
-            .map(|(deadline, meter)| Forecast::new(session, search.as_ref(), deadline, meter));
-        for check in checks.into_iter().flatten() {
-            collector.record_check(check);
-        }
+        let mut collector = self.collector(session, &session_info, logs);
         let start = Instant::now();
-        let report = |info: &reports::Session, aggregate: &Aggregate, ended_early| {
-            aggregate.report(info, start.elapsed(), ended_early)
-        };
         let mut iterations = 0;
         collector.write_interim_if_due();
         reporter.on_event(&Event::Started(session));
@@ -339,50 +322,87 @@ impl<'a> Grading<'a> {
                 session.run_iterations(stage, holder, cancel, &mut collector, reporter);
             });
             let is_enough = |check: StopCondition<'_>| {
-                check(&report(&session_info, &collector.aggregate, false))
+                check(&collector.aggregate.report(&session_info, start.elapsed(), false))
             };
             if cancel.is_cancelled() || self.early_stop_check.is_some_and(is_enough) {
                 break;
             }
         }
         reporter.on_event(&Event::Ended);
-        let exploration_cancelled = search.is_some_and(|search| {
+        let exploration_cancelled = self.exploration_limit().is_some_and(|limit| {
+            let search = graded::search_for_session(limit, self.plan.seed, self.source);
             let workers = ExploreWorkers::new(self.harness, session.jobs, holder);
             deadline::run_with_deadline(self.deadline, cancel, || {
                 !try_to_explore(&search, &workers, self.progress, cancel, &mut collector)
             })
         });
 
-        let log_error_note =
-            collector.logs.write_error().map(|text| Note::new(text, Subject::Runs));
         session_info.logs = collector.logs.folder_if_used().map(PathBuf::from);
         let ended_early = exploration_cancelled || collector.ended_early(session, iterations);
-        let unfinished = MissingRuns { session, collector: &collector, deadline: self.deadline };
-        let mut report = report(&session_info, &collector.aggregate, ended_early);
-        collector.logs.evidence.add_paths(&mut report);
+        let mut report = collector.aggregate.report(&session_info, start.elapsed(), ended_early);
+        self.annotate_report(&mut report, session, &collector, ended_early);
+        // Replace the report's CPU time with the time that `holder` has measured. That time also
+        // includes the runs that the report omits, such as cancelled runs.
+        report.totals.cpu_s = 0.0;
+        report.add_time(Duration::ZERO, holder.cpu_time().saturating_sub(earlier_cpu_time));
+        report
+    }
+
+    /// Creates the collector for the results of `session`. It already contains the results of the
+    /// source checks.
+    fn collector<'s>(
+        &'s self,
+        session: &'s Session,
+        session_info: &reports::Session,
+        logs: LogFolder,
+    ) -> Collector<'s> {
+        let interim =
+            self.interim.map(|write_report| InterimReporter::new(write_report, session_info));
+        let aggregate = empty_aggregate(self.suites.clone(), session);
+        let mut collector =
+            Collector::new(aggregate, logs, &self.origin, interim, session.tests.len());
+        collector.warnings_fail = self.warnings_fail;
+        collector.part_file = self.part;
+        collector.forecast = (self.deadline.zip(self.delay_meter)).map(|(deadline, meter)| {
+            Forecast::new(session, self.exploration_limit(), deadline, meter)
+        });
+        for check in self.style.iter().flat_map(|style| source_checks(style, &self.origin)) {
+            collector.record_check(check);
+        }
+        collector
+    }
+
+    /// Adds to `report` what the results of the runs do not show: the saved files, the reasons for
+    /// missing runs, and the number of runs that a retry has replaced.
+    fn annotate_report(
+        &self,
+        report: &mut Report,
+        session: &Session,
+        collector: &Collector<'_>,
+        ended_early: bool,
+    ) {
+        collector.logs.evidence.add_paths(report);
         report.mark_unchecked_raft(|id| enforces_raft_safety(session, self.harness, id));
+        let log_error_note =
+            collector.logs.write_error().map(|text| Note::new(text, Subject::Runs));
+        let unfinished = MissingRuns { session, collector, deadline: self.deadline };
         let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
         for note in log_error_note.into_iter().chain(early_end_notes) {
             report.add_note(&note.text, note.subject);
         }
         if let Some(forecast) = &collector.forecast {
-            forecast.discard_disturbed_runs(&mut report);
+            forecast.discard_disturbed_runs(report);
             if forecast.is_out_of_time() {
-                forecast.report_suspected_hangs(&mut report);
-                forecast.excuse_missing_runs(&mut report);
+                forecast.report_suspected_hangs(report);
+                forecast.excuse_missing_runs(report);
             }
         }
-        unfinished.mark_given_up(&mut report);
-        // Replace the report's CPU time with the time that `holder` has measured. That time also
-        // includes the runs that the report omits, such as cancelled runs.
-        report.totals.cpu_s = 0.0;
-        report.add_time(Duration::ZERO, holder.cpu_time().saturating_sub(earlier_cpu_time));
+        unfinished.mark_given_up(report);
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             let mut tests_with_retries = session.tests.iter().zip(&session.retries);
             let entry = tests_with_retries.find(|(planned, _)| planned.id == test.id);
             test.disturbed_runs = entry.map_or(0, |(_, retries)| retries.replaced_runs());
         }
-        report
     }
 }
 

@@ -19,6 +19,7 @@
 //! | [`grading`] | runs the tests of one submission and creates its report |
 //! | [`session`] | executes the runs: queue, workers, events, progress and logs |
 //! | [`explore`] | runs random scenarios and shrinks the failing scenarios |
+//! | [`embedded`] | unpacks the toolkit's sources, which the executable contains |
 //! | [`lab`] | describes each lab with its files, crates and suites |
 //! | [`language`] | describes the supported languages other than Rust |
 //! | [`history`] | stores past sessions on this machine |
@@ -44,6 +45,7 @@
 
 pub mod build;
 pub mod cli;
+pub mod embedded;
 pub mod explore;
 pub mod grading;
 pub mod history;

@@ -29,5 +29,5 @@ pub mod scaffold;
 pub mod workers;
 
 use backend::{exit, files, machine, signals, terminal};
-use grader_core::{build, cli, grading, lab, language, package, plan, session, settings};
+use grader_core::{build, cli, embedded, grading, lab, language, package, plan, session, settings};
 use reports::suggest;

@@ -12,9 +12,9 @@ use super::batch::Findings;
 use super::description::EntryDescription;
 use super::packages::AnyEntry;
 use super::plan::AuditPlan;
+use crate::embedded;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, AUDIT_CAP, Links};
-use crate::plan::embedded;
 
 /// The unique key of an audit entry, as returned by [`AnyEntry::key`].
 type EntryKey = (&'static str, String);

@@ -6,10 +6,9 @@ use std::time::Instant;
 use go_labs::CourseTests;
 use reports::Shard;
 
-use crate::build::artifacts::Artifacts;
+use crate::build::artifacts::{Artifacts, BuildFor};
+use crate::build::builder::RustBuilder;
 use crate::build::go::GoCourse;
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
 use crate::build::servers;
 use crate::class::folders::ReportFolders;
 use crate::class::invocation::{self, Invocation};

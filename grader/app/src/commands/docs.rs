@@ -7,8 +7,7 @@ use std::{env, fs, io};
 use confine::files::Links;
 use confine::walk::Walk;
 
-use crate::build::artifacts::Artifacts;
-use crate::build::prebuilt::BuildFor;
+use crate::build::artifacts::{Artifacts, BuildFor};
 use crate::build::{features, rustdoc};
 use crate::cli::{DOCUMENTED_CRATES, DocsArgs};
 use crate::exit::{MACHINE, PASSED, Result, Stop, WRITE_FAILED};

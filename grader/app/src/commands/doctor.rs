@@ -15,8 +15,8 @@ use protocol::{Clock, harmless};
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
 
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
+use crate::build::artifacts::BuildFor;
+use crate::build::builder::RustBuilder;
 use crate::build::{self, compiler, features, packaged, trial};
 use crate::cli::{self, DoctorArgs};
 use crate::exit::{MACHINE, PASSED, Result, Stop};

@@ -5,7 +5,7 @@ use go_labs::plan::course::Course;
 use protocol::{Catalogue, Isolation, Limits, NamedLimit, SuiteInfo, TestInfo, harmless};
 use reports::terminal::labelled;
 
-use crate::build::prebuilt::BuildFor;
+use crate::build::artifacts::BuildFor;
 use crate::build::{self, Needs};
 use crate::cli::{ListArgs, SubmissionArgs};
 use crate::exit::{Defect, PASSED, Result};

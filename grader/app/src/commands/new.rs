@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use super::setup::{validated_grading_files, warn_of_autograders};
+use crate::build::artifacts::BuildFor;
 use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::build::packaged;
-use crate::build::prebuilt::BuildFor;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;

@@ -8,8 +8,8 @@ use protocol::harmless;
 use reports::units;
 
 use super::go;
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
+use crate::build::artifacts::BuildFor;
+use crate::build::builder::RustBuilder;
 use crate::cli::{CiService, SetupArgs};
 use crate::exit::{PASSED, Result, Stop};
 use crate::lab::Labs;

@@ -10,9 +10,10 @@ use std::{env, io};
 use backend::cache;
 use protocol::{Isolation, NODE_MARKER, NodeProgram, SCENARIOS_MARKER};
 
+use crate::build::artifacts::BuildFor;
+use crate::build::builder::RustBuilder;
 use crate::build::lock_rules;
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::{RustBuilder, read_found_locks};
+use crate::build::rust::read_found_locks;
 use crate::build::{self, features};
 use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop};

@@ -4,7 +4,7 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
-use crate::build::prebuilt::BuildFor;
+use crate::build::artifacts::BuildFor;
 use crate::build::{self, packaged};
 use crate::cli::ToolkitCommand;
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};

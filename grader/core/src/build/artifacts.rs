@@ -5,10 +5,12 @@
 //! then need only the libraries that a node links to. With packaged crates, cargo is not needed at
 //! all. Without either, cargo builds the node's libraries and the judge together.
 
+mod cargo_build;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use reports::terms::COMPILER;
 use xxhash_rust::xxh3::xxh3_64;
@@ -16,14 +18,41 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::cache;
 use super::cargo::{self, BuildOutputs};
 use super::compiler::{self, Compiler};
-use super::prebuilt::{BuildFor, BuildScope, HARNESS, Prebuilt, SUITES_BUILD_CPU_TIME};
-use super::{features, packaged};
+use super::features::{self, FeatureSet};
+use super::lock_file::LockFile;
+use super::names::HARNESS;
+use super::packaged;
+use super::prebuilt::{BuildScope, BuiltCrates, Prebuilt};
+use crate::embedded;
 use crate::exit::Result;
 use crate::files::write_if_changed;
-use crate::plan::embedded;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
+
+/// Specifies which programs the libraries are built for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BuildFor<'a> {
+    /// Any number of submissions, which may depend on many libraries. The slice lists additional
+    /// toolkit packages that the submissions may depend on. Only `grader audit` needs such
+    /// packages.
+    Submissions(&'a [String]),
+    /// A single submission, which needs at most the given features.
+    OneSubmission(&'a FeatureSet),
+    /// The reference solutions, with at least the given features. `None` selects all labs.
+    Reference(Option<&'a FeatureSet>),
+}
+
+impl<'a> BuildFor<'a> {
+    /// Returns the required features, or `None` if all features are required.
+    fn required_features(self) -> Option<&'a FeatureSet> {
+        match self {
+            Self::Submissions(_) => None,
+            Self::OneSubmission(wanted) => Some(wanted),
+            Self::Reference(wanted) => wanted,
+        }
+    }
+}
 
 /// The toolkit's build artifacts for one `grader` command. They are built on first use, and a
 /// failed build is not retried.
@@ -80,20 +109,20 @@ impl<'a> Artifacts<'a> {
         }
     }
 
-    pub(super) fn compiler(&self) -> Result<&Compiler> {
+    fn compiler(&self) -> Result<&Compiler> {
         get_or_try_init(&self.compiler, || compiler::find(self.toolkit))
     }
 
     /// Returns whether the build needs only the toolkit's default crates. In that case, the
     /// precompiled crates that ship with `grader` are sufficient.
-    pub(super) fn can_use_packaged_crates(&self) -> bool {
+    fn can_use_packaged_crates(&self) -> bool {
         matches!(self.build_for, BuildFor::Submissions([]) | BuildFor::OneSubmission(_))
             && self.settings.dependencies.is_empty()
     }
 
     /// Returns the precompiled crates that ship with `grader`, if they are sufficient for this
     /// course and match the installed compiler.
-    pub(super) fn packaged_crates(&self) -> Option<&BuildOutputs> {
+    fn packaged_crates(&self) -> Option<&BuildOutputs> {
         let find = || packaged::crates::unpack_if_compatible(self.toolkit, self.compiler().ok()?);
         self.crates.get_or_init(|| self.can_use_packaged_crates().then(find)?).as_ref()
     }
@@ -104,7 +133,7 @@ impl<'a> Artifacts<'a> {
     }
 
     /// Returns whether the libraries that a node links to are probably built already.
-    pub(super) fn has_node_side(&self) -> bool {
+    fn has_node_side(&self) -> bool {
         self.node_side.get().is_some()
             || self.built_labs_file().is_ok_and(|record| lost_time_file(&record).exists())
     }
@@ -130,7 +159,23 @@ impl<'a> Artifacts<'a> {
     /// program into such a cache, tries to compile the program, and may then report a missing
     /// compiler.
     fn build(&self, scope: BuildScope) -> Result<Prebuilt> {
-        Prebuilt::build(self, scope).map_err(cache::explain)
+        let build = || {
+            let start = Instant::now();
+            let compiler = self.compiler()?.clone();
+            let crates = match self.packaged_crates() {
+                Some(outputs) => BuiltCrates {
+                    outputs: outputs.clone(),
+                    lock: LockFile::read(&self.toolkit.root().join("Cargo.lock"))?,
+                    extra_packages: Vec::new(),
+                },
+                None => cargo_build::run(self, scope)?,
+            };
+            let mut prebuilt =
+                Prebuilt::new(crates, scope, compiler, self.toolkit, &self.settings.labs)?;
+            prebuilt.build_time = start.elapsed();
+            Ok(prebuilt)
+        };
+        build().map_err(cache::explain)
     }
 
     /// Returns the node's libraries together with the [suites](Prebuilt::suites), which are needed
@@ -175,7 +220,7 @@ impl<'a> Artifacts<'a> {
         // Ignore a write error. Without the file, only the time lost in the current session is
         // considered.
         let _ = write_if_changed(&file, total_lost.as_millis().to_string());
-        Ok(total_lost > cargo::estimate_wall_time(SUITES_BUILD_CPU_TIME))
+        Ok(total_lost > cargo::estimate_wall_time(cargo_build::SUITES_BUILD_CPU_TIME))
     }
 
     /// Returns the path of the file that lists the labs whose suites the current compiler has

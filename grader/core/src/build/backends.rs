@@ -14,9 +14,9 @@ use reports::model::TestReport;
 use sha2::Sha256;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::artifacts::BuildFor;
+use super::builder::RustBuilder;
 use super::go::{self, GoCourse};
-use super::prebuilt::BuildFor;
-use super::rust::RustBuilder;
 use super::sources::Sources;
 use super::{
     COURSE_INPUT_NAME, Harness, Needs, apply_course_changes, build_reference, course_hash,

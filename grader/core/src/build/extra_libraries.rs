@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::cargo::PROFILE;
 use super::manifest::Manifest;
-use super::prebuilt::{HARNESS, REFERENCE, SHARED_FEATURES, SUBMISSION_DEPS};
+use super::names::{HARNESS, REFERENCE, SHARED_FEATURES, SUBMISSION_DEPS};
 use crate::exit::Result;
 use crate::files::write_if_changed;
 use crate::machine;

@@ -14,7 +14,7 @@ use toml::Table;
 
 use super::cache::OTHER_BUILDS;
 use super::manifest::Manifest;
-use super::prebuilt::{HARNESS, REFERENCE, SUBMISSION_DEPS};
+use super::names::{HARNESS, REFERENCE, SUBMISSION_DEPS};
 use super::sources::Sources;
 use crate::lab::{Labs, RAFT, course};
 use crate::plan::submission::Source;
@@ -115,7 +115,7 @@ impl FeatureSelection {
     /// then use the default value, which enables all features.
     pub(super) fn new(
         wanted: Option<&FeatureSet>,
-        packages: &[&str],
+        packages: &[String],
         toolkit: &Toolkit,
         interrupt: &Interrupt,
     ) -> io::Result<Self> {
@@ -125,7 +125,7 @@ impl FeatureSelection {
         wait_for_lock(&list, interrupt)?;
         let built_features = io::read_to_string(&list)?;
         let defaults_of = |package| {
-            if packages.contains(&package) {
+            if packages.iter().any(|name| name == package) {
                 default_features(toolkit, package)
             } else {
                 Ok(Vec::new())

@@ -11,15 +11,14 @@ use std::path::{Path, PathBuf};
 use confine::walk;
 use sha2::{Digest, Sha256};
 
+use super::artifacts::BuildFor;
+use super::builder::RustBuilder;
 use super::cache::{self, Hold, short_name};
 use super::lock_rules::LockSearch;
-use super::prebuilt::BuildFor;
-use super::rust::RustBuilder;
+use super::rustc::INCREMENTAL_DIR;
 use super::sources::Sources;
 use crate::package::Package;
 
-/// Name of the subfolder that contains the compiler's incremental cache.
-pub(super) const CACHE_DIR: &str = "incremental";
 const LOCK_FILE: &str = "lock";
 
 /// Name of a crate whose hash maps iterate in an order that depends on code addresses. An
@@ -59,7 +58,7 @@ impl RustBuilder<'_> {
                 "{:?}",
                 (&package.path, libraries, self.sandbox.mode().to_string())
             ));
-            let name = format!("{}-{CACHE_DIR}-{}", sources.manifest.name, short_name(hash));
+            let name = format!("{}-{INCREMENTAL_DIR}-{}", sources.manifest.name, short_name(hash));
             self.toolkit.programs_folder().join(name)
         })
     }
@@ -84,9 +83,9 @@ impl<'a> IncrementalDir<'a> {
         fs::create_dir_all(folder)?;
         let lock = File::create(folder.join(LOCK_FILE))?;
         lock.try_lock()?;
-        let is_cache_intact = cache::is_intact(&folder.join(CACHE_DIR));
+        let is_cache_intact = cache::is_intact(&folder.join(INCREMENTAL_DIR));
         let is_kept = |entry: &walk::Entry| {
-            entry.name() == LOCK_FILE || (entry.name() == CACHE_DIR && is_cache_intact)
+            entry.name() == LOCK_FILE || (entry.name() == INCREMENTAL_DIR && is_cache_intact)
         };
         for entry in walk::entries(folder).filter(|entry| !is_kept(entry)) {
             if entry.kind.is_dir() {
@@ -100,13 +99,13 @@ impl<'a> IncrementalDir<'a> {
 
     /// Deletes the compiler's incremental cache.
     pub(super) fn delete_cache(self) {
-        let _ = fs::remove_dir_all(self.folder.join(CACHE_DIR));
+        let _ = fs::remove_dir_all(self.folder.join(INCREMENTAL_DIR));
     }
 }
 
 impl Drop for IncrementalDir<'_> {
     fn drop(&mut self) {
         // If this fails, the next build starts without the incremental cache.
-        let _ = cache::record_files(&self.folder.join(CACHE_DIR));
+        let _ = cache::record_files(&self.folder.join(INCREMENTAL_DIR));
     }
 }

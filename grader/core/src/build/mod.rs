@@ -3,10 +3,13 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`backends`] | selects the builder for each kind of submission |
-//! | [`artifacts`] | builds the judge and the libraries on first use |
+//! | [`builder`] | holds the toolkit, the sandbox and the settings that a build needs |
+//! | [`artifacts`] | builds the judge and the libraries on first use, once, with `cargo` |
 //! | [`packaged`] | unpacks the judge and the libraries that ship with a prebuilt `grader` |
 //! | [`compiler`] | finds the toolchain that builds libraries and submissions |
-//! | [`prebuilt`] | builds the libraries that submissions link to, once, with `cargo` |
+//! | [`prebuilt`] | describes the compiled libraries that submissions link to |
+//! | `lock_file` | finds the compiled dependencies of a package in `Cargo.lock` |
+//! | `names` | lists the names of the toolkit's packages |
 //! | [`features`] | selects the labs and libraries to build |
 //! | `extra_libraries` | handles the additional libraries that a course allows |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
@@ -36,6 +39,7 @@
 mod allowed;
 pub mod artifacts;
 pub mod backends;
+pub mod builder;
 pub mod cargo;
 mod cargo_cache;
 mod changes;
@@ -49,9 +53,11 @@ pub mod go;
 mod incremental;
 mod libraries;
 mod list;
+mod lock_file;
 pub mod lock_rules;
 mod locks;
 pub mod manifest;
+mod names;
 pub mod packaged;
 pub mod prebuilt;
 pub mod rust;
@@ -80,20 +86,21 @@ use runner::{Judge, Program};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
+use crate::embedded;
 use crate::exit::{Result, SETUP, Stop, USAGE};
 use crate::lab::Labs;
 use crate::package::{NoPackage, Package};
+use crate::plan::BaseConfig;
 use crate::plan::command::ServerSpec;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
-use crate::plan::{BaseConfig, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
-use artifacts::Artifacts;
+use artifacts::{Artifacts, BuildFor};
 use backends::{BuildContext, Builder};
+use builder::RustBuilder;
 use features::FeatureSet;
-use prebuilt::BuildFor;
-use rust::{Programs, RustBuilder};
+use rust::Programs;
 use servers::PreparedServers;
 
 /// Creates a harness from the prebuilt executable `program`, and queries the executable for its

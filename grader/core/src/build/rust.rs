@@ -7,57 +7,27 @@
 //! Each program is cached under a hash of all its inputs. A program therefore never changes while
 //! it is in use, and identical submissions in a class are built only once.
 
-use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use backend::refusal::refused;
-use confine::Sandbox;
 use protocol::{Isolation, Locks};
 use sha2::{Digest, Sha256};
 
-use super::artifacts::Artifacts;
+use super::builder::RustBuilder;
 use super::cache::{self, Hold, PROGRAM, keep, short_name};
-use super::incremental::CACHE_DIR;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
-use super::rustc::{self, BuildError, CompileError, extern_arguments, option, path_argument};
+use super::rustc::{self, BuildError, CompileError, INCREMENTAL_DIR};
 use super::sources::Sources;
-use super::stage::{Code, DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild};
-use crate::terminal::Activity;
+use super::stage::{
+    Code, DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild, UNSAFE_LINTS,
+};
 
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
-use crate::plan::BaseConfig;
-use crate::plan::scoring::TestPatterns;
-use crate::plan::toolkit::Toolkit;
-use crate::settings::BuildSettings;
-use crate::signals::Interrupt;
-
-/// Builds Rust submissions. It holds the toolkit, the sandbox and the settings that a build needs.
-pub struct RustBuilder<'a> {
-    /// The toolkit whose crates the submissions are built with.
-    pub toolkit: &'a Toolkit,
-    /// The judge, and the libraries to link to.
-    pub artifacts: &'a Artifacts<'a>,
-    /// The sandbox that the compiler runs in.
-    pub sandbox: &'a Sandbox,
-    /// The course's build settings, which specify what a submission may use.
-    pub settings: &'a BuildSettings,
-    /// Cancels the build when the grader receives a signal.
-    pub interrupt: &'a Interrupt,
-    /// Whether to display the progress of the build.
-    pub show_progress: bool,
-    /// Whether to compile for a debugger, with full debug information and without optimization.
-    pub for_debugger: bool,
-    /// Path of the Go toolchain from the settings, if they specify one.
-    pub go_toolchain: Option<&'a Path>,
-    /// Patterns that match the hidden tests. A submission must not see these tests outside of their
-    /// own runs.
-    pub hidden_tests: &'a TestPatterns,
-}
 
 /// The executables that are built from a submission.
 pub struct Programs {
@@ -71,32 +41,6 @@ pub struct Programs {
 
 /// Version of the cache key. Changing this value causes every program to be rebuilt.
 const CACHE_KEY_VERSION: u8 = 6;
-
-impl<'a> RustBuilder<'a> {
-    /// Creates a builder that displays no progress, for building several submissions concurrently.
-    pub fn quiet(artifacts: &'a Artifacts<'a>, base: &'a BaseConfig) -> Self {
-        let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
-        let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
-        let go_toolchain = base.settings.go.toolchain.as_deref();
-        Self {
-            toolkit,
-            artifacts,
-            sandbox,
-            settings,
-            interrupt,
-            show_progress: false,
-            for_debugger,
-            go_toolchain,
-            hidden_tests: &base.hidden_tests,
-        }
-    }
-
-    /// Starts a progress indicator with `description`, which is invisible unless this builder
-    /// displays its progress.
-    pub(super) fn activity(&self, description: String) -> Activity {
-        if self.show_progress { Activity::new(description) } else { Activity::unseen() }
-    }
-}
 
 impl RustBuilder<'_> {
     /// Builds the programs of the submission in `package`, for runs with the given `isolation`.
@@ -261,7 +205,7 @@ impl RustBuilder<'_> {
             add(b"unoptimized");
         }
         if inputs.incremental_dir.is_some() {
-            add(CACHE_DIR.as_bytes());
+            add(INCREMENTAL_DIR.as_bytes());
         }
         // Include the sandbox mode, because an unsandboxed compiler may have read files that a
         // sandboxed compiler cannot read.
@@ -317,58 +261,8 @@ pub fn read_found_locks(program: &Path) -> Result<Locks> {
     locks.map_err(|error| machine::fault(format_args!("cannot read `{}`", file.display()), error))
 }
 
-/// Returns the arguments for compiling a submission's library. The compiler and the linter use the
-/// same arguments.
-pub(super) fn library_arguments(
-    sources: &Sources,
-    dependencies: &[(String, PathBuf)],
-    prebuilt: &Prebuilt,
-    settings: &BuildSettings,
-) -> Vec<OsString> {
-    let manifest = &sources.manifest;
-    let mut arguments = rustc::flags(&manifest.edition);
-    arguments.extend(option("--crate-name", &manifest.crate_name));
-    arguments.extend(option("--crate-type", "lib"));
-    arguments.extend(option("-C", "metadata=submission"));
-    arguments.extend(option("-L", path_argument("dependency", &prebuilt.library_folder)));
-    if !settings.allow_unsafe {
-        for lint in UNSAFE_LINTS {
-            arguments.extend(option("-F", lint));
-        }
-    }
-    for feature in &manifest.features {
-        arguments.extend(option("--cfg", format!("feature={feature:?}")));
-    }
-    for (name, file) in dependencies {
-        arguments.extend(extern_arguments(name, file));
-    }
-    // Prefix the root file with `./`, so that its name cannot be parsed as an option or an argument
-    // file. The remapping removes the prefix from source locations.
-    arguments.extend(option("--remap-path-prefix", ".="));
-    arguments.push(Path::new(".").join(&manifest.library).into());
-    arguments
-}
-
-/// The lints that detect unsafe code. The second lint is needed because, before edition 2024,
-/// `unsafe_code` does not detect an `extern` block, even if that block specifies a file for the
-/// linker.
-const UNSAFE_LINTS: [&str; 2] = ["unsafe_code", "missing_unsafe_on_extern"];
 /// The compiler's error codes for a name that is missing or private.
 const NOT_FOUND_ERROR_CODES: &[&str] = &["E0425", "E0603"];
-
-/// Returns the environment variables with which cargo describes a package during its build.
-pub(super) fn cargo_env_vars(manifest: &Manifest) -> Vec<(&'static str, String)> {
-    let version: Vec<&str> = manifest.version.split(['.', '-', '+']).collect();
-    let part = |index: usize| version.get(index).copied().unwrap_or("0").to_owned();
-    vec![
-        ("CARGO_PKG_NAME", manifest.name.clone()),
-        ("CARGO_PKG_VERSION", manifest.version.clone()),
-        ("CARGO_PKG_VERSION_MAJOR", part(0)),
-        ("CARGO_PKG_VERSION_MINOR", part(1)),
-        ("CARGO_PKG_VERSION_PATCH", part(2)),
-        ("CARGO_CRATE_NAME", manifest.crate_name.clone()),
-    ]
-}
 
 /// Returns the error for a failed build of the toolkit's own sample submission, which indicates a
 /// problem with the machine.

@@ -17,7 +17,6 @@ use protocol::{cut, harmless};
 use super::compiler::Compiler;
 pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
-use super::incremental::CACHE_DIR;
 use super::libraries::with_metadata;
 use crate::exit::{Result, Stop};
 use crate::process::{self, End, Line};
@@ -28,6 +27,9 @@ use crate::{cli, machine};
 /// Timeout for one tool invocation. Compiling the reference Raft takes three seconds, but some
 /// programs keep the compiler busy forever.
 const TIMEOUT: Duration = Duration::from_mins(2);
+
+/// Name of the subfolder that contains the compiler's incremental cache.
+pub(super) const INCREMENTAL_DIR: &str = "incremental";
 
 /// The parameters for one invocation of a toolchain tool.
 pub(super) struct ToolInvocation<'a> {
@@ -176,7 +178,7 @@ impl ToolInvocation<'_> {
             && needed_folders.into_iter().all(|folder| self.sandbox.is_open(folder))
             && is_public(self.library_dir)
             && walk::entries(self.output_dir)
-                .all(|entry| entry.name() == CACHE_DIR || is_public(&entry.path));
+                .all(|entry| entry.name() == INCREMENTAL_DIR || is_public(&entry.path));
         if !is_accessible {
             return self.sandbox.own_job();
         }
@@ -186,7 +188,7 @@ impl ToolInvocation<'_> {
         // under another user ID.
         let existing = Walk::new(self.output_dir, Links::Refused).flatten();
         for entry in existing
-            .filter(|entry| entry.relative.starts_with(CACHE_DIR) && !entry.kind.is_symlink())
+            .filter(|entry| entry.relative.starts_with(INCREMENTAL_DIR) && !entry.kind.is_symlink())
         {
             job.give(&entry.path)?;
         }

@@ -26,8 +26,8 @@ use runner::{Allowance, Ending, Program, RunResult, run_once};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::builder::RustBuilder;
 use super::cache;
-use super::rust::RustBuilder;
 use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
 use crate::lab::{Lab, Labs, RAFT};

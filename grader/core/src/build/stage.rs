@@ -7,18 +7,21 @@ use std::path::{Path, PathBuf};
 
 use protocol::Locks;
 
+use super::builder::RustBuilder;
 use super::cache::PROGRAM;
 use super::code::IrModule;
-use super::incremental::{CACHE_DIR, IncrementalDir};
+use super::incremental::IncrementalDir;
 use super::libraries::with_metadata;
 use super::lock_rules::LockSearch;
-use super::prebuilt::{CONTRACTS, Prebuilt};
-use super::rust::{RustBuilder, cargo_env_vars, library_arguments};
+use super::manifest::Manifest;
+use super::names::CONTRACTS;
+use super::prebuilt::Prebuilt;
 use super::rustc::{
-    self, BuildError, CompileError, ToolInvocation, extern_arguments, library_file, option,
-    path_argument, remap_path_arguments,
+    self, BuildError, CompileError, INCREMENTAL_DIR, ToolInvocation, extern_arguments,
+    library_file, option, path_argument, remap_path_arguments,
 };
 use super::sources::Sources;
+use crate::settings::BuildSettings;
 use crate::terminal::Activity;
 use crate::{files, machine};
 
@@ -216,8 +219,10 @@ impl StagedBuild<'_> {
         arguments.extend(option("--emit", "link"));
         arguments.extend(option("--out-dir", compile_dir));
         if incremental_dir.is_some() {
-            arguments
-                .extend(option("-C", path_argument("incremental", &compile_dir.join(CACHE_DIR))));
+            arguments.extend(option(
+                "-C",
+                path_argument("incremental", &compile_dir.join(INCREMENTAL_DIR)),
+            ));
             // Use many codegen units, so that an edit recompiles only the few units that it
             // affects.
             arguments.extend(option("-C", "codegen-units=256"));
@@ -330,4 +335,55 @@ fn has_source_location(error: &CompileError) -> bool {
         error,
         CompileError::Errors(diagnosis) if !diagnosis.mistakes_in(Path::new("")).is_empty()
     )
+}
+
+/// Returns the arguments for compiling a submission's library. The compiler and the linter use the
+/// same arguments.
+pub(super) fn library_arguments(
+    sources: &Sources,
+    dependencies: &[(String, PathBuf)],
+    prebuilt: &Prebuilt,
+    settings: &BuildSettings,
+) -> Vec<OsString> {
+    let manifest = &sources.manifest;
+    let mut arguments = rustc::flags(&manifest.edition);
+    arguments.extend(option("--crate-name", &manifest.crate_name));
+    arguments.extend(option("--crate-type", "lib"));
+    arguments.extend(option("-C", "metadata=submission"));
+    arguments.extend(option("-L", path_argument("dependency", &prebuilt.library_folder)));
+    if !settings.allow_unsafe {
+        for lint in UNSAFE_LINTS {
+            arguments.extend(option("-F", lint));
+        }
+    }
+    for feature in &manifest.features {
+        arguments.extend(option("--cfg", format!("feature={feature:?}")));
+    }
+    for (name, file) in dependencies {
+        arguments.extend(extern_arguments(name, file));
+    }
+    // Prefix the root file with `./`, so that its name cannot be parsed as an option or an argument
+    // file. The remapping removes the prefix from source locations.
+    arguments.extend(option("--remap-path-prefix", ".="));
+    arguments.push(Path::new(".").join(&manifest.library).into());
+    arguments
+}
+
+/// The lints that detect unsafe code. The second lint is needed because, before edition 2024,
+/// `unsafe_code` does not detect an `extern` block, even if that block specifies a file for the
+/// linker.
+pub(super) const UNSAFE_LINTS: [&str; 2] = ["unsafe_code", "missing_unsafe_on_extern"];
+
+/// Returns the environment variables with which cargo describes a package during its build.
+pub(super) fn cargo_env_vars(manifest: &Manifest) -> Vec<(&'static str, String)> {
+    let version: Vec<&str> = manifest.version.split(['.', '-', '+']).collect();
+    let part = |index: usize| version.get(index).copied().unwrap_or("0").to_owned();
+    vec![
+        ("CARGO_PKG_NAME", manifest.name.clone()),
+        ("CARGO_PKG_VERSION", manifest.version.clone()),
+        ("CARGO_PKG_VERSION_MAJOR", part(0)),
+        ("CARGO_PKG_VERSION_MINOR", part(1)),
+        ("CARGO_PKG_VERSION_PATCH", part(2)),
+        ("CARGO_CRATE_NAME", manifest.crate_name.clone()),
+    ]
 }

@@ -23,7 +23,7 @@ use protocol::{Clock, GREETING, NodeCommand};
 use runner::Program;
 use runner::budget::Budget;
 
-use super::rust::RustBuilder;
+use super::builder::RustBuilder;
 use super::{Harness, servers};
 use crate::exit::Result;
 use crate::lab::RAFT;

@@ -13,10 +13,12 @@ use std::process::Stdio;
 
 use style::{ToolError, ToolOutput, tools};
 
+use super::builder::RustBuilder;
 use super::prebuilt::Prebuilt;
-use super::rust::{RustBuilder, cargo_env_vars, library_arguments, resolve_dependencies};
+use super::rust::resolve_dependencies;
 use super::rustc::{ToolExit, ToolInvocation, option};
 use super::sources::Sources;
+use super::stage::{cargo_env_vars, library_arguments};
 use crate::exit::Result;
 use crate::files::write_all;
 use crate::machine;

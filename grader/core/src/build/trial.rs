@@ -5,7 +5,7 @@ pub use backend::trial::blame;
 use backend::trial::{attempt, write};
 use reports::Report;
 
-use super::rust::RustBuilder;
+use super::builder::RustBuilder;
 use crate::exit::{Result, Stop};
 use crate::language::{self, Language};
 use crate::machine::{self, tools, tools::Tool};

@@ -63,7 +63,7 @@ pub use usage_errors::report_parse_error;
 
 /// Returns the git commit that this executable was built from, if it was known at build time.
 pub fn commit() -> Option<&'static str> {
-    Some(crate::plan::embedded::data().commit).filter(|commit| !commit.is_empty())
+    Some(crate::embedded::data().commit).filter(|commit| !commit.is_empty())
 }
 
 /// Returns `true` if this executable was compiled with optimizations.

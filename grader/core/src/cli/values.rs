@@ -140,6 +140,21 @@ pub enum ExploreLimit {
     Runs(u64),
 }
 
+impl ExploreLimit {
+    /// The limit of the exploration test if no limit is configured.
+    pub const DEFAULT: Self = Self::Time(Duration::from_secs(10));
+
+    /// Returns the maximum number of runs, or `None` if the limit is a time.
+    pub fn runs(self) -> Option<u64> {
+        if let Self::Runs(runs) = self { Some(runs) } else { None }
+    }
+
+    /// Returns the maximum time, or `None` if the limit is a number of runs.
+    pub fn time(self) -> Option<Duration> {
+        if let Self::Time(time) = self { Some(time) } else { None }
+    }
+}
+
 impl FromStr for ExploreLimit {
     type Err = Error;
 

@@ -1,8 +1,6 @@
 //! Runs an exploration as one more test of a session. The exploration runs after the other tests
 //! and is reported in the same way.
 
-use std::time::Duration;
-
 use reports::RunOutcome;
 use runner::{CancelToken, RunResult};
 
@@ -21,21 +19,14 @@ use crate::session::forecast::Forecast;
 use crate::session::replay_line::RunOrigin;
 use crate::terminal::Progress;
 
-/// Duration of the exploration test if no limit is configured.
-pub const DEFAULT_LIMIT: ExploreLimit = ExploreLimit::Time(Duration::from_secs(10));
-
 /// Returns the search settings for exploring `source` in a session with the base seed `seed`.
-pub fn search_for_session(limit: Option<ExploreLimit>, seed: u64, source: &Source) -> SearchConfig {
-    let (runs, time) = match limit.unwrap_or(DEFAULT_LIMIT) {
-        ExploreLimit::Runs(runs) => (Some(runs), None),
-        ExploreLimit::Time(time) => (None, Some(time)),
-    };
+pub fn search_for_session(limit: ExploreLimit, seed: u64, source: &Source) -> SearchConfig {
     let defaults = if source.go_package().is_some() {
         SearchConfig::for_go_raft()
     } else {
         SearchConfig::default()
     };
-    SearchConfig { max_runs: runs, max_time: time, seed, ..defaults }
+    SearchConfig { max_runs: limit.runs(), max_time: limit.time(), seed, ..defaults }
 }
 
 /// Executes the runs of `search` and passes their outcomes to `collector`. Shrinks and reports only
@@ -53,7 +44,7 @@ pub fn explore(
         collector.forecast.iter_mut().for_each(|forecast| forecast.record_explored_run(&result));
         if !is_violation(&result) {
             collector.record_explored_run(&non_violation_outcome(
-                &collector.origin,
+                collector.origin,
                 run,
                 &spec,
                 &result,
@@ -109,8 +100,8 @@ fn violation_outcome(
     let RunFailure { spec, record, .. } =
         shrunk.smallest.as_ref().unwrap_or(&first.first_failure).clone();
     let is_out_of_budget = shrunk.is_out_of_budget;
-    let mut violation = reporting::violation_report(&collector.origin, first);
-    reporting::add_shrink_result(&collector.origin, &mut violation, shrunk);
+    let mut violation = reporting::violation_report(collector.origin, first);
+    reporting::add_shrink_result(collector.origin, &mut violation, shrunk);
     let reported_run = violation.told();
     let mut failure = reported_run.failure.clone();
     if is_out_of_budget {

@@ -1,9 +1,9 @@
 //! Resolves the flags, the environment variables and the settings file into the plan of a command.
 
 pub mod command;
-pub mod embedded;
 pub mod environment;
 mod failed;
+pub mod finders;
 pub mod isolation;
 pub mod jobs;
 pub mod late;
@@ -31,7 +31,6 @@ use reports::Shard;
 use crate::cli::values::{CacheSize, Count, ExploreLimit, Seed};
 use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
-use crate::explore::graded;
 use crate::files::{absolute, current_folder};
 use crate::history::HistoryStore;
 use crate::lab;
@@ -471,7 +470,7 @@ impl TestPlan {
     pub fn exploration_limit(&self, catalogue: &Catalogue) -> Option<ExploreLimit> {
         let suites = self.selection.apply(catalogue).unwrap_or_default();
         let explores = suites.iter().any(|suite| suite.kind == SuiteKind::Explores);
-        explores.then(|| self.explore.unwrap_or(graded::DEFAULT_LIMIT))
+        explores.then(|| self.explore.unwrap_or(ExploreLimit::DEFAULT))
     }
 
     /// Returns an error if the exploration alone would use up `time_limit`, the time for all tests.

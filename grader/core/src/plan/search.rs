@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use backend::interface::Find;
 use go_labs::plan::handed_in;
 pub use handin::Found;
 use handin::folders::{MAX_FOLDERS, files_below};
@@ -11,12 +10,10 @@ pub use handin::folders::{below, folders};
 
 use protocol::{cut, harmless};
 
-use super::command::ServerSpec;
-use super::submission::Source;
 use super::toolkit;
-use crate::package::{self, NODE_MANIFEST, NoPackage, Package};
+use crate::package::{self, NoPackage, Package};
 
-const MANIFEST: &str = "Cargo.toml";
+pub(super) const MANIFEST: &str = "Cargo.toml";
 
 /// Error message for a search for Rust submissions that finds only a lab in Go.
 const GO_LAB_MESSAGE: &str = "the code is written in Go, so `grader` needs the course's tests. \
@@ -33,7 +30,7 @@ const MAX_SEARCH_DEPTH: usize = 5;
 
 /// Returns the Rust submissions in `folder`, searching at most `depth` folder levels. If there is
 /// no submission, returns one entry that gives the reason. Symlinks may not lead out of `root`.
-pub fn find_all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
+pub(super) fn find_all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
     let mut search = PackageSearch { root, depth, visited_folders: 0, found: Vec::new() };
     search.visit_folder(folder, 1);
     let mut found = search.found;
@@ -59,48 +56,6 @@ pub fn find_all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>>
         found.push(Found::nothing(folder, reason));
     }
     found
-}
-
-/// Finds submissions that are Rust packages.
-pub struct RustFinder;
-
-impl Find<Source> for RustFinder {
-    fn is_submission(&self, folder: &Path) -> bool {
-        folder.join(MANIFEST).is_file() && Package::read(folder).is_ok()
-    }
-
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        find_all(folder, root, depth).into_iter().map(|entry| entry.map(Source::Package)).collect()
-    }
-}
-
-/// Finds submissions in any language that have a `node.toml`, which specifies how to start their
-/// servers.
-pub struct CommandFinder;
-
-impl Find<Source> for CommandFinder {
-    fn is_submission(&self, folder: &Path) -> bool {
-        ServerSpec::from_manifest(folder).is_some()
-    }
-
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        let is_inside = |candidate: &PathBuf| {
-            candidate.canonicalize().is_ok_and(|real_path| real_path.starts_with(root))
-        };
-        // Skip copies of the toolkit, because its templates also contain a `node.toml`.
-        let is_student_folder = |candidate: &PathBuf| {
-            let mut ancestors =
-                candidate.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(folder));
-            candidate.join(NODE_MANIFEST).symlink_metadata().is_ok()
-                && !ancestors.any(toolkit::is_toolkit_copy)
-        };
-        let found = below(folder, depth).into_iter().filter(is_student_folder).filter(is_inside);
-        let found = found.filter_map(|path| {
-            let package = ServerSpec::from_manifest(&path)?.map(Source::Command);
-            Some(Found { path, package: package.map_err(NoPackage::from) })
-        });
-        found.collect()
-    }
 }
 
 /// Returns the single submission in or below `folder`, or an error entry if there is not exactly

@@ -4,9 +4,11 @@
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
+use backend::cache::storage_error;
+use etcetera::base_strategy::{BaseStrategy, Xdg};
 use toml::Table;
 
-use super::embedded;
+use crate::embedded;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::Lab;
@@ -33,7 +35,7 @@ impl Toolkit {
             .or_else(enclosing_workspace)
             .or_else(enclosing_bundle)
         {
-            None => Ok(Self { is_embedded: true, ..embedded::ensure_unpacked()? }),
+            None => Ok(Self { is_embedded: true, ..unpack_embedded()? }),
             Some(root) => match root.canonicalize() {
                 Ok(real_root) if is_toolkit(&real_root) => {
                     let target = real_root.join("target");
@@ -60,7 +62,7 @@ impl Toolkit {
         if explicit_root.is_some() {
             return Self::find(explicit_root);
         }
-        let toolkit = embedded::ensure_unpacked()?;
+        let toolkit = unpack_embedded()?;
         if let Ok(command) = std::env::current_exe() {
             // Record the path of this executable for the crate `labtest`, which otherwise searches
             // `PATH` for `grader`.
@@ -126,6 +128,30 @@ impl Toolkit {
             _ => self.default_target_dir.clone(),
         }
     }
+}
+
+/// Unpacks the embedded toolkit and returns it.
+///
+/// Every call checks the metadata of all files, and restores damaged or missing files.
+fn unpack_embedded() -> Result<Toolkit> {
+    let folders = Xdg::new().map_err(|_| {
+        let message = "cannot choose a folder to unpack the toolkit into, because `HOME` is not \
+                       set. Set `HOME`, or pass the folder of an existing toolkit with `--toolkit \
+                       DIR`";
+        Stop::new(SETUP, message)
+    })?;
+    let name = embedded::folder_name();
+    let root = folders.data_dir().join("grader").join(&name);
+    embedded::unpack(&root).map_err(|error| {
+        if let Some(stop) = storage_error("data folder", &root, "XDG_DATA_HOME", &error) {
+            return stop;
+        }
+        let root = root.display();
+        let advice = "Give the current user permission to write to that folder, or set \
+                      `XDG_DATA_HOME` to another folder";
+        Stop::new(SETUP, format!("cannot unpack the toolkit to `{root}`: {error}. {advice}"))
+    })?;
+    Ok(Toolkit::new(root, folders.cache_dir().join("grader").join(name)))
 }
 
 /// Returns whether `root` is the root folder of a toolkit.

@@ -25,7 +25,7 @@ pub struct Collector<'a> {
     /// Whether a run that passes with a warning is treated as failed.
     pub warnings_fail: bool,
     /// The program and settings of the runs, which are needed to build replay commands.
-    pub origin: RunOrigin,
+    pub origin: &'a RunOrigin,
     /// Writes interim reports while the session is running.
     interim: Option<InterimReporter<'a>>,
     /// The file that records every run, if this session is a shard.
@@ -53,7 +53,7 @@ impl<'a> Collector<'a> {
     pub fn new(
         aggregate: Aggregate,
         logs: LogFolder,
-        origin: RunOrigin,
+        origin: &'a RunOrigin,
         interim: Option<InterimReporter<'a>>,
         test_count: usize,
     ) -> Self {
@@ -165,7 +165,7 @@ impl<'a> Collector<'a> {
         // replay the simulated attempt. Only that attempt shows the problem.
         let is_fallback = is_replaced(result) && result.clock != test.clock;
         ReplayLine {
-            origin: &self.origin,
+            origin: self.origin,
             target: ReplayTarget::Test(&test.id),
             seed: session.run_seed(job),
             clock: if is_fallback { test.clock } else { result.clock },

@@ -20,7 +20,7 @@ use super::pool::FinishedRun;
 use super::queue::{Job, Priority, RunOrder};
 use super::usual_time::UsualTime;
 use crate::build::exploration::TEST_ID as EXPLORATION_ID;
-use crate::explore::plan::SearchConfig;
+use crate::cli::values::ExploreLimit;
 
 /// Safety factor for the measured delay, which is the time that was lost because the machine was
 /// busy. The factor is applied when deciding whether an idle machine would have finished all runs.
@@ -99,7 +99,7 @@ impl<'a> Forecast<'a> {
     /// Creates a forecast for `session`, whose first run is about to start.
     pub(crate) fn new(
         session: &'a Session,
-        search: Option<&SearchConfig>,
+        exploration_limit: Option<ExploreLimit>,
         deadline: Deadline,
         meter: &'a DelayMeter,
     ) -> Self {
@@ -110,25 +110,21 @@ impl<'a> Forecast<'a> {
         };
         let tests = session.tests.iter().enumerate();
         let tests = tests.map(|(index, test)| cost(&test.id, session.planned_runs(index)));
-        let exploration = search.map(|search| Exploration {
-            cost: cost(EXPLORATION_ID, search.max_runs.unwrap_or(0)),
-            max_time: search.max_time,
+        let exploration = exploration_limit.map(|limit| Exploration {
+            cost: cost(EXPLORATION_ID, limit.runs().unwrap_or(0)),
+            max_time: limit.time(),
             is_finished: false,
             may_hang: false,
         });
-        let start = meter.read();
-        let tests = tests.collect();
-        let finished_time = Duration::ZERO;
-        let has_stopped_for_exploration = false;
         Self {
             session,
             deadline,
             meter,
-            start,
-            finished_time,
-            tests,
+            start: meter.read(),
+            finished_time: Duration::ZERO,
+            tests: tests.collect(),
             exploration,
-            has_stopped_for_exploration,
+            has_stopped_for_exploration: false,
         }
     }
 

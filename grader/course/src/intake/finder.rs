@@ -14,6 +14,7 @@ use super::starter::{Overlay, Starters};
 use super::{modules, overlay, tested_files};
 use crate::build::manifest::Manifest;
 use crate::package::{self, NODE_MANIFEST};
+use crate::plan::finders::{CommandFinder, RustFinder};
 use crate::plan::search::{self, Found};
 use crate::plan::submission::Source;
 use crate::plan::toolkit;
@@ -39,8 +40,8 @@ impl SubmissionKind {
     /// the same folder, the earlier backend takes precedence.
     fn backends(&self) -> Vec<&dyn Find<Source>> {
         match self {
-            Self::Any => vec![&search::CommandFinder, &search::RustFinder],
-            Self::Rust => vec![&search::RustFinder],
+            Self::Any => vec![&CommandFinder, &RustFinder],
+            Self::Rust => vec![&RustFinder],
             Self::Go(course) => vec![course],
         }
     }

@@ -8,7 +8,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use crate::build::packaged;
-use crate::plan::embedded;
+use crate::embedded;
 use crate::{cli, terminal};
 
 /// Returns whether the running executable is a packaged release or statically linked, and can

@@ -12,8 +12,8 @@ use toml::{Table, Value};
 
 use super::project::Project;
 use crate::build;
+use crate::build::artifacts::BuildFor;
 use crate::build::manifest::Manifest;
-use crate::build::prebuilt::BuildFor;
 use crate::exit::{Result, Stop};
 use crate::lab::{Labs, course};
 use crate::plan::BaseConfig;

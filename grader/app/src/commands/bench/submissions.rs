@@ -13,9 +13,8 @@ use reports::units::plural;
 use tempfile::TempDir;
 
 use super::{Metrics, SEED, collect_metrics, measurement_error};
-use crate::build::artifacts::Artifacts;
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
+use crate::build::artifacts::{Artifacts, BuildFor};
+use crate::build::builder::RustBuilder;
 use crate::build::sources::Sources;
 use crate::exit::{Result, SETUP, Stop};
 use crate::package::Package;

@@ -17,7 +17,7 @@ use super::{CRATES_FOLDER, entry_path, open_archive, unpack_entry, unpack_folder
 use crate::build::cargo::BuildOutputs;
 use crate::build::cargo_cache::CargoCache;
 use crate::build::compiler::Compiler;
-use crate::build::prebuilt::HARNESS;
+use crate::build::names::HARNESS;
 use crate::build::rustc::{extern_arguments, option, path_argument};
 use crate::plan::toolkit::Toolkit;
 use crate::terminal::{self, Activity};

@@ -25,8 +25,8 @@ use flate2::CrcReader;
 use zip::ZipArchive;
 
 use super::cache;
+use crate::embedded;
 use crate::memo::Memo;
-use crate::plan::embedded;
 use crate::plan::toolkit::Toolkit;
 use crate::terminal;
 

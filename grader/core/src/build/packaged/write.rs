@@ -11,7 +11,8 @@ use super::crates::INDEX_FILE;
 use super::{CRATES_FOLDER, OWN_EXECUTABLE, RUSTC_ENTRY, UNPACKED_JUDGE, entry_path, open_archive};
 use crate::build::cargo::{Artifact, BuildOutputs};
 use crate::build::libraries::metadata_file;
-use crate::build::prebuilt::{CONTRACTS, Prebuilt};
+use crate::build::names::CONTRACTS;
+use crate::build::prebuilt::Prebuilt;
 use crate::plan::toolkit::Toolkit;
 
 /// Returns the bytes of this executable, with the judge (the program that runs the tests) and the

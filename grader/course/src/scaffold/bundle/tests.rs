@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 
-use crate::plan::embedded::{self, Embedded};
+use crate::embedded::{self, Embedded};
 use crate::scaffold::name::package_name;
 
 /// Registers the archive, as the `grader` executable does when it starts.

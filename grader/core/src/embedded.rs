@@ -8,13 +8,9 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use backend::cache::storage_error;
-use etcetera::base_strategy::{BaseStrategy, Xdg};
 use flate2::read::GzDecoder;
 use toml::{Table, Value};
 
-use super::toolkit::Toolkit;
-use crate::exit::{Result, SETUP, Stop};
 use crate::files::write_if_changed;
 use crate::memo::Memo;
 
@@ -40,30 +36,6 @@ pub fn register(data: Embedded) {
 /// Returns the registered data. The data is empty in the unit tests of the command's libraries.
 pub(crate) fn data() -> Embedded {
     EMBEDDED.get().copied().unwrap_or_default()
-}
-
-/// Unpacks the embedded toolkit and returns it.
-///
-/// Every call checks the metadata of all files, and restores damaged or missing files.
-pub fn ensure_unpacked() -> Result<Toolkit> {
-    let folders = Xdg::new().map_err(|_| {
-        let message = "cannot choose a folder to unpack the toolkit into, because `HOME` is not \
-                       set. Set `HOME`, or pass the folder of an existing toolkit with `--toolkit \
-                       DIR`";
-        Stop::new(SETUP, message)
-    })?;
-    let name = folder_name();
-    let root = folders.data_dir().join("grader").join(&name);
-    unpack(&root).map_err(|error| {
-        if let Some(stop) = storage_error("data folder", &root, "XDG_DATA_HOME", &error) {
-            return stop;
-        }
-        let root = root.display();
-        let advice = "Give the current user permission to write to that folder, or set \
-                      `XDG_DATA_HOME` to another folder";
-        Stop::new(SETUP, format!("cannot unpack the toolkit to `{root}`: {error}. {advice}"))
-    })?;
-    Ok(Toolkit::new(root, folders.cache_dir().join("grader").join(name)))
 }
 
 /// Returns the folder name for the embedded toolkit. The name includes a hash, so it differs for
