@@ -8,7 +8,7 @@ use reports::units::plural;
 use runner::RunResult;
 
 use crate::build;
-use crate::build::servers::{self, is_event};
+use crate::build::conversation::{self, is_event};
 use crate::cli::CheckArgs;
 use crate::exit::{NO_TESTS, PASSED, Result, Stop, TESTS_FAILED};
 use crate::intake;
@@ -45,7 +45,7 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
     let harness = build::harness(&source, base, &interrupt)?;
     let mut tests = Vec::new();
     for kind in implements {
-        tests.extend(servers::conversation_tests(kind, &harness.catalogue).first().copied());
+        tests.extend(conversation::conversation_tests(kind, &harness.catalogue).first().copied());
         tests.extend((kind == RAFT).then_some(RAFT_RESTART_TEST));
     }
     if tests.is_empty() {
@@ -58,7 +58,8 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
     for test in tests {
         let trace = TraceFile::temporary()?;
         let file = Some(trace.path().to_owned());
-        let result = servers::converse(&harness.program(), (CONVERSATION, test), file, &interrupt)?;
+        let result =
+            conversation::converse(&harness.program(), (CONVERSATION, test), file, &interrupt)?;
         let transcript = fs::read_to_string(trace.path()).map_err(|error| {
             machine::fault(
                 "cannot read the log of the messages between the grader and the server",

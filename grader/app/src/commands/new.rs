@@ -11,6 +11,7 @@ use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::lab::{Lab, Labs};
 use crate::plan::BaseConfig;
+use crate::plan::toolkit::Toolkit;
 use crate::scaffold::draft::{File, PackageSpec};
 use crate::scaffold::hidden::HiddenTests;
 use crate::scaffold::installer::Installer;
@@ -33,41 +34,21 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
         return create_lab(&path, base);
     }
     let labs = Labs::from_name(&lab)?;
-    let rust_only_lab = labs.iter().find(|lab| lab.kinds_in_any_language().next().is_none());
-    if let Some(Lab { name, .. }) = language.and(rust_only_lab) {
-        return Err(Stop::usage(format!(
-            "the lab `{name}` can be solved only in Rust. The lab tests threads or processes, but \
-             servers in other languages run as a single event loop. Remove `--language`"
-        )));
+    if language.is_some() {
+        check_not_rust_only(labs)?;
     }
     let toolchain = pin_rust.then(toolchain_file).transpose()?;
     folder::check_available(&path)?;
     let name = name::package_name(name.as_deref(), &resolve_path(&path))?;
     let toolkit = base.toolkit_to_link()?;
-    let lock = toolkit.root().join("Cargo.lock");
-    let lock = std::fs::read(&lock)
-        .map_err(|error| Stop::new(SETUP, format!("cannot read `{}`: {error}", lock.display())))?;
+    let lock = read_lock_file(&toolkit)?;
 
     let has_workflow = services.iter().any(|service| !service.is_autograder());
     let copies_tests = has_workflow || labs.iter().any(|lab| lab.folder.is_some());
     let hidden = if copies_tests { HiddenTests::find(base)? } else { HiddenTests::default() };
     let has_tests = hidden.hidden_test_in(labs).is_none();
     let draft = PackageSpec { labs, name: &name, lock_file: &lock, language, has_tests };
-    let mut files = match language {
-        Some(language) => draft.files_for_language(language, &example_lines(labs, base)?),
-        None => draft.rust_files(),
-    };
-    files.extend(toolchain);
-    let copies = course::lab_files_for_students(labs, has_tests)?.into_iter();
-    if language.is_some() {
-        // Add `.txt` to the names of the API's files, which are included only for reading. A Rust
-        // source file could be mistaken for a solution.
-        let api = copies.filter(|file| file.path.starts_with("api/src/"));
-        files.extend(api.map(|file| File::new(file.path + ".txt", file.contents)));
-    } else {
-        files.extend(copies);
-        proof::autograder::check_starter(labs, base)?;
-    }
+    let mut files = package_files(&draft, toolchain, base)?;
     let project = draft.project();
     let mut installer = Installer::new(&project, &base.settings)?;
     installer.hidden_tests = hidden;
@@ -96,7 +77,59 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     }
     warn_of_autograders(&path, &services, base);
 
-    let path = reports::replay::line([path.into_os_string()]);
+    print_first_steps(&draft, &path, base)?;
+    Ok(PASSED)
+}
+
+/// Returns an error if one of `labs` can be solved only in Rust.
+fn check_not_rust_only(labs: Labs) -> Result<()> {
+    let rust_only_lab = labs.iter().find(|lab| lab.kinds_in_any_language().next().is_none());
+    if let Some(Lab { name, .. }) = rust_only_lab {
+        return Err(Stop::usage(format!(
+            "the lab `{name}` can be solved only in Rust. The lab tests threads or processes, but \
+             servers in other languages run as a single event loop. Remove `--language`"
+        )));
+    }
+    Ok(())
+}
+
+fn read_lock_file(toolkit: &Toolkit) -> Result<Vec<u8>> {
+    let file = toolkit.root().join("Cargo.lock");
+    std::fs::read(&file)
+        .map_err(|error| Stop::new(SETUP, format!("cannot read `{}`: {error}", file.display())))
+}
+
+/// Returns the files of the package `draft`, except for the files of CI services. `toolchain` is
+/// the file that pins the Rust version, if there is one.
+fn package_files(
+    draft: &PackageSpec<'_>,
+    toolchain: Option<File>,
+    base: &BaseConfig,
+) -> Result<Vec<File>> {
+    let PackageSpec { labs, language, has_tests, .. } = *draft;
+    let mut files = match language {
+        Some(language) => draft.files_for_language(language, &example_lines(labs, base)?),
+        None => draft.rust_files(),
+    };
+    files.extend(toolchain);
+    let copies = course::lab_files_for_students(labs, has_tests)?.into_iter();
+    if language.is_some() {
+        // Add `.txt` to the names of the API's files, which are included only for reading. A Rust
+        // source file could be mistaken for a solution.
+        let api = copies.filter(|file| file.path.starts_with("api/src/"));
+        files.extend(api.map(|file| File::new(file.path + ".txt", file.contents)));
+    } else {
+        files.extend(copies);
+        proof::autograder::check_starter(labs, base)?;
+    }
+    Ok(files)
+}
+
+/// Prints the commands that run the first tests of the package `draft`, which was created in
+/// `path`.
+fn print_first_steps(draft: &PackageSpec<'_>, path: &Path, base: &BaseConfig) -> Result<()> {
+    let PackageSpec { labs, name, .. } = *draft;
+    let path = reports::replay::line([path.as_os_str()]);
     let mut suite = draft.first_suite().to_owned();
     if let Some(file) =
         base.settings.file_affecting_build().filter(|_| labs.iter().any(|lab| lab.folder.is_some()))
@@ -108,8 +141,7 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
         "created the package `{name}`. Read its README.md first.\nThen run the tests to see what \
          you still need to implement:\n\n{0:4}cd {path}\n{0:4}grader run {suite}\n",
         ""
-    ))?;
-    Ok(PASSED)
+    ))
 }
 
 /// Returns the toolchain file that makes rustup and the grader use the same Rust version as the
@@ -137,7 +169,7 @@ fn example_lines(labs: Labs, base: &BaseConfig) -> Result<Vec<String>> {
     let Some(lab) = labs.iter().find(|lab| lab.folder.is_some()) else { return Ok(Vec::new()) };
     let interrupt = &Interrupt::listen()?;
     build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-        build::servers::example_messages(lab, builder)
+        build::conversation::example_messages(lab, builder)
     })
 }
 

@@ -1,48 +1,40 @@
 //! Implements `grader run`, which builds one submission, runs its tests and reports the results.
 
+mod harness;
 mod other_labs;
+pub(super) mod publish;
 mod time_limit;
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use protocol::Isolation;
 use reports::model::TestReport;
 use reports::part::{self, Head, Part};
 use reports::remarks::Subject;
-use reports::terminal::summary::Layout;
-use reports::units::{clocks, count, plural};
-use reports::{Report, Shard, TestVerdict, Writer};
+use reports::{Report, TestVerdict, Writer};
 use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 
+use self::publish::format_heading;
 use self::time_limit::Timing;
-use super::next_step;
-use crate::build::backends::BuildContext;
-use crate::build::{self, Harness, Needs};
-use crate::cli::values::Seed;
+use crate::build;
 use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
-use crate::files::{absolute, current_folder};
+use crate::files::absolute;
 use crate::grading::Grading;
 use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
 use crate::plan::{BaseConfig, RunPlan};
-use crate::proof::autograder;
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::LogFolder;
 use crate::session::part::PartFile;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::RunOrder;
 use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
-use crate::session::{Session, probe, timelines};
+use crate::session::timelines;
 use crate::signals::Interrupt;
-use crate::terminal::{self, Activity, Detail, ProgressMode, Screen};
-
-/// Number of terminal rows that the text of [`format_heading`] takes in a narrow window, including
-/// the blank line below it.
-const HEADING_ROWS: usize = 3;
+use crate::terminal::{self, Activity, Detail, ProgressMode};
 
 /// Builds the submission, runs its tests, writes the reports, and returns the exit code. If no test
 /// can be run, the reason is written to the output files.
@@ -57,7 +49,7 @@ pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
     let plan = source.and_then(|source| RunPlan::new(args, source, &base, outputs.gives_points()));
     let plan = plan.and_then(|plan| {
         let is_for_points =
-            outputs.gives_points() || plan.scoring.has_point_settings || plan.part_file.is_some();
+            RunCommand { plan: &plan, base: &base, outputs: &outputs }.is_for_points();
         if !is_for_points && base.is_started_inside(&plan.source) {
             base.add_own_tests(&plan.source)?;
         } else {
@@ -129,15 +121,13 @@ impl RunCommand<'_> {
                 None => fresh_log_folder(base),
             })?;
 
-        // A shard counts as a graded run, because its runs get points when the shards are merged.
-        let is_graded = outputs.gives_points() || plan.part_file.is_some();
         logs.evidence.keeps_timelines = true;
-        logs.evidence.keeps_files = !is_graded && !self.hides_tests();
-        let mut harness = self.build_harness(is_graded, interrupt)?;
+        logs.evidence.keeps_files = !self.is_graded() && !self.hides_tests();
+        let mut harness = self.build_harness(interrupt)?;
         if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
         }
-        let is_for_points = is_graded || plan.scoring.has_point_settings;
+        let is_for_points = self.is_for_points();
         if is_for_points || plan.tests.environment.is_strict() {
             harness = harness.checking_determinism();
         }
@@ -181,6 +171,18 @@ impl RunCommand<'_> {
         Ok(interrupt.external_signal().map_or_else(|| self.exit_code(&report), exit::interrupted))
     }
 
+    /// Returns whether the runs are used for a grade. A shard counts as graded, because its runs
+    /// get points when the shards are merged.
+    fn is_graded(&self) -> bool {
+        self.outputs.gives_points() || self.plan.part_file.is_some()
+    }
+
+    /// Returns whether the runs get points, either for a grade or because the settings define
+    /// points.
+    fn is_for_points(&self) -> bool {
+        self.is_graded() || self.plan.scoring.has_point_settings
+    }
+
     /// Returns whether test names must be left out of the terminal output. This is the case if the
     /// course has hidden tests and students can read the CI log.
     fn hides_tests(&self) -> bool {
@@ -193,58 +195,6 @@ impl RunCommand<'_> {
         if self.hides_tests() { ProgressMode::None } else { self.base.progress }
     }
 
-    /// Builds the submission and its judge.
-    fn build_harness(&self, is_graded: bool, interrupt: &Interrupt) -> Result<Harness> {
-        let Self { plan: RunPlan { source, tests, scoring, .. }, base, .. } = *self;
-        let needs = Needs {
-            suites: &|catalogue| tests.selection.suite_ids(catalogue),
-            isolation: tests.environment.isolation,
-        };
-        if is_graded {
-            return build::build_for_points(&BuildContext::new(base, interrupt), source, needs)
-                .map_err(|stop| autograder::attribute_build_error(stop, source, base, interrupt));
-        }
-        build::check_names(source, base, interrupt, |catalogue| tests.selection.check(catalogue))?;
-        // If the course configures points, build all suites. The total points must not depend on
-        // which suites happen to be built already.
-        if scoring.has_point_settings {
-            return build::harness_for(source, needs, base, interrupt);
-        }
-        let build = |needs| {
-            build::minimal_harness(source, needs, &tests.selection, base, interrupt, |catalogue| {
-                tests.selection.is_covered_by(catalogue)
-                    && tests
-                        .environment
-                        .limits
-                        .check(catalogue)
-                        .and(scoring.check(catalogue))
-                        .is_ok()
-            })
-        };
-        let first_harness = build(needs)?;
-        let is_suite_build_deferred =
-            (needs.isolation, first_harness.isolation) == (Isolation::Auto, Some(Isolation::Full));
-        if !is_suite_build_deferred || self.plan.no_run || self.plan.session_time.is_some() {
-            return Ok(first_harness);
-        }
-        let session = Grading::new(tests, source, &first_harness, base)?.session();
-        let Some(saving) = probe::estimate_saving(&session, interrupt.cancel()) else {
-            return Ok(first_harness);
-        };
-        if !build::should_build_suites(saving, base, interrupt)? {
-            return Ok(first_harness);
-        }
-        if base.detail != Detail::Failures {
-            terminal::tell(
-                "each test passed its first simulated run\nnote: compiling the test suites once, \
-                 so that the many remaining runs are faster. To skip this build, pass `--isolation \
-                 full`\n",
-            );
-        }
-        let joined = build(Needs { isolation: Isolation::None, ..needs })?;
-        Ok(Harness { isolation: Some(Isolation::Auto), ..joined })
-    }
-
     /// Performs the checks that are possible before the slow build. For a graded run, checks the
     /// plan and the machine's limits. For a shard, also checks that the result file is writable.
     fn check_before_build(&self) -> Result<()> {
@@ -252,7 +202,7 @@ impl RunCommand<'_> {
             self.plan.scoring.check_run_count(self.plan.tests.count)?;
             self.plan.tests.reject_fail_fast()?;
         }
-        if self.outputs.gives_points() || self.plan.part_file.is_some() {
+        if self.is_graded() {
             machine::check_jobs(self.plan.tests.jobs.max_parallel_simulated())?;
         }
         if let Some(part) = &self.plan.part_file {
@@ -333,95 +283,6 @@ impl RunCommand<'_> {
         Ok(report)
     }
 
-    /// Writes the report to the output files and the history, and prints it with a suggested next
-    /// step. For a shard, finishes the shard's result file instead of writing to the history.
-    fn publish_report(
-        &self,
-        report: &Report,
-        part: Option<PartFile>,
-        harness: &Harness,
-        interrupt: &Interrupt,
-    ) -> Result<()> {
-        let Self { plan, base, outputs } = *self;
-        let is_complete = interrupt.external_signal().is_none();
-        let suites = &harness.catalogue.suites;
-        let go_advice = plan.source.go_package().and_then(|lab| {
-            next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
-        });
-        let advice = go_advice.or_else(|| {
-            terminal::is_watched().then(|| next_step::suggest(report, plan.tests.count, suites))
-        });
-        let advice = advice.filter(|_| is_complete && base.detail != Detail::Failures);
-        let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
-        let write_result = outputs.write(report, &plan.scoring);
-        // Do not store a session without runs in the history. It has no test results, and would
-        // hide the previous session.
-        let is_saved = part.is_none()
-            && plan.saves_history
-            && report.totals.runs > 0
-            && save_to_history(report, base);
-        let mut shown = outputs.for_screen(report, &plan.scoring);
-        if !plan.tests.selection.has_explicit_names() && report.score.is_none() {
-            other_labs::omit(&mut shown, &harness.catalogue);
-        }
-        let print_result = self.print_report(&shown, is_saved, &advice);
-        if let (Some(part), Some(path)) = (part, &plan.part_file) {
-            // After an interrupt, leave out the end marker, so that `grader merge` sees that the
-            // shard is incomplete.
-            if is_complete {
-                part.finish(report)?;
-            }
-            let (shard, path) = (plan.tests.shard, path.display());
-            terminal::tell(&format!("saved the results of shard {shard} in `{path}`\n"));
-        }
-        write_result.and(print_result)?;
-        // Warn about requested tests that the package lacks. They affect the exit code, but the
-        // short report does not list them.
-        let absent = report.totals.absent;
-        if base.detail == Detail::Failures
-            && plan.tests.selection.has_explicit_names()
-            && absent > 0
-        {
-            terminal::warn(&format!(
-                "the submission does not implement the API for {} that you selected",
-                plural(absent, "test")
-            ));
-        }
-        terminal::tell(&advice);
-        Ok(())
-    }
-
-    /// Prints the report, and leaves enough terminal rows below it for the text `advice`.
-    /// `is_saved` is true if the session was stored in the history.
-    fn print_report(&self, report: &Report, is_saved: bool, advice: &str) -> Result<()> {
-        let Self { plan, base, outputs } = *self;
-        let screen = outputs.screen();
-        // The commands in the report can be shorter if they rely on the current folder and the
-        // session history. Shorten them only on a terminal, because a log file may be read on
-        // another machine, without that folder and history.
-        let folder = current_folder().ok().filter(|_| screen.is_terminal());
-        let is_latest_in = |folder: &Path| {
-            let latest = base
-                .history()
-                .ok()
-                .and_then(|store| store.package_entries_or_all(folder).into_iter().next());
-            latest
-                .is_some_and(|entry| entry.path == report.submission.path.as_ref().map(Into::into))
-        };
-        let mut layout = Layout::default();
-        layout.fail_fast = plan.tests.fail_fast;
-        layout.folder = folder.as_deref();
-        layout.is_latest = is_saved
-            && report.totals.failed_runs > 0
-            && base.uses_default_history()
-            && layout.folder.is_some_and(is_latest_in);
-        let gap = if base.detail == Detail::Failures { "" } else { "\n" };
-        let heading_rows = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
-        let text =
-            screen.render_in(report, base.detail, layout, heading_rows + advice.lines().count());
-        screen.print(&format!("{gap}{text}"))
-    }
-
     /// Returns the exit code for a session that was not interrupted by a signal.
     fn exit_code(&self, report: &Report) -> u8 {
         match self.plan.part_file {
@@ -473,21 +334,6 @@ fn create_shard_file(
     PartFile::create(path, &head, &plan).map(Some)
 }
 
-/// Stores the session's report in the history, and returns whether this succeeded. A failure only
-/// prints a warning.
-pub(super) fn save_to_history(report: &Report, base: &BaseConfig) -> bool {
-    let result = base.history().map_err(|stop| stop.message).and_then(|store| {
-        let folder = store.folder().display().to_string();
-        store.save(report).map_err(|error| format!("{folder}: {error}"))
-    });
-    if let Err(reason) = &result {
-        terminal::warn(&format!(
-            "cannot save these results in the history (`grader history`): {reason}"
-        ));
-    }
-    result.is_ok()
-}
-
 /// Applies the `--no-tests` setting `action` to the error that no test was selected. Any other
 /// error is returned unchanged.
 fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
@@ -499,35 +345,6 @@ fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
         }
         _ => Err(stop),
     }
-}
-
-/// Returns the line that is printed before the tests start. The line includes the seed, so that the
-/// user knows the seed even if the session does not finish.
-fn format_heading(
-    session: &Session,
-    grading: &Grading<'_>,
-    session_info: &reports::Session,
-) -> String {
-    let suites = grading.suites.iter().filter(|suite| suite.implemented);
-    let tests: usize = suites.map(|suite| suite.tests.len()).sum();
-    let clock = clocks(session.tests.iter().map(|test| test.clock), session_info.clock);
-    let isolation = session_info.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
-    let isolation = isolation.map(|mode| format!(", isolation {mode}")).unwrap_or_default();
-    let shard = match session.shard {
-        Shard::ALL => String::new(),
-        shard => {
-            format!(", {} of these runs in shard {shard}", count(session.total_planned_runs()))
-        }
-    };
-    format!(
-        "{submission}: {tests}, {runs} each{shard}, {jobs} at a time, {clock} clock{isolation}, \
-         seed {seed}\n",
-        submission = grading.harness.catalogue.submission,
-        tests = plural(tests as u64, "test"),
-        runs = plural(session.count, "run"),
-        jobs = session.max_concurrent_runs(),
-        seed = Seed(session.seed),
-    )
 }
 
 /// Returns the exit code for `report`. `is_named` means that the user selected suites or tests by

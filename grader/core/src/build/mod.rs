@@ -32,7 +32,8 @@
 //! | [`go`] | adds scenarios to a lab in Go |
 //! | `style_check` | runs the toolchain's formatter and linter for the suite `style` |
 //! | `list` | queries a program for its suites and tests |
-//! | [`servers`] | builds servers in other languages and checks that they respond |
+//! | [`servers`] | copies and builds servers in other languages |
+//! | [`conversation`] | exchanges sample messages with such a server, and checks that it responds |
 //! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
@@ -45,6 +46,7 @@ mod cargo_cache;
 mod changes;
 mod code;
 pub mod compiler;
+pub mod conversation;
 mod course;
 pub mod exploration;
 mod extra_libraries;
@@ -77,7 +79,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use backend::harness::{Harness, Needs};
-use backend::harness::{TOOL_LIMITS, adopt_orphans, place, request};
+use backend::harness::{adopt_orphans, place};
 use backend::{cache, diagnosis};
 use confine::{Placed, Sandbox};
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
@@ -419,7 +421,8 @@ impl RustBuilder<'_> {
         changes::check_labs(&catalogue, self.settings)?;
         for suite in &mut catalogue.suites {
             let is_declared = servers.implements.iter().any(|kind| suite.tests_kind(kind));
-            suite.implemented = suite.needs.is_none() || (is_declared && servers::can_run(suite));
+            suite.implemented =
+                suite.needs.is_none() || (is_declared && conversation::can_run(suite));
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });
@@ -446,7 +449,7 @@ impl RustBuilder<'_> {
                 with_exploration(catalogue),
             )
         };
-        let greeting = servers::check_server_starts(&harness, servers, self);
+        let greeting = conversation::check_server_starts(&harness, servers, self);
         if !starts::speed_up_startup(
             &mut harness,
             servers,

@@ -1,36 +1,26 @@
 //! Prepares servers in languages other than Rust. It copies and builds the submission, and resolves
 //! the command that starts a server.
 
-use std::collections::BTreeMap;
-use std::ffi::{OsStr, OsString};
+mod build_command;
+
 use std::fs;
 use std::io;
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
-use std::time::Duration;
 
 use backend::work::{self, Files};
-use confine::files::{Links, Unreadable};
+use confine::files::Unreadable;
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
-use confine::walk::Walk;
-use confine::{Job, Protection, Rules, Sandbox, children};
+use confine::{Protection, Sandbox};
 use go_labs::build::{library, servers as go};
-use protocol::{
-    Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, cut, harmless,
-};
-use reports::github::Mistake;
-use runner::budget::Budget;
-use runner::{Allowance, Ending, Program, RunResult, run_once};
+use protocol::{NodeCommand, cut, harmless};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
+use self::build_command::BuildCommand;
 use super::builder::RustBuilder;
 use super::cache;
-use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
-use crate::lab::{Lab, Labs, RAFT};
 use crate::machine;
 use crate::package::NODE_MANIFEST;
 use crate::plan::command::ServerSpec;
@@ -39,25 +29,6 @@ use crate::plan::command::program::{
     standard_tool_name,
 };
 use crate::plan::submission::Source;
-use crate::process::{self, End, Line};
-use crate::settings::excerpt;
-use crate::signals::Interrupt;
-use crate::trace::TraceFile;
-
-/// Timeout for a submission's build command.
-const BUILD_TIMEOUT: Duration = Duration::from_mins(5);
-
-/// Maximum number of lines of a build's output that are shown.
-const MAX_BUILD_OUTPUT_LINES: usize = 1000;
-/// Number of final lines of a server's output that are shown if the server does not start.
-const SERVER_LOG_TAIL_LINES: usize = 20;
-
-/// Approximate maximum number of bytes of a build's output that are shown.
-const MAX_BUILD_OUTPUT_BYTES: usize = 64 << 10;
-
-/// Time limit in seconds for a conversation, which is a run that only exchanges messages with a
-/// server and gives no verdict.
-const CONVERSATION_LIMIT_S: f64 = 60.0;
 
 /// The servers of a submission, built and ready to start.
 pub(super) struct PreparedServers {
@@ -154,10 +125,10 @@ fn build_key(text: &str, servers: &ServerSpec, builder: &RustBuilder<'_>) -> Str
 fn resolve_servers(
     servers: &ServerSpec,
     folder: &Path,
-    stage: Option<TempDir>,
+    staging_dir: Option<TempDir>,
     sandbox: &Sandbox,
 ) -> Result<PreparedServers> {
-    let ResolvedCommand { command, readable_paths: reads, replaced_program: replaced } =
+    let ResolvedCommand { command, readable_paths, replaced_program } =
         resolve_command(&servers.command, folder, servers.is_from_manifest, sandbox)
             .map_err(|error| invalid_command_error(servers, error))?;
     let used_program = command.program.file_name().unwrap_or_default().display();
@@ -173,9 +144,9 @@ fn resolve_servers(
         requested.ends_with(|c: char| c.is_ascii_digit())
             && !requested.ends_with(&*used_program.to_string())
     };
-    let notes = replaced.filter(has_version).map(note).into_iter().collect();
+    let notes = replaced_program.filter(has_version).map(note).into_iter().collect();
     let command = NodeCommand { implements: servers.implements.clone(), ..command };
-    Ok(PreparedServers { command, readable_folders: reads, staging_dir: stage, notes })
+    Ok(PreparedServers { command, readable_folders: readable_paths, staging_dir, notes })
 }
 
 /// Returns a note about the files that were left out when the submission was copied, or `None` if
@@ -315,264 +286,7 @@ pub fn isolation_warning(sandbox: &Sandbox) -> Option<String> {
     ))
 }
 
-/// A submission's build command, with its sandbox paths. The command may read the same folders as a
-/// server. It may write to the submission's folder, to `cache` and to `temp`.
-struct BuildCommand<'a> {
-    text: &'a str,
-    command: &'a NodeCommand,
-    reads: &'a [PathBuf],
-    /// The value of the environment variable `PATH` for the build command.
-    path: &'a OsStr,
-    cache: &'a Path,
-    temp: &'a Path,
-}
-
-impl BuildCommand<'_> {
-    fn run(&self, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<()> {
-        let failed =
-            |error: io::Error| machine::fault("cannot start the submission's build command", error);
-        let job = sandbox.job().map_err(failed)?;
-        [&*self.command.folder, self.temp]
-            .into_iter()
-            .try_for_each(|folder| give_recursively(&job, folder))
-            .map_err(failed)?;
-        let mut program = job.command(&self.command.program, &self.rules());
-        let mut lines = Vec::new();
-        let program = program.args(&self.command.arguments);
-        let mut bytes = 0;
-        let mut omitted_lines = 0_u64;
-        let budget = Some(Budget::for_submission(BUILD_TIMEOUT, self.temp.parent()));
-        let end = process::run_within(program, Stdio::null(), interrupt, budget, |line| {
-            let (Line::Out(line) | Line::Err(line)) = line;
-            if lines.len() < MAX_BUILD_OUTPUT_LINES && bytes < MAX_BUILD_OUTPUT_BYTES {
-                let line = cut(&line);
-                bytes += line.len();
-                lines.push(line);
-            } else {
-                omitted_lines += 1;
-            }
-            ControlFlow::Continue(())
-        });
-        if omitted_lines > 0 {
-            lines.push(format!(
-                "… and {} of output",
-                reports::units::plural(omitted_lines, "more line")
-            ));
-        }
-        children::end_orphans();
-        let reason = match end
-            .map_err(|error| machine::fault("cannot run the submission's build command", error))?
-        {
-            Ok(End::Interrupted) => return Err(interrupt.stop()),
-            Ok(End::Exited(status)) if status.success() => return Ok(()),
-            Ok(End::Exited(status)) => format!("the build failed ({status})"),
-            Ok(End::TimedOut | End::Stopped) => {
-                format!("the build did not finish within {} s", BUILD_TIMEOUT.as_secs())
-            }
-            Err(reason) => reason,
-        };
-        if let Some(reason) = lines.first().and_then(|line| job.refusal(line)) {
-            return Err(machine::fault("cannot start the submission's build command", reason));
-        }
-        let text = excerpt(self.text);
-        let is_for_shell =
-            |word: &String| matches!(&**word, "&&" | "|" | ">") || word.contains("*.");
-        let needs_shell = !self.command.program.ends_with("sh")
-            && self.command.arguments.iter().any(is_for_shell);
-        let remedy = if needs_shell {
-            ". The build command does not run in a shell, so `&&`, `|`, `>` and `*` have no \
-             special meaning. To use a shell, write the command as `sh -c '…'`"
-        } else {
-            ""
-        };
-        let message =
-            format!("the submission does not build with the command `{text}`: {reason}{remedy}");
-        Err(Stop::does_not_build(message).with_details(sanitize_output(&lines)))
-    }
-
-    fn rules(&self) -> Rules {
-        let Self { command, reads, path, cache, temp, .. } = *self;
-        let mut rules = Rules::of_system();
-        rules.execute.extend(reads.iter().cloned());
-        rules.write.extend([&*command.folder, cache, temp].map(Path::to_owned));
-        rules.processes = true;
-        rules.limits = TOOL_LIMITS;
-        rules.folder = Some(command.folder.clone());
-        rules.environment = environment(path, cache, temp);
-        rules
-    }
-}
-
-/// Makes the job's user the owner of `folder` and of everything in it. Must be called before any
-/// code of the submission has run in that folder.
-fn give_recursively(job: &Job, folder: &Path) -> io::Result<()> {
-    job.give(folder)?;
-    Walk::new(folder, Links::Refused).try_for_each(|entry| job.give(&entry?.path))
-}
-
-/// Returns the environment variables for a build command. They disable downloads, select UTF-8 for
-/// source files, and direct the caches of all tools to `cache`.
-fn environment(path: &OsStr, cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
-    // Set `GO_TELEMETRY_CHILD`. Otherwise `go` tries to start its telemetry process in a new
-    // session, and prints an error when the sandbox refuses.
-    let fixed = [("LANG", "C.UTF-8"), ("GO_TELEMETRY_CHILD", "2")];
-    let fixed = fixed.into_iter().chain(library::VARIABLES);
-    let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
-    let fixed = fixed.map(|(name, value)| (name, OsString::from(value)));
-    let folders = folders.map(|name| (name, cache.into()));
-    let variables = fixed.chain(folders).chain([("PATH", path.into()), ("TMPDIR", temp.into())]);
-    variables.map(|(name, value)| (name.into(), value)).collect()
-}
-
-/// Returns whether servers in other languages can run `suite`, provided that they implement its
-/// contract.
-pub(super) fn can_run(suite: &SuiteInfo) -> bool {
-    !suite.processes && Labs::all().iter().all(|lab| !lab.starter.only_in_rust.contains(&suite.id))
-}
-
-/// Returns the IDs of the simulated tests for the contract `kind` that servers in other languages
-/// can run. These tests can be used for [`converse`].
-pub fn conversation_tests<'a>(kind: &str, catalogue: &'a Catalogue) -> Vec<&'a str> {
-    let is_usable = |suite: &&SuiteInfo| {
-        let is_simulated = suite.kind == SuiteKind::Runs && suite.clock != Some(Clock::Real);
-        suite.tests_kind(kind) && is_simulated && can_run(suite)
-    };
-    catalogue
-        .suites
-        .iter()
-        .filter(is_usable)
-        .flat_map(|suite| &suite.tests)
-        .map(|test| &*test.id)
-        .collect()
-}
-
-/// Returns example JSON lines for all messages that a course's `lab` exchanges with its servers.
-///
-/// # Errors
-/// Fails if the lab can only be solved in Rust.
-pub fn example_messages(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<String>> {
-    let RustBuilder { sandbox, interrupt, artifacts, .. } = *builder;
-    let judge = place(artifacts.judge()?, sandbox)?;
-    let catalogue = list::query_judge(judge.path(), sandbox, interrupt)?;
-    let program = Program::confined(judge.path(), sandbox);
-    let refusal = |reason: &str| {
-        Stop::usage(format!("the lab `{}` can be solved only in Rust: {reason}", lab.name))
-    };
-    let mut examples = BTreeMap::<String, Vec<String>>::new();
-    for test in lab.contracts.iter().flat_map(|kind| conversation_tests(kind, &catalogue)) {
-        let trace = TraceFile::temporary()?;
-        let result = converse(&program, (EXAMPLES, test), Some(trace.path().into()), interrupt)?;
-        if let Some(failure) = result.failure() {
-            return Err(refusal(&failure.message));
-        }
-        let lines = fs::read(trace.path()).and_then(|text| Ok(serde_json::from_slice(&text)?));
-        examples.append(&mut lines.map_err(|error| {
-            machine::fault("cannot read the example messages of the lab", error)
-        })?);
-        if lab.contracts.iter().all(|kind| examples.contains_key(kind)) {
-            break;
-        }
-    }
-    examples.retain(|kind, _| lab.contracts.contains(kind));
-    if examples.is_empty() {
-        return Err(refusal(
-            "none of the lab's tests can run servers written in other languages. Run the command \
-             again without `--language`",
-        ));
-    }
-    Ok(examples.into_values().flatten().collect())
-}
-
-/// Runs a test in `program` only to exchange messages with a server. The test's verdict does not
-/// count. `purpose_and_test` contains the purpose, such as [`GREETING`], and the test ID.
-///
-/// # Errors
-/// Fails if the grader is interrupted or the test could not be run.
-pub fn converse(
-    program: &Program,
-    purpose_and_test: (&str, &str),
-    trace: Option<PathBuf>,
-    interrupt: &Interrupt,
-) -> Result<RunResult> {
-    converse_within(&conversation_allowance(), program, purpose_and_test, trace, interrupt)
-}
-
-/// Returns the default resource limits for a run of [`converse`].
-pub(super) fn conversation_allowance() -> Allowance {
-    Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, CONVERSATION_LIMIT_S) }
-}
-
-/// Runs a test like [`converse`], but with the resource limits in `allowance`.
-pub(super) fn converse_within(
-    allowance: &Allowance,
-    program: &Program,
-    (purpose, test): (&str, &str),
-    trace: Option<PathBuf>,
-    interrupt: &Interrupt,
-) -> Result<RunResult> {
-    let request = Request { trace, ..super::request(&format!("{purpose}:{test}"))? };
-    let result = run_once(program, &request, allowance, interrupt.cancel());
-    match &result.ending {
-        Ending::Cancelled => Err(interrupt.stop()),
-        Ending::Failed(failure) if failure.kind.says_nothing() => {
-            Err(machine::fault("cannot exchange messages with a server", &failure.message))
-        }
-        _ => Ok(result),
-    }
-}
-
-/// Returns whether a JSON `line` was sent by the grader and not by the server. Only the grader's
-/// lines start with the current time.
-pub fn is_event(line: &str) -> bool {
-    line.starts_with("{\"now\":")
-}
-
-/// Selects the test that is used to exchange sample messages with `servers`. Returns the first test
-/// that is not hidden, or the first test if all are hidden.
-pub(super) fn first_test<'a>(
-    servers: &ServerSpec,
-    catalogue: &'a Catalogue,
-    builder: &RustBuilder<'_>,
-) -> Option<&'a str> {
-    let tests = servers.implements.iter().flat_map(|kind| conversation_tests(kind, catalogue));
-    tests.min_by_key(|id| builder.hidden_tests.is_match(id))
-}
-
-/// Checks that the command of `servers` starts a server that responds to the first event.
-pub(super) fn check_server_starts(
-    harness: &Harness,
-    servers: &ServerSpec,
-    builder: &RustBuilder<'_>,
-) -> Result<()> {
-    let Some(test) = first_test(servers, &harness.catalogue, builder) else { return Ok(()) };
-    let result = converse(&harness.program(), (GREETING, test), None, builder.interrupt)?;
-    let Some(failure) = result.failure() else { return Ok(()) };
-    // Hide the server's output if it could reveal a hidden test. In a lab that a course wrote
-    // itself, the first event may contain a value that the test chose. The first event of the Raft
-    // lab contains no such value.
-    if builder.hidden_tests.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
-        return Err(Stop::does_not_build(format!(
-            "the server does not start with the command `{}`. The server's output is not shown, \
-             because all tests are hidden. To see the output, use a settings file that hides no \
-             tests",
-            excerpt(&servers.command)
-        )));
-    }
-    let text = excerpt(&servers.command);
-    let message =
-        format!("the server does not start with the command `{text}`: {}", failure.message);
-    let location = failure.location.as_deref().and_then(|location| location.rsplit_once(':'));
-    let mistake = location.map(|(file, line)| Mistake {
-        file: servers.folder.join(file),
-        line: line.parse().ok(),
-        what: failure.message.clone(),
-    });
-    let details = [result.log.last_lines(SERVER_LOG_TAIL_LINES), failure.details.clone()].concat();
-    let stop = Stop::does_not_build(message).with_details(sanitize_output(&details));
-    Err(stop.with_mistakes(mistake.into_iter().collect()))
-}
-
 /// Sanitizes and truncates the `lines` that a submission printed, and joins them into one string.
-fn sanitize_output(lines: &[String]) -> String {
+pub(super) fn sanitize_output(lines: &[String]) -> String {
     lines.iter().map(|line| cut(&harmless::line(line)) + "\n").collect()
 }

@@ -13,7 +13,8 @@ use backend::work::{Files, LeftOut, Rules};
 use confine::files::Unreadable;
 use confine::walk::Entry;
 
-use super::manifest::{Manifest, PLAIN_PATH_RULE, Refusal, inherited_edition, is_plain_path};
+use super::manifest::names::{PLAIN_PATH_RULE, is_plain_path};
+use super::manifest::{Manifest, Refusal, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 
 /// The manifest and the source files of a Rust submission.

@@ -24,7 +24,7 @@ use runner::Program;
 use runner::budget::Budget;
 
 use super::builder::RustBuilder;
-use super::{Harness, servers};
+use super::{Harness, conversation, servers};
 use crate::exit::Result;
 use crate::lab::RAFT;
 use crate::plan::command::ServerSpec;
@@ -72,7 +72,7 @@ pub(super) fn speed_up_startup(
 ) -> Result<bool> {
     let Harness { program, catalogue, files: (_, copy), .. } = harness;
     let (Some(command), Some(test)) =
-        (&program.command, servers::first_test(servers, catalogue, builder))
+        (&program.command, conversation::first_test(servers, catalogue, builder))
     else {
         return Ok(false);
     };
@@ -82,7 +82,7 @@ pub(super) fn speed_up_startup(
     if copy.is_none() || command.program.starts_with(&command.folder) {
         return Ok(false);
     }
-    let test = servers::conversation_tests(RAFT, catalogue)
+    let test = conversation::conversation_tests(RAFT, catalogue)
         .into_iter()
         .find(|id| *id == RAFT_SAMPLE_TEST && servers.implements.iter().any(|kind| kind == RAFT))
         .filter(|id| !builder.hidden_tests.is_match(id))
@@ -109,7 +109,8 @@ pub(super) fn speed_up_startup(
         ..program.clone()
     });
     let answers_greeting = |faster_program: &Program| {
-        let greeting = servers::converse(faster_program, (GREETING, test), None, builder.interrupt);
+        let greeting =
+            conversation::converse(faster_program, (GREETING, test), None, builder.interrupt);
         greeting.is_ok_and(|result| result.passed())
     };
     let faster_program = faster_program.filter(answers_greeting);
@@ -154,7 +155,7 @@ impl StartupOptimizer<'_> {
             .ok()?;
         let mut rules = Rules::of_server(&self.program.sources);
         rules.write.push(output_folder.clone());
-        let allowance = servers::conversation_allowance();
+        let allowance = conversation::conversation_allowance();
         let limits = runner::limits(self.program, Clock::Sim, &allowance);
         rules.limits = Limits { file_bytes: allowance.disk_bytes, ..limits };
         rules.folder = Some(self.command.folder.clone());

@@ -29,8 +29,8 @@ impl RunCommand<'_> {
     /// `start`.
     pub(super) fn run_within_deadline(&self, start: Instant, interrupt: &Interrupt) -> Result<u8> {
         let Self { plan, outputs, .. } = *self;
-        let awards_points = outputs.gives_points() || plan.scoring.has_point_settings;
-        let needs_meter = plan.session_time.is_some() && awards_points && plan.part_file.is_none();
+        let needs_meter =
+            plan.session_time.is_some() && self.is_for_points() && plan.part_file.is_none();
         let meter = needs_meter.then(DelayMeter::start);
         let timing = Timing { start, meter: meter.as_ref() };
         let Some(deadline) = self.platform_deadline(start) else {
@@ -81,11 +81,10 @@ impl RunCommand<'_> {
     /// is used for a grade, and shows problems that a faulty machine could cause. If no time is
     /// left for the check, adds a note to `report` instead.
     pub(super) fn check_machine(&self, report: &mut Report, interrupt: &Interrupt) -> Result<()> {
-        let is_graded = self.outputs.gives_points() || self.plan.part_file.is_some();
         let has_passed_run = report.totals.runs > report.totals.failed_runs;
         let may_be_machine_fault =
             (report.interrupted && !has_passed_run) || build::trial::has_crash_or_exit(report);
-        if !is_graded || !may_be_machine_fault || interrupt.external_signal().is_some() {
+        if !self.is_graded() || !may_be_machine_fault || interrupt.external_signal().is_some() {
             return Ok(());
         }
         let trial =

@@ -20,7 +20,7 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
 use crate::build::cache;
-use crate::build::servers;
+use crate::build::conversation;
 use crate::files::write_if_changed;
 use crate::plan::command::program::CLASS_PATH_OPTIONS;
 use crate::trace::TraceFile;
@@ -170,10 +170,11 @@ fn single_file(path: &str, bytes: Vec<u8>) -> Files {
 /// incarnation that received the most events.
 fn record_sample_events(optimizer: &StartupOptimizer<'_>, test: &str) -> Option<fs::File> {
     let trace = TraceFile::temporary().ok()?;
-    let allowance = Allowance { cpu: Some(SAMPLE_CPU_LIMIT), ..servers::conversation_allowance() };
+    let allowance =
+        Allowance { cpu: Some(SAMPLE_CPU_LIMIT), ..conversation::conversation_allowance() };
     let request = (CONVERSATION, test);
     let file = Some(trace.path().to_owned());
-    servers::converse_within(
+    conversation::converse_within(
         &allowance,
         optimizer.program,
         request,
@@ -183,7 +184,7 @@ fn record_sample_events(optimizer: &StartupOptimizer<'_>, test: &str) -> Option<
     .ok()?;
     let transcript = fs::read_to_string(trace.path()).ok()?;
     let events: Vec<&str> =
-        transcript.split_inclusive('\n').filter(|line| servers::is_event(line)).collect();
+        transcript.split_inclusive('\n').filter(|line| conversation::is_event(line)).collect();
     let is_init = |line: &str| line.split(',').nth(1) == Some(r#""type":"init""#);
     let busiest =
         events.chunk_by(|_, next| !is_init(next)).max_by_key(|incarnation| incarnation.len())?;

@@ -1,0 +1,159 @@
+//! Prints the heading and the report of `grader run`, and saves the report.
+
+use std::path::Path;
+
+use reports::terminal::summary::Layout;
+use reports::units::{clocks, count, plural};
+use reports::{Report, Shard};
+
+use super::{RunCommand, other_labs};
+use crate::build::Harness;
+use crate::cli::values::Seed;
+use crate::commands::next_step;
+use crate::exit::Result;
+use crate::files::current_folder;
+use crate::grading::Grading;
+use crate::plan::BaseConfig;
+use crate::session::Session;
+use crate::session::part::PartFile;
+use crate::signals::Interrupt;
+use crate::terminal::{self, Detail, Screen};
+
+/// Number of terminal rows that the text of [`format_heading`] takes in a narrow window, including
+/// the blank line below it.
+const HEADING_ROWS: usize = 3;
+
+impl RunCommand<'_> {
+    /// Writes the report to the output files and the history, and prints it with a suggested next
+    /// step. For a shard, finishes the shard's result file instead of writing to the history.
+    pub(super) fn publish_report(
+        &self,
+        report: &Report,
+        part: Option<PartFile>,
+        harness: &Harness,
+        interrupt: &Interrupt,
+    ) -> Result<()> {
+        let Self { plan, base, outputs } = *self;
+        let is_complete = interrupt.external_signal().is_none();
+        let suites = &harness.catalogue.suites;
+        let go_advice = plan.source.go_package().and_then(|lab| {
+            next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
+        });
+        let advice = go_advice.or_else(|| {
+            terminal::is_watched().then(|| next_step::suggest(report, plan.tests.count, suites))
+        });
+        let advice = advice.filter(|_| is_complete && base.detail != Detail::Failures);
+        let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
+        let write_result = outputs.write(report, &plan.scoring);
+        // Do not store a session without runs in the history. It has no test results, and would
+        // hide the previous session.
+        let is_saved = part.is_none()
+            && plan.saves_history
+            && report.totals.runs > 0
+            && save_to_history(report, base);
+        let mut shown = outputs.for_screen(report, &plan.scoring);
+        if !plan.tests.selection.has_explicit_names() && report.score.is_none() {
+            other_labs::omit(&mut shown, &harness.catalogue);
+        }
+        let print_result = self.print_report(&shown, is_saved, &advice);
+        if let (Some(part), Some(path)) = (part, &plan.part_file) {
+            // After an interrupt, leave out the end marker, so that `grader merge` sees that the
+            // shard is incomplete.
+            if is_complete {
+                part.finish(report)?;
+            }
+            let (shard, path) = (plan.tests.shard, path.display());
+            terminal::tell(&format!("saved the results of shard {shard} in `{path}`\n"));
+        }
+        write_result.and(print_result)?;
+        // Warn about requested tests that the package lacks. They affect the exit code, but the
+        // short report does not list them.
+        let absent = report.totals.absent;
+        if base.detail == Detail::Failures
+            && plan.tests.selection.has_explicit_names()
+            && absent > 0
+        {
+            terminal::warn(&format!(
+                "the submission does not implement the API for {} that you selected",
+                plural(absent, "test")
+            ));
+        }
+        terminal::tell(&advice);
+        Ok(())
+    }
+
+    /// Prints the report, and leaves enough terminal rows below it for the text `advice`.
+    /// `is_saved` is true if the session was stored in the history.
+    fn print_report(&self, report: &Report, is_saved: bool, advice: &str) -> Result<()> {
+        let Self { plan, base, outputs } = *self;
+        let screen = outputs.screen();
+        // The commands in the report can be shorter if they rely on the current folder and the
+        // session history. Shorten them only on a terminal, because a log file may be read on
+        // another machine, without that folder and history.
+        let folder = current_folder().ok().filter(|_| screen.is_terminal());
+        let is_latest_in = |folder: &Path| {
+            let latest = base
+                .history()
+                .ok()
+                .and_then(|store| store.package_entries_or_all(folder).into_iter().next());
+            latest
+                .is_some_and(|entry| entry.path == report.submission.path.as_ref().map(Into::into))
+        };
+        let mut layout = Layout::default();
+        layout.fail_fast = plan.tests.fail_fast;
+        layout.folder = folder.as_deref();
+        layout.is_latest = is_saved
+            && report.totals.failed_runs > 0
+            && base.uses_default_history()
+            && layout.folder.is_some_and(is_latest_in);
+        let gap = if base.detail == Detail::Failures { "" } else { "\n" };
+        let heading_rows = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
+        let text =
+            screen.render_in(report, base.detail, layout, heading_rows + advice.lines().count());
+        screen.print(&format!("{gap}{text}"))
+    }
+}
+
+/// Stores the session's report in the history, and returns whether this succeeded. A failure only
+/// prints a warning.
+pub(in crate::commands) fn save_to_history(report: &Report, base: &BaseConfig) -> bool {
+    let result = base.history().map_err(|stop| stop.message).and_then(|store| {
+        let folder = store.folder().display().to_string();
+        store.save(report).map_err(|error| format!("{folder}: {error}"))
+    });
+    if let Err(reason) = &result {
+        terminal::warn(&format!(
+            "cannot save these results in the history (`grader history`): {reason}"
+        ));
+    }
+    result.is_ok()
+}
+
+/// Returns the line that is printed before the tests start. The line includes the seed, so that the
+/// user knows the seed even if the session does not finish.
+pub(super) fn format_heading(
+    session: &Session,
+    grading: &Grading<'_>,
+    session_info: &reports::Session,
+) -> String {
+    let suites = grading.suites.iter().filter(|suite| suite.implemented);
+    let tests: usize = suites.map(|suite| suite.tests.len()).sum();
+    let clock = clocks(session.tests.iter().map(|test| test.clock), session_info.clock);
+    let isolation = session_info.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
+    let isolation = isolation.map(|mode| format!(", isolation {mode}")).unwrap_or_default();
+    let shard = match session.shard {
+        Shard::ALL => String::new(),
+        shard => {
+            format!(", {} of these runs in shard {shard}", count(session.total_planned_runs()))
+        }
+    };
+    format!(
+        "{submission}: {tests}, {runs} each{shard}, {jobs} at a time, {clock} clock{isolation}, \
+         seed {seed}\n",
+        submission = grading.harness.catalogue.submission,
+        tests = plural(tests as u64, "test"),
+        runs = plural(session.count, "run"),
+        jobs = session.max_concurrent_runs(),
+        seed = Seed(session.seed),
+    )
+}
