@@ -1,4 +1,5 @@
-//! Manages the cache, which contains the programs, libraries and logs that `grader` generates.
+//! Manages the build cache, which contains the programs, libraries and logs that `grader`
+//! generates.
 //!
 //! The cache has one size limit, and the least recently used entries are removed first. Code that
 //! uses an entry calls [`hold`] or [`hold_until_exit`], and code that adds data calls [`trim`].
@@ -19,7 +20,6 @@ mod programs;
 #[cfg(test)]
 mod tests;
 
-use std::fmt::Write;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::Path;
@@ -155,12 +155,8 @@ pub fn explain(stop: Stop) -> Stop {
 
 /// Returns the first 16 hexadecimal digits of `hash`, for use as the name of a cache folder.
 pub fn short_name(hash: Sha256) -> String {
-    let mut name = String::new();
-    for byte in &hash.finalize()[..8] {
-        // Writing to a string cannot fail.
-        let _ = write!(name, "{byte:02x}");
-    }
-    name
+    let digest = hash.finalize();
+    format!("{:016x}", u64::from_be_bytes(std::array::from_fn(|index| digest[index])))
 }
 
 /// Marks a cache folder as recently used by updating its modification time. Errors are ignored,

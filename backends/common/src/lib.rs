@@ -9,11 +9,11 @@
 //! | [`trial`] | runs a known-good submission before a failure is blamed on a student |
 //! | [`diagnosis`] | collects compiler errors |
 //! | [`refusal`] | errors for forbidden content in a submission |
-//! | [`cache`] | the cache of builds and logs, and its size limit |
+//! | [`cache`] | the build cache, which also contains logs, and its size limit |
 //! | [`machine`] | checks that the machine has the required resources |
 //! | [`process`] | runs a subprocess and reads its output line by line |
 //! | [`signals`] | handles Ctrl-C, SIGTERM and SIGHUP |
-//! | [`terminal`] | prints messages, reports and progress |
+//! | [`terminal`] | prints messages and reports, and draws progress bars and spinners |
 //! | [`settings`] | parses values in the settings file |
 //! | [`files`] | reads untrusted files with a size limit |
 //! | [`exit`] | exit codes, and the error type that carries an exit code |

@@ -55,9 +55,8 @@ pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
     };
     let name = harmless::line(&name.chars().take(MAX_NAME_CHARS).collect::<String>());
     let stop = Stop::unbuilt(format_args!("the package `{name}` in `{}`", path.display()), &reason);
-    let mistakes =
-        refusals.iter().take(MAX_LISTED_REFUSALS).map(|Refusal { file, line, why: reason }| {
-            Mistake { file: path.join(file), line: *line, what: reason.clone() }
-        });
+    let mistakes = refusals.iter().take(MAX_LISTED_REFUSALS).map(|Refusal { file, line, why }| {
+        Mistake { file: path.join(file), line: *line, what: why.clone() }
+    });
     stop.with_details(details).with_mistakes(mistakes.collect())
 }

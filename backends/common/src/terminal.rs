@@ -4,15 +4,11 @@ mod github_commands;
 pub mod keys;
 mod progress;
 
-use std::convert::Infallible;
 use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use anstream::ColorChoice;
 use anstyle::{AnsiColor, Style};
 use clap::ValueEnum;
-use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
 use protocol::harmless;
 use reports::audit::Audit;
 use reports::exploration::Exploration;
@@ -22,8 +18,7 @@ use reports::{Report, Writer};
 use rustix::fd::AsFd;
 use rustix::termios::tcgetwinsize;
 
-use self::keys::Keys;
-pub use self::progress::{Progress, ProgressMode, counter, style};
+pub use self::progress::{Activity, Progress, ProgressMode, be_quiet, counter, style};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 
 /// When to use colours.
@@ -229,92 +224,4 @@ fn terminal_width(stream: &impl AsFd) -> usize {
         .map(|size| usize::from(size.ws_col))
         .filter(|&columns| columns > 0)
         .unwrap_or(WIDTH)
-}
-
-/// Whether quiet mode is on, which hides every `Activity`.
-static IS_QUIET: AtomicBool = AtomicBool::new(false);
-
-/// Turns on quiet mode for the whole process, so that no [`Activity`] is shown.
-pub fn be_quiet() {
-    IS_QUIET.store(true, Ordering::Relaxed);
-}
-
-/// Minimum duration of a wait before a line about it is printed, if the output is not a terminal.
-const MIN_REPORTED_WAIT: Duration = Duration::from_secs(2);
-
-/// A progress indicator for a long-running task.
-///
-/// On a terminal, it shows a spinner that is erased when the task ends. Otherwise it prints one
-/// line when the task reports its first step, and then the current step from time to time.
-pub struct Activity {
-    description: String,
-    spinner: Progress,
-    is_announced: bool,
-    /// `Some` while the task is waiting. Dropping the sender cancels the delayed message about the
-    /// wait.
-    wait_guard: Option<Sender<Infallible>>,
-    /// Guard that turns off terminal echo, so that typed characters do not disturb the spinner.
-    _keys: Option<Keys>,
-}
-
-impl Activity {
-    /// Starts a progress indicator with a `description` such as "building `raft`".
-    pub fn new(description: String) -> Self {
-        if IS_QUIET.load(Ordering::Relaxed) {
-            return Self::unseen();
-        }
-        let template = "{spinner} {elapsed} {wide_msg}";
-        let spinner = Progress::new(ProgressMode::Auto, None, template).spinning();
-        spinner.message(description.clone());
-        let keys = spinner.bar.as_ref().and_then(|_| Keys::take());
-        Self { description, spinner, is_announced: false, wait_guard: None, _keys: keys }
-    }
-
-    /// Creates a progress indicator that prints nothing.
-    pub fn unseen() -> Self {
-        Self {
-            description: String::new(),
-            spinner: Progress::quiet(),
-            is_announced: true,
-            wait_guard: None,
-            _keys: None,
-        }
-    }
-
-    /// Reports the `reason` why the task is waiting. A terminal shows the reason immediately. Other
-    /// outputs show it only if the wait is long.
-    pub fn waits(&mut self, reason: &str) {
-        if self.spinner.bar.is_some() || self.is_announced {
-            return self.at(reason);
-        }
-        let (wait_guard, wait_ended) = bounded(0);
-        let line = format!("{}: {reason} …\n", self.description);
-        // Ignore a failure to spawn the thread, because the only effect is that the wait is not
-        // reported.
-        let _ = std::thread::Builder::new().spawn(move || {
-            if wait_ended.recv_timeout(MIN_REPORTED_WAIT) == Err(RecvTimeoutError::Timeout) {
-                tell(&line);
-            }
-        });
-        self.wait_guard = Some(wait_guard);
-    }
-
-    /// Prints a note that stays on the screen.
-    #[doc(hidden)]
-    pub fn note(&self, text: &str) {
-        self.spinner.line(&format!("note: {text}"));
-    }
-
-    /// Reports that the task has reached `step`.
-    pub fn at(&mut self, step: &str) {
-        self.wait_guard = None;
-        if self.spinner.bar.is_some() {
-            self.spinner.message(format!("{}: {step}", self.description));
-        } else if !self.is_announced {
-            self.is_announced = true;
-            self.spinner.line(&format!("{} …", self.description));
-        } else {
-            self.spinner.heartbeat(|| format!("{}: {step} …", self.description));
-        }
-    }
 }

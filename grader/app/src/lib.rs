@@ -25,7 +25,7 @@ use backend::{exit, files, machine, process, signals, terminal};
 use class_command as class;
 use grader_core::{
     build, cli, embedded, explore, grading, history, lab, language, outputs, package, plan,
-    session, settings, trace,
+    progress, session, settings, trace,
 };
 use grader_course::{intake, proof, scaffold, workers};
 use reports::suggest;
@@ -40,7 +40,7 @@ pub fn main() -> ExitCode {
         Err(error) => return cli::report_parse_error(&error).into(),
     };
     // Ignore an error, because every command also works without status requests.
-    let _ = session::progress::answer_status_signals();
+    let _ = progress::answer_status_signals();
     // Catch panics. Otherwise a bug in the grader would produce the exit code that means "the
     // submission does not build".
     let outcome = panic::catch_unwind(|| commands::run_command(cli));

@@ -17,7 +17,8 @@
 //! | [`plan`] | combines the flags and the settings into a plan |
 //! | [`build`] | builds the harness for a submission |
 //! | [`grading`] | runs the tests of one submission and creates its report |
-//! | [`session`] | executes the runs: queue, workers, events, progress and logs |
+//! | [`session`] | executes the runs: queue, workers, events and logs |
+//! | [`progress`] | draws the progress bars of a session |
 //! | [`explore`] | runs random scenarios and shrinks the failing scenarios |
 //! | [`embedded`] | unpacks the toolkit's sources, which the executable contains |
 //! | [`lab`] | describes each lab with its files, crates and suites |
@@ -28,7 +29,8 @@
 //! | [`package`] | identifies the Rust package of a submission |
 //! | [`trace`] | reads the trace of a run |
 //!
-//! Error types, terminal output and machine checks are in the crate [`backend`].
+//! The [build cache](backend::cache), error types, terminal output and machine checks are in the
+//! crate [`backend`].
 
 #![allow(
     clippy::disallowed_methods,
@@ -55,6 +57,7 @@ mod memo;
 pub mod outputs;
 pub mod package;
 pub mod plan;
+pub mod progress;
 pub mod session;
 pub mod settings;
 pub mod trace;

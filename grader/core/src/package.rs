@@ -69,7 +69,8 @@ pub fn may_be_submission(folder: &Path) -> bool {
     }
 }
 
-/// A parsed `Cargo.toml`.
+/// A parsed `Cargo.toml`. Unlike `build::manifest`, this type does not validate the manifest. A
+/// package with forbidden keys must still be found, so that its build can report these keys.
 struct Manifest(toml::Table);
 
 impl Manifest {

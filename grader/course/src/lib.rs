@@ -29,5 +29,7 @@ pub mod scaffold;
 pub mod workers;
 
 use backend::{exit, files, machine, signals, terminal};
-use grader_core::{build, cli, embedded, grading, lab, language, package, plan, session, settings};
+use grader_core::{
+    build, cli, embedded, grading, lab, language, package, plan, progress, session, settings,
+};
 use reports::suggest;

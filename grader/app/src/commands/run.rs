@@ -26,10 +26,10 @@ use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
 use crate::plan::{BaseConfig, RunPlan};
+use crate::progress::ProgressReporter;
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::LogFolder;
 use crate::session::part::PartFile;
-use crate::session::progress::ProgressReporter;
 use crate::session::queue::RunOrder;
 use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
 use crate::session::timelines;
@@ -369,13 +369,14 @@ pub(super) fn report_exit_code(report: &Report, is_named: bool) -> u8 {
     }
 }
 
-/// Returns a unique path for the log folder of this session. The path is in the toolkit's target
-/// folder, or in the system's temporary folder if the toolkit is unavailable.
+/// Returns a unique path for the log folder of this session. The path is in the build cache,
+/// or in the system's temporary folder if the toolkit is unavailable.
 pub(super) fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
-    let folder =
-        base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
+    let folder = base
+        .toolkit()
+        .map_or_else(|_| std::env::temp_dir().join("grader"), |toolkit| toolkit.cache_root());
     let now = jiff::Zoned::now().strftime("%Y-%m-%d-%H%M%S").to_string();
-    let folder = folder.join("grader").join("logs").join(format!("{now}-{}", std::process::id()));
+    let folder = folder.join("logs").join(format!("{now}-{}", std::process::id()));
     backend::cache::hold_until_exit(&folder);
     folder
 }

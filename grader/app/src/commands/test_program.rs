@@ -65,7 +65,7 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
             create_launcher(&programs.node, programs.single_process.filter(|_| may_join), builder)
         },
     )?;
-    cache::lend_to_parent(&base.toolkit()?.target_dir().join("grader"));
+    cache::lend_to_parent(&base.toolkit()?.cache_root());
     Screen::Stdout.command(&format!("{}\n", program.display()))?;
     Ok(PASSED)
 }

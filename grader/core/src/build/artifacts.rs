@@ -228,7 +228,7 @@ impl<'a> Artifacts<'a> {
     fn built_labs_file(&self) -> Result<PathBuf> {
         let compiler = self.compiler()?.tool("rustc").metadata().and_then(|file| file.modified());
         let key = xxh3_64(format!("{} {compiler:?}", embedded::folder_name()).as_bytes());
-        Ok(self.toolkit.target_dir().join(format!("grader/suites-{key:016x}")))
+        Ok(self.toolkit.cache_root().join(format!("suites-{key:016x}")))
     }
 
     /// Returns the versions of the compiler and the toolkit, on which a grade depends. The compiler

@@ -10,7 +10,7 @@ use reports::units::plural;
 use serde::{Deserialize, Serialize};
 
 use super::cache::OTHER_BUILDS;
-use super::cargo_cache::CargoCache;
+use super::cargo_memo::CargoMemo;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::libraries::with_metadata;
 use crate::exit::{Result, SETUP, Stop};
@@ -202,7 +202,7 @@ impl BuildRequest<'_> {
         interrupt: &Interrupt,
         to_error: impl FnOnce(String) -> Stop,
     ) -> Result<BuildOutputs> {
-        let memo = CargoCache::new(&self.command(), self.toolkit, compiler);
+        let memo = CargoMemo::new(&self.command(), self.toolkit, compiler);
         if let Some(built) = memo.load() {
             return Ok(built);
         }

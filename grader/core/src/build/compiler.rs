@@ -8,7 +8,7 @@ use std::sync::Once;
 
 use protocol::{cut, harmless};
 
-use super::cargo_cache::CargoCache;
+use super::cargo_memo::CargoMemo;
 use super::packaged;
 use crate::exit::Result;
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -91,8 +91,8 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
     let Some((proxy, home)) = find_rustup(rustc.as_ref()) else {
         return Ok(Compiler { sysroot: run_sysroot_query(&mut command)?, rustup_name });
     };
-    let cache = CargoCache::new(&command, toolkit, &proxy);
-    if let Some((cached_home, sysroot)) = cache.load::<(PathBuf, PathBuf)>()
+    let memo = CargoMemo::new(&command, toolkit, &proxy);
+    if let Some((cached_home, sysroot)) = memo.load::<(PathBuf, PathBuf)>()
         && cached_home == home
     {
         return Ok(Compiler { sysroot, rustup_name });
@@ -102,7 +102,7 @@ fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Resu
     for folder in toolkit.root().ancestors() {
         inputs.extend([folder.join(TOOLCHAIN_FILE), folder.join("rust-toolchain")]);
     }
-    cache.store((&home, &compiler.sysroot), inputs, &[], vec![compiler.tool("rustc")]);
+    memo.store((&home, &compiler.sysroot), inputs, &[], vec![compiler.tool("rustc")]);
     Ok(compiler)
 }
 

@@ -74,17 +74,16 @@ pub(super) fn digest(folders: &[PathBuf]) -> Result<Sha256> {
     Ok(hash)
 }
 
-/// Builds the course's crates in `folders`, and caches the results below `target`. Crates that are
-/// already cached are not rebuilt.
+/// Builds the course's crates in `folders`, and caches the results below `cache_root`. Crates that
+/// are already cached are not rebuilt.
 pub(super) fn build(
     folders: &[PathBuf],
     tools: CompilerSetup<'_>,
-    target: &Path,
+    cache_root: &Path,
 ) -> Result<BuiltCourse> {
     let crates: anyhow::Result<Vec<_>> =
         folders.iter().map(|folder| course::read_crates(folder)).collect();
-    let mut builder =
-        Builder { tools, cache: target.join("grader/courses"), built_files: Vec::new() };
+    let mut builder = Builder { tools, cache: cache_root.join("courses"), built_files: Vec::new() };
     let mut dependencies = vec![builder.library("contracts"), builder.library("harness")];
     let (mut apis, mut labs) = (BTreeMap::new(), Vec::new());
     let mut packages = Vec::new();
@@ -318,6 +317,9 @@ impl Builder<'_> {
     /// Locks and returns the work folder for the crate whose original folder is `origin`. Every
     /// version of the crate is compiled in this work folder, because rustc reuses its incremental
     /// cache only if the paths stay the same.
+    ///
+    /// `IncrementalDir` does the same for a submission, but gives up if the folder is locked. It
+    /// also removes everything else that a sandboxed compiler has left in the folder.
     ///
     /// Fails if the file system does not support locks.
     fn lock_work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {

@@ -107,8 +107,7 @@ pub(super) fn write_package(
     }
     let mut text = String::from("# Written by grader; changes are lost.\n\n");
     let _ = write!(text, "{manifest}");
-    let folder =
-        toolkit.target_dir().join("grader").join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
+    let folder = toolkit.cache_root().join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
     let write = || -> std::io::Result<PathBuf> {
         std::fs::create_dir_all(folder.join("src"))?;
         let file = folder.join(Manifest::FILE);

@@ -89,7 +89,7 @@ pub fn mentioned_in(text: &str) -> FeatureSet {
 
 /// Returns the path of the file that lists the features that `toolkit` was built with.
 pub(super) fn built_features_file(toolkit: &Toolkit) -> PathBuf {
-    toolkit.target_dir().join("grader/features")
+    toolkit.cache_root().join("features")
 }
 
 /// Returns the features that are needed to test Raft servers in other languages.

@@ -27,25 +27,26 @@ pub(super) fn with_metadata(file: &Path) -> Vec<PathBuf> {
     [file.to_owned()].into_iter().chain(metadata_file(file)).collect()
 }
 
-/// Returns a folder below `target` that contains exactly the libraries `files` and their metadata,
-/// under their original names. An existing folder for the same files is reused.
+/// Returns a folder below `cache_root` that contains exactly the libraries `files` and their
+/// metadata, under their original names. An existing folder for the same files is reused.
 ///
 /// # Errors
 /// Fails if the folder cannot be created or filled.
-pub(super) fn isolated_folder(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+pub(super) fn isolated_folder(files: &[PathBuf], cache_root: &Path) -> io::Result<PathBuf> {
     let files: Vec<PathBuf> = files.iter().flat_map(|file| with_metadata(file)).collect();
-    link_into(&target.join("grader/libraries"), &folder_name_for(&files), &files)
+    link_into(&cache_root.join("libraries"), &folder_name_for(&files), &files)
 }
 
-/// Returns a link to `program` below `target` that later builds do not overwrite. This is needed
-/// because cargo writes every judge to the same path, and a running judge re-executes its own file.
+/// Returns a link to `program` below `cache_root` that later builds do not overwrite. This is
+/// needed because cargo writes every judge to the same path, and a running judge re-executes its
+/// own file.
 ///
 /// # Errors
 /// Fails if the link cannot be created.
-pub(super) fn pin_executable(program: &Path, target: &Path) -> io::Result<PathBuf> {
+pub(super) fn pin_executable(program: &Path, cache_root: &Path) -> io::Result<PathBuf> {
     let metadata = program.metadata()?;
     let version = format!("{}-{}.{}", metadata.len(), metadata.mtime(), metadata.mtime_nsec());
-    let folder = link_into(&target.join("grader/pinned"), &version, &[program.to_owned()])?;
+    let folder = link_into(&cache_root.join("pinned"), &version, &[program.to_owned()])?;
     Ok(folder.join(program.file_name().unwrap_or_default()))
 }
 
@@ -61,16 +62,16 @@ fn link_into(parent: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf
 }
 
 /// Returns a folder that contains all `files`. If cargo has spread the files over several folders,
-/// such as one per package or platform, they are linked into a single folder below `target`.
+/// such as one per package or platform, they are linked into a single folder below `cache_root`.
 ///
 /// # Errors
 /// Fails if that folder cannot be created or filled.
-pub(super) fn common_folder(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+pub(super) fn common_folder(files: &[PathBuf], cache_root: &Path) -> io::Result<PathBuf> {
     match files.first().and_then(|file| file.parent()) {
         Some(folder) if files.iter().all(|file| file.parent() == Some(folder)) => {
             Ok(folder.to_owned())
         }
-        _ => isolated_folder(files, target),
+        _ => isolated_folder(files, cache_root),
     }
 }
 

@@ -26,7 +26,7 @@
 //! | `locks` | finds locks in compiled code that the runtime cannot observe |
 //! | [`lock_rules`] | specifies the labs for which such locks matter |
 //! | `cargo` | runs cargo |
-//! | `cargo_cache` | caches the result of the last cargo build until its inputs change |
+//! | `cargo_memo` | caches the result of the last cargo build until its inputs change |
 //! | `libraries` | lists the libraries that the compiler may read for a submission |
 //! | [`exploration`] | defines the exploration suite |
 //! | [`go`] | adds scenarios to a lab in Go |
@@ -36,13 +36,15 @@
 //! | [`conversation`] | exchanges sample messages with such a server, and checks that it responds |
 //! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
+//!
+//! The build cache, which stores what these modules build, is the module [`backend::cache`].
 
 mod allowed;
 pub mod artifacts;
 pub mod backends;
 pub mod builder;
 pub mod cargo;
-mod cargo_cache;
+mod cargo_memo;
 mod changes;
 mod code;
 pub mod compiler;
@@ -73,7 +75,6 @@ mod style_check;
 pub mod trial;
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -162,12 +163,8 @@ pub fn digest(source: Result<&Source, &NoPackage>) -> String {
 pub fn digest_by(fill: impl FnOnce(&mut Sha256)) -> String {
     let mut hash = Sha256::new();
     fill(&mut hash);
-    let mut text = String::new();
-    for byte in &hash.finalize()[..16] {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    let digest = hash.finalize();
+    format!("{:032x}", u128::from_be_bytes(std::array::from_fn(|index| digest[index])))
 }
 
 /// The key under which results record the hash of a course's custom labs, scenarios and limits.
@@ -411,8 +408,7 @@ impl RustBuilder<'_> {
     pub(crate) fn harness_for_servers(&self, servers: &ServerSpec) -> Result<Harness> {
         // Cache the built servers only for a single submission, because the servers of a whole
         // class would fill the disk.
-        let cache_dir =
-            self.show_progress.then(|| self.toolkit.target_dir().join("grader/servers"));
+        let cache_dir = self.show_progress.then(|| self.toolkit.cache_root().join("servers"));
         let PreparedServers { command, readable_folders, staging_dir, notes } =
             servers::prepare(servers, cache_dir.as_deref(), self)?;
         let executable = place(self.artifacts.judge()?, self.sandbox)?;

@@ -162,15 +162,16 @@ impl Prebuilt {
         let mut allowed_files = crates.lock.transitive_files(&libraries, &crates.outputs);
         let mut files = crates.outputs.library_files();
         let mut course_apis = Vec::new();
-        let target = toolkit.target_dir();
+        let cache_root = toolkit.cache_root();
         let copy_error = |error| {
+            let target = toolkit.target_dir();
             let target = target.display();
             Stop::new(SETUP, format!("cannot copy the compiled libraries to `{target}`: {error}"))
         };
         if let Some(suites) = suites.as_mut().filter(|_| !labs.is_empty()) {
-            let dependency_dir = common_folder(&files, &target).map_err(copy_error)?;
+            let dependency_dir = common_folder(&files, &cache_root).map_err(copy_error)?;
             let tools = crates.setup_for_course(&compiler, &suites.harness, &dependency_dir);
-            let course = course::build(labs, tools, &target)?;
+            let course = course::build(labs, tools, &cache_root)?;
             suites.harness = course.harness;
             suites.judge = course.judge;
             files.extend(course.files);
@@ -181,13 +182,13 @@ impl Prebuilt {
                 libraries.insert(package, Library { file, version, features: Vec::new() });
             }
         }
-        let library_folder = isolated_folder(&allowed_files, &target).map_err(copy_error)?;
+        let library_folder = isolated_folder(&allowed_files, &cache_root).map_err(copy_error)?;
         for library in libraries.values_mut() {
             // Refer to the library through its link in `library_folder`. That folder contains every
             // library that a submission may use.
             library.file = library_folder.join(library.file.file_name().unwrap_or_default());
         }
-        let folder = common_folder(&files, &target).map_err(copy_error)?;
+        let folder = common_folder(&files, &cache_root).map_err(copy_error)?;
         Ok(Self {
             compiler,
             contracts: folder.join(crates.library_file(CONTRACTS)?.file_name().unwrap_or_default()),

@@ -38,7 +38,7 @@ pub fn build_docs(
         .metadata()
         .and_then(|metadata| metadata.modified())
         .map_err(failed)?;
-    let docs_dir = toolkit.target_dir().join("grader/docs");
+    let docs_dir = toolkit.cache_root().join("docs");
     let folder = docs_dir.join(short_name(Sha256::new_with_prefix(format!("{mtime:?}"))));
     cache::hold_until_exit(&folder);
     if !folder.is_dir() {

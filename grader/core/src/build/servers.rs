@@ -246,13 +246,7 @@ fn build(
     // Copy the precompiled Go standard library only into a new cache. A cache that a build has used
     // may contain symlinks that redirect the copy to any location.
     if let Some(go) = go.filter(|_| !cache.exists()) {
-        library::fill(
-            &cache,
-            &go,
-            &builder.toolkit.target_dir().join("grader"),
-            sandbox,
-            interrupt,
-        )?;
+        library::fill(&cache, &go, &builder.toolkit.cache_root(), sandbox, interrupt)?;
     }
     let folders = [Some(&*temp), Some(&*cache), cache_dir];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(create_folder_error)?;

@@ -177,21 +177,21 @@ impl StyleCheck<'_> {
     fn tool_invocation<'a>(
         &'a self,
         tool: &'a str,
-        folder: &'a Path,
+        working_dir: &'a Path,
         arguments: Vec<OsString>,
-        variables: &'a [(&'static str, String)],
+        env_vars: &'a [(&'static str, String)],
     ) -> ToolInvocation<'a> {
         let (prebuilt, sandbox) = (self.prebuilt, self.builder.sandbox);
         ToolInvocation {
             tool,
             compiler: &prebuilt.compiler,
             sandbox,
-            working_dir: folder,
+            working_dir,
             output_dir: self.work_folder,
             library_dir: &prebuilt.library_folder,
             readable_files: Vec::new(),
             arguments,
-            env_vars: variables,
+            env_vars,
         }
     }
 }

@@ -171,7 +171,7 @@ impl BaseConfig {
             settings: self.settings.go.clone(),
             allow_unsafe: self.settings.build.allow_unsafe,
             sandbox: self.sandbox.clone(),
-            target: self.toolkit()?.target_dir().join("grader"),
+            target: self.toolkit()?.cache_root(),
             date: self.start_date,
         };
         Ok(GoBuilder::new(base, race, interrupt, show_progress)?

@@ -112,10 +112,15 @@ impl Toolkit {
         folder.join("Cargo.toml").is_file().then_some((name, folder))
     }
 
+    /// Returns the root folder of the [build cache](backend::cache) for this toolkit.
+    pub fn cache_root(&self) -> PathBuf {
+        self.target_dir().join("grader")
+    }
+
     /// Returns the folder in which submissions are built. `labrt` recognizes a submission's files
     /// by this path.
     pub fn programs_folder(&self) -> PathBuf {
-        self.target_dir().join("grader/programs")
+        self.cache_root().join("programs")
     }
 
     /// Returns cargo's target directory, which is `CARGO_TARGET_DIR` if set and the toolkit's

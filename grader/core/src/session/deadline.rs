@@ -38,23 +38,13 @@ impl Deadline {
         Self { time_limit, start, is_for_platform: true }
     }
 
-    /// Calls `work`, and triggers `cancel` if the deadline passes before `work` returns.
-    pub fn enforce<R>(self, cancel: &CancelToken, work: impl FnOnce() -> R) -> R {
-        let timer = |done: &Receiver<()>| {
-            if wait_for(|| self.remaining(), done) {
-                cancel.cancel();
-            }
-        };
-        run_with_timer(timer, work)
-    }
-
     /// Calls `work`. If the deadline passes first, uses `interrupt` to stop all builds and runs.
     ///
     /// If `work` still has not returned shortly before the time limit ends, the process exits. The
     /// grading platform then gets the most recent interim result.
     pub fn enforce_on_process<R>(self, interrupt: &Interrupt, work: impl FnOnce() -> R) -> R {
         let timer = |done: &Receiver<()>| {
-            if !wait_for(|| self.remaining(), done) {
+            if !wait_for(self, done) {
                 return;
             }
             interrupt.time_out();
@@ -123,11 +113,11 @@ fn run_with_timer<R>(timer: impl FnOnce(&Receiver<()>) + Send, work: impl FnOnce
     })
 }
 
-/// Waits until `remaining` returns zero, and returns `true`. Returns `false` if `done` is
-/// disconnected first.
-fn wait_for(remaining: impl Fn() -> Duration, done: &Receiver<()>) -> bool {
+/// Waits until `deadline` passes, and returns `true`. Returns `false` if `done` is disconnected
+/// first.
+fn wait_for(deadline: Deadline, done: &Receiver<()>) -> bool {
     loop {
-        let remaining = remaining();
+        let remaining = deadline.remaining();
         if remaining.is_zero() {
             return true;
         }
@@ -156,10 +146,13 @@ pub fn run_with_deadline<R>(
     cancel: &CancelToken,
     work: impl FnOnce() -> R,
 ) -> R {
-    match deadline {
-        Some(deadline) => deadline.enforce(cancel, work),
-        None => work(),
-    }
+    let Some(deadline) = deadline else { return work() };
+    let timer = |done: &Receiver<()>| {
+        if wait_for(deadline, done) {
+            cancel.cancel();
+        }
+    };
+    run_with_timer(timer, work)
 }
 
 #[cfg(test)]
@@ -170,7 +163,7 @@ mod tests {
     fn deadline_does_not_cancel_work_that_finishes_in_time() {
         let cancel = CancelToken::new().expect("a token");
         let deadline = Deadline::new(Duration::MAX, Instant::now());
-        assert_eq!(deadline.enforce(&cancel, || 7), 7);
+        assert_eq!(run_with_deadline(Some(deadline), &cancel, || 7), 7);
         assert!(!cancel.is_cancelled() && !deadline.is_expired());
     }
 
@@ -178,7 +171,7 @@ mod tests {
     fn deadline_cancels_work_that_never_finishes() {
         let cancel = CancelToken::new().expect("a token");
         let deadline = Deadline::new(Duration::from_millis(5), Instant::now());
-        deadline.enforce(&cancel, || {
+        run_with_deadline(Some(deadline), &cancel, || {
             while !cancel.is_cancelled() {
                 thread::yield_now();
             }

@@ -21,7 +21,6 @@ pub mod metadata;
 pub mod part;
 pub mod pool;
 pub mod probe;
-pub mod progress;
 pub mod queue;
 pub mod repeat;
 pub mod replay_line;

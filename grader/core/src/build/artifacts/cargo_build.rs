@@ -106,7 +106,7 @@ pub(super) fn run(artifacts: &Artifacts<'_>, scope: BuildScope) -> Result<BuiltC
     // Pin the executables while `selection` still holds its lock. The lock ensures that no other
     // grader process has overwritten them since this build.
     for (_, program) in &mut outputs.executables {
-        *program = pin_executable(program, &toolkit.target_dir()).map_err(|error| {
+        *program = pin_executable(program, &toolkit.cache_root()).map_err(|error| {
             machine::fault("cannot save a copy of the compiled test program", error)
         })?;
     }

@@ -28,8 +28,8 @@ const MAX_PATH_BYTES: usize = 512;
 
 /// Describes the rule for [plain](is_plain_path) paths. Used in error messages about a path that
 /// breaks the rule.
-pub(in crate::build) const PLAIN_PATH_RULE: &str = "must be UTF-8 text of at most 512 bytes, without control \
-    characters. No file or folder name in the path may begin with `@` or `-`";
+pub(in crate::build) const PLAIN_PATH_RULE: &str = "must be UTF-8 text of at most 512 bytes, \
+    without control characters. No file or folder name in the path may begin with `@` or `-`";
 
 /// Returns whether `path` is safe to pass to tools and to print in messages. No tool can mistake
 /// such a path for an option or an argument file.

@@ -15,7 +15,7 @@ use zip::ZipArchive;
 
 use super::{CRATES_FOLDER, entry_path, open_archive, unpack_entry, unpack_folder};
 use crate::build::cargo::BuildOutputs;
-use crate::build::cargo_cache::CargoCache;
+use crate::build::cargo_memo::CargoMemo;
 use crate::build::compiler::Compiler;
 use crate::build::names::HARNESS;
 use crate::build::rustc::{extern_arguments, option, path_argument};
@@ -38,7 +38,7 @@ pub(in crate::build) fn unpack_if_compatible(
     let rustc = compiler.tool("rustc");
     let mut cache_key = Command::new(&rustc);
     cache_key.args([&folder, toolkit.root()]);
-    let memo = CargoCache::new(&cache_key, toolkit, &rustc);
+    let memo = CargoMemo::new(&cache_key, toolkit, &rustc);
     if let Some(built) = memo.load() {
         return Some(built);
     }

@@ -118,7 +118,7 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
 
 /// Returns the folder into which the prebuilt judge and crates are unpacked.
 fn unpack_folder(toolkit: &Toolkit) -> PathBuf {
-    let folder = toolkit.target_dir().join("grader/packaged").join(embedded::folder_name());
+    let folder = toolkit.cache_root().join("packaged").join(embedded::folder_name());
     cache::hold_until_exit(&folder);
     folder
 }

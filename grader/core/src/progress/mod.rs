@@ -1,5 +1,15 @@
 //! Shows the progress of a running session, as progress bars on a terminal and as plain lines
 //! otherwise. All output goes to standard error, so that standard output contains only the result.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `bars` | draws the progress bars of `grader run` |
+//! | `status` | lists the active runs on request |
+//! | `key_listener` | detects the key press that requests this list |
+//!
+//! Other commands show one bar or spinner. They use [`Progress`] and
+//! [`Activity`](crate::terminal::Activity) directly, which are defined in the file
+//! `terminal/progress.rs` of the crate [`backend`].
 
 mod bars;
 mod key_listener;
@@ -20,8 +30,8 @@ use self::bars::ProgressBars;
 use self::key_listener::KeyListener;
 use self::status::SessionStatus;
 pub use self::status::answer_status_signals;
-use super::Session;
-use super::event::{Event, Reporter};
+use crate::session::Session;
+use crate::session::event::{Event, Reporter};
 use crate::terminal::{Progress, ProgressMode};
 
 /// Shows the progress of a session from its start to its end.
@@ -103,10 +113,10 @@ impl ProgressView {
                 let run = format!("{hint}{}, run {}", test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
-            (Event::RunFinished { job, outcome, effect: noted }, bars) => {
-                status.record_run(noted.passed);
+            (Event::RunFinished { job, outcome, effect }, bars) => {
+                status.record_run(effect.passed);
                 if let Some(bars) = bars {
-                    bars.record_run(job.test, noted.passed);
+                    bars.record_run(job.test, effect.passed);
                 }
                 let (clock, other_clock_runs) = &mut clocks[job.test];
                 *other_clock_runs +=
@@ -132,7 +142,7 @@ impl ProgressView {
                     Some(line) => progress.line(&line),
                     None => {}
                 }
-                if let Some(overrun) = &noted.overrun {
+                if let Some(overrun) = &effect.overrun {
                     progress.line(&overrun_line(overrun));
                 }
                 progress.heartbeat(|| status.summary());

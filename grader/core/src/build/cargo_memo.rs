@@ -13,16 +13,16 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::memo::Memo;
 use crate::plan::toolkit::Toolkit;
 
-/// The cache for the result of one cargo command.
-pub(super) struct CargoCache {
+/// The [`Memo`] for the result of one cargo command.
+pub(super) struct CargoMemo {
     memo: Memo,
     /// Paths of cargo's configuration files and of the compiler. A path is listed even if the file
     /// does not exist.
     config_files: Vec<PathBuf>,
 }
 
-impl CargoCache {
-    /// Creates the cache for `command`, which runs in the folder of `toolkit` and uses `compiler`.
+impl CargoMemo {
+    /// Creates the memo for `command`, which runs in the folder of `toolkit` and uses `compiler`.
     pub(super) fn new(command: &Command, toolkit: &Toolkit, compiler: &Path) -> Self {
         let affects_cargo = |name: &str| {
             ["CARGO", "RUST", "CC", "PATH"].iter().any(|prefix| name.starts_with(prefix))
@@ -36,9 +36,8 @@ impl CargoCache {
             toolkit.root().ancestors().map(|ancestor| ancestor.join(".cargo")).chain(home);
         let config_files =
             config_dirs.flat_map(|dir| [dir.join("config.toml"), dir.join("config")]);
-        let file = toolkit
-            .target_dir()
-            .join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes())));
+        let file =
+            toolkit.cache_root().join(format!("cargo/{:016x}.json", xxh3_64(cache_key.as_bytes())));
         super::cache::hold_until_exit(&file);
         Self {
             memo: Memo::new(file),
