@@ -8,8 +8,8 @@ use super::ROOT_NAME;
 use super::holds::TEMP_MARKER;
 
 /// The cache's subfolders in which each file or folder is one entry. The other files in the cache
-/// are small, and are neither counted nor removed. A new subfolder of `Toolkit::cache_root` in the
-/// crate `grader_core` must be added here.
+/// are small, and are neither counted nor removed. A subfolder of `Toolkit::cache_root` (in the
+/// crate `grader_core`) can grow without limit unless it is listed here.
 const ENTRY_FOLDERS: [&str; 10] = [
     "cargo",
     "courses",

@@ -338,14 +338,14 @@ impl CargoOutput {
                 executable,
             }) => {
                 let BuildOutputs { libraries, executables, source_lists } = &mut self.built;
-                let package = parse_package_id(&package_id).map(|(package, _)| package);
+                let id = parse_package_id(&package_id);
+                let package = id.as_ref().map(|(package, _)| package.clone());
                 // Skip build scripts, because their output files do not belong to the package's own
                 // targets.
                 let list = filenames.first().filter(|_| !target.name.starts_with("build-script"));
                 source_lists.extend(package.zip(list.map(|file| file.with_extension("d"))));
                 executables.extend(executable.map(|file| (target.name, file)));
-                if let (Some(file), Some((package, version))) =
-                    (find_library_file(&filenames), parse_package_id(&package_id))
+                if let (Some(file), Some((package, version))) = (find_library_file(&filenames), id)
                 {
                     let optimized = profile.opt_level != "0";
                     libraries.push(Artifact {

@@ -54,8 +54,7 @@ pub(super) fn harness_with_player(
     needs: Needs<'_>,
     settings: &BuildSettings,
 ) -> Result<Harness> {
-    // Ignore errors in the settings here, because the next call of `with_scenarios` reports
-    // them.
+    // Ignore errors in the settings here, because the next call of `with_scenarios` reports them.
     let select_suites = |go_catalogue: &Catalogue| {
         (needs.suites)(with_scenarios(go_catalogue, settings).as_ref().unwrap_or(go_catalogue))
     };

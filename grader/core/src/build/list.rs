@@ -104,16 +104,10 @@ enum ProgramKind {
 impl ProgramKind {
     /// Returns the error for a `program` that gave no valid response.
     fn listing_error(self, program: &Path, reason: &str) -> Stop {
-        let message = match self {
-            Self::Judge | Self::Harness => {
-                format!(
-                    "the test program `{}` failed to list its tests: {reason}",
-                    program.display()
-                )
-            }
-            Self::Submission => {
-                format!("the submission failed to report which labs it implements: {reason}")
-            }
+        let message = if self == Self::Submission {
+            format!("the submission failed to report which labs it implements: {reason}")
+        } else {
+            format!("the test program `{}` failed to list its tests: {reason}", program.display())
         };
         match self {
             Self::Judge => Stop::new(LISTING_FAILED, message),

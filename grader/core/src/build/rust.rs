@@ -24,7 +24,6 @@ use super::sources::Sources;
 use super::stage::{
     Code, DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild, UNSAFE_LINTS,
 };
-
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;

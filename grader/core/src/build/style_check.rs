@@ -11,6 +11,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use backend::refusal::refused;
 use style::{ToolError, ToolOutput, tools};
 
 use super::builder::RustBuilder;
@@ -24,8 +25,6 @@ use crate::files::write_all;
 use crate::machine;
 use crate::package::Package;
 use crate::process::Line;
-
-use backend::refusal::refused;
 
 /// Subfolder of the style check's work folder that contains the sources. The tools write their
 /// output to the rest of the work folder.
