@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 pub use confine::files::{Links, bytes, text};
 pub use handin::files::{absolute, decoded, folder_name};
 
-use crate::exit::{self, SETUP, Stop};
+use crate::exit::{self, SETUP, Stop, WRITE_FAILED};
+use crate::machine;
 
 /// Maximum size in bytes of a small input file, such as a `Cargo.toml`, a settings file or a source
 /// file that the grader inspects.
@@ -38,6 +39,17 @@ pub fn current_folder() -> exit::Result<PathBuf> {
         .map_err(|error| Stop::new(SETUP, format!("cannot determine the current folder: {error}")))
 }
 
+/// Writes `files` below `folder`, and creates the folders that they need. Each entry is a relative
+/// path and the file's contents.
+#[doc(hidden)]
+pub fn write_all(folder: &Path, files: &[(impl AsRef<Path>, impl AsRef<[u8]>)]) -> io::Result<()> {
+    files.iter().try_for_each(|(path, contents)| {
+        let file = folder.join(path);
+        std::fs::create_dir_all(file.parent().unwrap_or(folder))?;
+        std::fs::write(file, contents)
+    })
+}
+
 /// Writes `contents` to `file` unless the file already has these contents, and returns whether it
 /// wrote. An unchanged file must keep its modification time, because cargo uses that time to decide
 /// what to rebuild.
@@ -50,6 +62,16 @@ pub fn write_if_changed(file: &Path, contents: impl AsRef<[u8]>) -> io::Result<b
     temp_file.write_all(contents.as_ref())?;
     temp_file.persist(file)?;
     Ok(true)
+}
+
+impl From<handin::Error> for Stop {
+    fn from(error: handin::Error) -> Self {
+        match error {
+            handin::Error::Input(message) => Self::usage(message),
+            handin::Error::Write(message) => Self::new(WRITE_FAILED, message),
+            handin::Error::Machine { what, why } => machine::fault(what, why),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -6,10 +6,9 @@ use std::time::Instant;
 use go_labs::CourseTests;
 use reports::Shard;
 
-use crate::build::artifacts::Artifacts;
+use crate::build::artifacts::{Artifacts, BuildFor};
+use crate::build::builder::RustBuilder;
 use crate::build::go::GoCourse;
-use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
 use crate::build::servers;
 use crate::class::folders::ReportFolders;
 use crate::class::invocation::{self, Invocation};
@@ -65,15 +64,15 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
         return invocation::show_questions(class);
     }
     let environment = &Environment { base: &base, builder, interrupt };
-    let local_paths = [toolkit.root().to_owned(), toolkit.target_dir(), env::temp_dir()];
-    let local_paths = local_paths.into_iter().chain(env::home_dir()).collect();
+    let private_folders = [toolkit.root().to_owned(), toolkit.target_dir(), env::temp_dir()];
+    let private_folders = private_folders.into_iter().chain(env::home_dir()).collect();
     Invocation {
         examiner: environment,
         catalogue,
         folders,
         interrupt,
         progress: base.progress,
-        private_folders: local_paths,
+        private_folders,
         start,
     }
     .grade(class)

@@ -24,8 +24,8 @@ use super::rustc::{
 };
 use crate::exit::{Result, Stop};
 use crate::lab::course::{self, CourseCrate};
-use crate::machine;
 use crate::terminal::Activity;
+use crate::{files, machine};
 
 /// Name of the generated library that contains the `main` function of the course's judge. The judge
 /// is the executable that tests submissions.
@@ -74,17 +74,16 @@ pub(super) fn digest(folders: &[PathBuf]) -> Result<Sha256> {
     Ok(hash)
 }
 
-/// Builds the course's crates in `folders`, and caches the results below `target`. Crates that are
-/// already cached are not rebuilt.
+/// Builds the course's crates in `folders`, and caches the results below `cache_root`. Crates that
+/// are already cached are not rebuilt.
 pub(super) fn build(
     folders: &[PathBuf],
     tools: CompilerSetup<'_>,
-    target: &Path,
+    cache_root: &Path,
 ) -> Result<BuiltCourse> {
     let crates: anyhow::Result<Vec<_>> =
         folders.iter().map(|folder| course::read_crates(folder)).collect();
-    let mut builder =
-        Builder { tools, cache: target.join("grader/courses"), built_files: Vec::new() };
+    let mut builder = Builder { tools, cache: cache_root.join("courses"), built_files: Vec::new() };
     let mut dependencies = vec![builder.library("contracts"), builder.library("harness")];
     let (mut apis, mut labs) = (BTreeMap::new(), Vec::new());
     let mut packages = Vec::new();
@@ -319,6 +318,9 @@ impl Builder<'_> {
     /// version of the crate is compiled in this work folder, because rustc reuses its incremental
     /// cache only if the paths stay the same.
     ///
+    /// `IncrementalDir` does the same for a submission, but gives up if the folder is locked. It
+    /// also removes everything else that a sandboxed compiler has left in the folder.
+    ///
     /// Fails if the file system does not support locks.
     fn lock_work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {
         let key = short_name(Sha256::new_with_prefix(origin.as_os_str().as_encoded_bytes()));
@@ -338,11 +340,7 @@ impl Builder<'_> {
             unit.incremental_origin.as_ref().and_then(|origin| self.lock_work_folder(origin).ok());
         let folder = work_folder.as_ref().map_or(out, |(folder, _lock)| folder);
         let sources = folder.canonicalize().map_err(build_io_error)?.join(SOURCES_DIR);
-        for (path, text) in &unit.files {
-            let file = sources.join(path);
-            let mkdir_result = file.parent().map_or(Ok(()), fs::create_dir_all);
-            mkdir_result.and_then(|()| fs::write(file, text)).map_err(build_io_error)?;
-        }
+        files::write_all(&sources, &unit.files).map_err(build_io_error)?;
         let mut command = Command::new(&self.tools.rustc);
         command.current_dir(&sources).args(["--crate-name", &unit.name, "--crate-type", kind]);
         if work_folder.is_some() {

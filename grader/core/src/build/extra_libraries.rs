@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::cargo::PROFILE;
 use super::manifest::Manifest;
-use super::prebuilt::{HARNESS, REFERENCE, SHARED_FEATURES, SUBMISSION_DEPS};
+use super::names::{HARNESS, REFERENCE, SHARED_FEATURES, SUBMISSION_DEPS};
 use crate::exit::Result;
 use crate::files::write_if_changed;
 use crate::machine;
@@ -107,8 +107,7 @@ pub(super) fn write_package(
     }
     let mut text = String::from("# Written by grader; changes are lost.\n\n");
     let _ = write!(text, "{manifest}");
-    let folder =
-        toolkit.target_dir().join("grader").join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
+    let folder = toolkit.cache_root().join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
     let write = || -> std::io::Result<PathBuf> {
         std::fs::create_dir_all(folder.join("src"))?;
         let file = folder.join(Manifest::FILE);

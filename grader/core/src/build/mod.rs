@@ -3,10 +3,13 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`backends`] | selects the builder for each kind of submission |
-//! | [`artifacts`] | builds the judge and the libraries on first use |
+//! | [`builder`] | holds the toolkit, the sandbox and the settings that a build needs |
+//! | [`artifacts`] | builds the judge and the libraries on first use, once, with `cargo` |
 //! | [`packaged`] | unpacks the judge and the libraries that ship with a prebuilt `grader` |
 //! | [`compiler`] | finds the toolchain that builds libraries and submissions |
-//! | [`prebuilt`] | builds the libraries that submissions link to, once, with `cargo` |
+//! | [`prebuilt`] | describes the compiled libraries that submissions link to |
+//! | `lock_file` | finds the compiled dependencies of a package in `Cargo.lock` |
+//! | `names` | lists the names of the toolkit's packages |
 //! | [`features`] | selects the labs and libraries to build |
 //! | `extra_libraries` | handles the additional libraries that a course allows |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
@@ -23,24 +26,29 @@
 //! | `locks` | finds locks in compiled code that the runtime cannot observe |
 //! | [`lock_rules`] | specifies the labs for which such locks matter |
 //! | `cargo` | runs cargo |
-//! | `cargo_cache` | caches the result of the last cargo build until its inputs change |
+//! | `cargo_memo` | caches the result of the last cargo build until its inputs change |
 //! | `libraries` | lists the libraries that the compiler may read for a submission |
 //! | [`exploration`] | defines the exploration suite |
 //! | [`go`] | adds scenarios to a lab in Go |
 //! | `style_check` | runs the toolchain's formatter and linter for the suite `style` |
 //! | `list` | queries a program for its suites and tests |
-//! | [`servers`] | builds servers in other languages and checks that they respond |
+//! | [`servers`] | copies and builds servers in other languages |
+//! | [`conversation`] | exchanges sample messages with such a server, and checks that it responds |
 //! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
+//!
+//! The build cache, which stores what these modules build, is the module [`backend::cache`].
 
 mod allowed;
 pub mod artifacts;
 pub mod backends;
+pub mod builder;
 pub mod cargo;
-mod cargo_cache;
+mod cargo_memo;
 mod changes;
 mod code;
 pub mod compiler;
+pub mod conversation;
 mod course;
 pub mod exploration;
 mod extra_libraries;
@@ -49,9 +57,11 @@ pub mod go;
 mod incremental;
 mod libraries;
 mod list;
+mod lock_file;
 pub mod lock_rules;
 mod locks;
 pub mod manifest;
+mod names;
 pub mod packaged;
 pub mod prebuilt;
 pub mod rust;
@@ -65,13 +75,12 @@ mod style_check;
 pub mod trial;
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 pub use backend::harness::{Harness, Needs};
-use backend::harness::{TOOL_LIMITS, adopt_orphans, place, request};
+use backend::harness::{adopt_orphans, place};
 use backend::{cache, diagnosis};
 use confine::{Placed, Sandbox};
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
@@ -80,19 +89,21 @@ use runner::{Judge, Program};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
+use crate::embedded;
 use crate::exit::{Result, SETUP, Stop, USAGE};
+use crate::lab::Labs;
 use crate::package::{NoPackage, Package};
+use crate::plan::BaseConfig;
 use crate::plan::command::ServerSpec;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
-use crate::plan::{BaseConfig, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
-use artifacts::Artifacts;
+use artifacts::{Artifacts, BuildFor};
 use backends::{BuildContext, Builder};
+use builder::RustBuilder;
 use features::FeatureSet;
-use prebuilt::BuildFor;
-use rust::{Programs, RustBuilder};
+use rust::Programs;
 use servers::PreparedServers;
 
 /// Creates a harness from the prebuilt executable `program`, and queries the executable for its
@@ -152,12 +163,8 @@ pub fn digest(source: Result<&Source, &NoPackage>) -> String {
 pub fn digest_by(fill: impl FnOnce(&mut Sha256)) -> String {
     let mut hash = Sha256::new();
     fill(&mut hash);
-    let mut text = String::new();
-    for byte in &hash.finalize()[..16] {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    let digest = hash.finalize();
+    format!("{:032x}", u128::from_be_bytes(std::array::from_fn(|index| digest[index])))
 }
 
 /// The key under which results record the hash of a course's custom labs, scenarios and limits.
@@ -178,7 +185,7 @@ fn course_hash(settings: &BuildSettings) -> Result<Option<String>> {
 /// Adds the exploration suite to `catalogue`. The grader itself generates the random scenarios of
 /// this suite.
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
-    catalogue.suites.push(exploration::suite(&catalogue));
+    catalogue.suites.push(exploration::suite_for_lab(Labs::default_to_explore(), &catalogue));
     catalogue
 }
 
@@ -223,12 +230,8 @@ pub fn minimal_harness(
         }
         _ => features::required_by(source, settings).map(|feature_set| {
             with_builder(BuildFor::OneSubmission(&feature_set), base, interrupt, |builder| {
-                let shared = Some(&Builder::Rust(RustBuilder { ..*builder }));
-                build_or_blame(
-                    BuildContext { base, interrupt, shared_builder: shared },
-                    source,
-                    needs,
-                )
+                let shared_builder = Some(&Builder::Rust(RustBuilder { ..*builder }));
+                build_or_blame(BuildContext { base, interrupt, shared_builder }, source, needs)
             })
         }),
     };
@@ -293,20 +296,9 @@ fn build_or_blame(tools: BuildContext<'_>, source: &Source, needs: Needs<'_>) ->
     })
 }
 
-/// Builds the submission like [`harness_for`], for a session that gives points. A failed build
-/// would cost points. Even after an ordinary compiler error, the function therefore checks the
-/// machine by building a known-good submission (a [trial]).
-pub fn harness_for_points(
-    source: &Source,
-    needs: Needs<'_>,
-    base: &BaseConfig,
-    interrupt: &Interrupt,
-) -> Result<Harness> {
-    build_for_points(&BuildContext::new(base, interrupt), source, needs)
-}
-
-/// Builds a submission for grading. A build failure is blamed on the submission only if a second
-/// build also fails and the machine can build a known-good submission (a [trial]).
+/// Builds a submission for grading. A failed build would cost points. Even an ordinary compiler
+/// error is therefore blamed on the submission only if a second build also fails and the machine
+/// can build a known-good submission (a [trial]).
 pub fn build_for_points(
     tools: &BuildContext<'_>,
     source: &Source,
@@ -387,6 +379,19 @@ impl RustBuilder<'_> {
         })
     }
 
+    /// Builds `package` and adds the style suite, which only reads the source code.
+    ///
+    /// The isolation `auto` becomes `full` if the suites would first have to be built for
+    /// single-process runs. Isolated runs do not need that build.
+    fn harness_for_package(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
+        let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
+        let isolation = if would_wait { Isolation::Full } else { isolation };
+        let mut harness =
+            self.harness_for_submission(&self.build_programs(package, isolation)?, isolation)?;
+        harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
+        Ok(harness)
+    }
+
     /// Creates the harness for a submission's `programs`, for runs with the given `isolation`.
     fn harness_for_submission(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
         let mut harness = self.harness_for_program(&programs.node)?;
@@ -403,9 +408,8 @@ impl RustBuilder<'_> {
     pub(crate) fn harness_for_servers(&self, servers: &ServerSpec) -> Result<Harness> {
         // Cache the built servers only for a single submission, because the servers of a whole
         // class would fill the disk.
-        let cache_dir =
-            self.show_progress.then(|| self.toolkit.target_dir().join("grader/servers"));
-        let PreparedServers { command, readable_folders: reads, staging_dir: stage, notes } =
+        let cache_dir = self.show_progress.then(|| self.toolkit.cache_root().join("servers"));
+        let PreparedServers { command, readable_folders, staging_dir, notes } =
             servers::prepare(servers, cache_dir.as_deref(), self)?;
         let executable = place(self.artifacts.judge()?, self.sandbox)?;
         adopt_orphans();
@@ -413,7 +417,8 @@ impl RustBuilder<'_> {
         changes::check_labs(&catalogue, self.settings)?;
         for suite in &mut catalogue.suites {
             let is_declared = servers.implements.iter().any(|kind| suite.tests_kind(kind));
-            suite.implemented = suite.needs.is_none() || (is_declared && servers::can_run(suite));
+            suite.implemented =
+                suite.needs.is_none() || (is_declared && conversation::can_run(suite));
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });
@@ -424,7 +429,8 @@ impl RustBuilder<'_> {
         // launcher.
         let (path, locks) = (program.path.clone(), protocol::Locks::default());
         let judge = Some(Judge { path, locks, anew: false, obeys: true });
-        let program = Program { sources: reads, command: Some(command), judge, ..program };
+        let program =
+            Program { sources: readable_folders, command: Some(command), judge, ..program };
         let mut harness = Harness {
             notes: servers::isolation_warning(self.sandbox)
                 .into_iter()
@@ -434,12 +440,12 @@ impl RustBuilder<'_> {
             toolkit_time: self.artifacts.build_time(),
             ..Harness::new(
                 program,
-                (vec![executable], stage),
+                (vec![executable], staging_dir),
                 self.sandbox,
                 with_exploration(catalogue),
             )
         };
-        let greeting = servers::check_server_starts(&harness, servers, self);
+        let greeting = conversation::check_server_starts(&harness, servers, self);
         if !starts::speed_up_startup(
             &mut harness,
             servers,

@@ -7,56 +7,26 @@
 //! Each program is cached under a hash of all its inputs. A program therefore never changes while
 //! it is in use, and identical submissions in a class are built only once.
 
-use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use backend::refusal::refused;
-use confine::Sandbox;
 use protocol::{Isolation, Locks};
 use sha2::{Digest, Sha256};
 
-use super::artifacts::Artifacts;
+use super::builder::RustBuilder;
 use super::cache::{self, Hold, PROGRAM, keep, short_name};
-use super::incremental::CACHE_DIR;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
-use super::rustc::{self, BuildError, CompileError, extern_arguments, option, path_argument};
+use super::rustc::{self, BuildError, CompileError, INCREMENTAL_DIR};
 use super::sources::Sources;
-use super::stage::{DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild};
-use super::{COURSE_INPUT_NAME, course_hash};
+use super::stage::{
+    Code, DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild, UNSAFE_LINTS,
+};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
-use crate::plan::BaseConfig;
-use crate::plan::scoring::TestPatterns;
-use crate::plan::toolkit::Toolkit;
-use crate::settings::BuildSettings;
-use crate::signals::Interrupt;
-
-/// Builds Rust submissions. It holds the toolkit, the sandbox and the settings that a build needs.
-pub struct RustBuilder<'a> {
-    /// The toolkit whose crates the submissions are built with.
-    pub toolkit: &'a Toolkit,
-    /// The judge, and the libraries to link to.
-    pub artifacts: &'a Artifacts<'a>,
-    /// The sandbox that the compiler runs in.
-    pub sandbox: &'a Sandbox,
-    /// The course's build settings, which specify what a submission may use.
-    pub settings: &'a BuildSettings,
-    /// Cancels the build when the grader receives a signal.
-    pub interrupt: &'a Interrupt,
-    /// Whether to display the progress of the build.
-    pub show_progress: bool,
-    /// Whether to compile for a debugger, with full debug information and without optimization.
-    pub for_debugger: bool,
-    /// Path of the Go toolchain from the settings, if they specify one.
-    pub go_toolchain: Option<&'a Path>,
-    /// Patterns that match the hidden tests. A submission must not see these tests outside of their
-    /// own runs.
-    pub hidden_tests: &'a TestPatterns,
-}
 
 /// The executables that are built from a submission.
 pub struct Programs {
@@ -71,40 +41,7 @@ pub struct Programs {
 /// Version of the cache key. Changing this value causes every program to be rebuilt.
 const CACHE_KEY_VERSION: u8 = 6;
 
-impl<'a> RustBuilder<'a> {
-    /// Creates a builder that displays no progress, for building several submissions concurrently.
-    pub fn quiet(artifacts: &'a Artifacts<'a>, base: &'a BaseConfig) -> Self {
-        let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
-        let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
-        let go_toolchain = base.settings.go.toolchain.as_deref();
-        Self {
-            toolkit,
-            artifacts,
-            sandbox,
-            settings,
-            interrupt,
-            show_progress: false,
-            for_debugger,
-            go_toolchain,
-            hidden_tests: &base.hidden_tests,
-        }
-    }
-}
-
 impl RustBuilder<'_> {
-    /// Returns the build settings and tool versions that a grade depends on, as pairs of a
-    /// descriptive name and a value.
-    pub fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        let mut terms = vec![
-            ("sandbox", self.sandbox.mode().to_string()),
-            ("build.allow-unsafe", self.settings.allow_unsafe.to_string()),
-            ("build.dependencies", self.settings.dependencies.to_string()),
-        ];
-        terms.extend(self.artifacts.terms()?);
-        terms.extend(course_hash(self.settings)?.map(|course| (COURSE_INPUT_NAME, course)));
-        Ok(terms)
-    }
-
     /// Builds the programs of the submission in `package`, for runs with the given `isolation`.
     pub fn build_programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
         let refused = |refusals: Vec<Refusal>| refused(&package.name, &package.path, &refusals);
@@ -114,17 +51,10 @@ impl RustBuilder<'_> {
             Isolation::Auto | Isolation::None => self.artifacts.both_sides()?,
         };
         let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refused)?;
-        let name = sources.manifest.name.clone();
         let incremental_dir = self.incremental_folder(package, &sources, &prebuilt.library_folder);
-        let parts = ProgramInputs {
-            prebuilt,
-            name,
-            sources: Some(sources),
-            dependencies,
-            library: None,
-            incremental_dir,
-        };
-        self.build_all(&parts, isolation)
+        let inputs =
+            ProgramInputs { prebuilt, code: Code::Sources(sources), dependencies, incremental_dir };
+        self.build_all(&inputs, isolation)
             .map_err(|failure| failure.into_stop(|error| submission_build_error(package, &error)))
     }
 
@@ -143,13 +73,10 @@ impl RustBuilder<'_> {
         let prebuilt = self.artifacts.node_side()?;
         let dependencies = resolve_dependencies(&sources, prebuilt)
             .map_err(|refusals| sample_build_error(CompileError::Other(refusals[0].to_string())))?;
-        let (name, sources) = ("nothing".into(), Some(sources));
         Ok(ProgramInputs {
             prebuilt,
-            name,
-            sources,
+            code: Code::Sources(sources),
             dependencies,
-            library: None,
             incremental_dir: None,
         })
     }
@@ -163,9 +90,9 @@ impl RustBuilder<'_> {
         };
         cache::check()?;
         let stage = cache::temp_folder(&self.toolkit.programs_folder(), "trial").map_err(failed)?;
-        let (parts, folder) = (self.empty_submission()?, stage.path());
+        let (inputs, folder) = (self.empty_submission()?, stage.path());
         let stage =
-            StagedBuild { builder: self, parts: &parts, staging_dir: folder, final_dir: folder };
+            StagedBuild { builder: self, inputs: &inputs, staging_dir: folder, final_dir: folder };
         stage.build().map_err(|failure| failure.into_stop(sample_build_error))?;
         self.harness_for_program(&folder.join(PROGRAM)).map(drop)
     }
@@ -181,12 +108,10 @@ impl RustBuilder<'_> {
         };
         let prebuilt = self.artifacts.both_sides()?;
         let library = prebuilt.reference.clone().ok_or_else(missing)?;
-        let parts = ProgramInputs {
+        let inputs = ProgramInputs {
             prebuilt,
-            name: "reference".into(),
-            sources: None,
+            code: Code::Reference(library),
             dependencies: Vec::new(),
-            library: Some(library),
             incremental_dir: None,
         };
         let link_error = |error: CompileError| {
@@ -197,7 +122,7 @@ impl RustBuilder<'_> {
             )
             .with_details(details)
         };
-        self.build_all(&parts, isolation).map_err(|failure| failure.into_stop(link_error))
+        self.build_all(&inputs, isolation).map_err(|failure| failure.into_stop(link_error))
     }
 
     /// Builds the node executable, which hosts the submission's servers. Unless `isolation` is
@@ -207,18 +132,18 @@ impl RustBuilder<'_> {
     /// order of some hash maps, are then the same as in a graded run.
     fn build_all(
         &self,
-        parts: &ProgramInputs<'_>,
+        inputs: &ProgramInputs<'_>,
         isolation: Isolation,
     ) -> Result<Programs, BuildError> {
         #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
         let (node, node_hold) =
-            self.get_or_build(parts, &parts.prebuilt.node, |stage| stage.build())?;
+            self.get_or_build(inputs, &inputs.prebuilt.node, |stage| stage.build())?;
         if isolation == Isolation::Full {
             return Ok(Programs { node, single_process: None, _holds: vec![node_hold] });
         }
-        let harness = &parts.prebuilt.suites().harness;
+        let harness = &inputs.prebuilt.suites().harness;
         let (program, hold) =
-            self.get_or_build(parts, harness, |stage| stage.link_with_judge(&node, harness))?;
+            self.get_or_build(inputs, harness, |stage| stage.link_with_judge(&node, harness))?;
         Ok(Programs { node, single_process: Some(program), _holds: vec![node_hold, hold] })
     }
 
@@ -227,7 +152,7 @@ impl RustBuilder<'_> {
     /// program's `main` function.
     fn get_or_build(
         &self,
-        parts: &ProgramInputs<'_>,
+        inputs: &ProgramInputs<'_>,
         host: &Path,
         build: impl FnOnce(&StagedBuild<'_>) -> Result<(), BuildError>,
     ) -> Result<(PathBuf, Hold), BuildError> {
@@ -244,8 +169,8 @@ impl RustBuilder<'_> {
         let programs_dir = self.toolkit.programs_folder();
         let folder = programs_dir.join(format!(
             "{}-{}",
-            parts.name,
-            self.cache_key(parts, host).map_err(failed)?
+            inputs.code.name(),
+            self.cache_key(inputs, host).map_err(failed)?
         ));
         let program = folder.join(PROGRAM);
         let hold = cache::hold(&folder);
@@ -254,7 +179,7 @@ impl RustBuilder<'_> {
         }
         let stage = cache::temp_folder(&programs_dir, "building").map_err(failed)?;
         let staged =
-            StagedBuild { builder: self, parts, staging_dir: stage.path(), final_dir: &folder };
+            StagedBuild { builder: self, inputs, staging_dir: stage.path(), final_dir: &folder };
         if let Err(error) = build(&staged) {
             // Check whether a full or read-only cache caused the failure. Do that now, before the
             // files of the failed build are deleted and their space is free again.
@@ -268,12 +193,9 @@ impl RustBuilder<'_> {
     }
 
     /// Returns the cache key of a program, which is a hash of all its inputs.
-    fn cache_key(&self, parts: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
+    fn cache_key(&self, inputs: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
-        let mut add = |bytes: &[u8]| {
-            hash.update((bytes.len() as u64).to_le_bytes());
-            hash.update(bytes);
-        };
+        let mut add = |bytes: &[u8]| backend::interface::add(&mut hash, bytes);
         add(&[CACHE_KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
         if self.for_debugger {
             add(DEBUGGER_FLAGS.concat().as_bytes());
@@ -281,15 +203,15 @@ impl RustBuilder<'_> {
         if !rustc::should_optimize() {
             add(b"unoptimized");
         }
-        if parts.incremental_dir.is_some() {
-            add(CACHE_DIR.as_bytes());
+        if inputs.incremental_dir.is_some() {
+            add(INCREMENTAL_DIR.as_bytes());
         }
         // Include the sandbox mode, because an unsandboxed compiler may have read files that a
         // sandboxed compiler cannot read.
         add(self.sandbox.mode().to_string().as_bytes());
-        add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
-        let libraries = parts.dependencies.iter().map(|(_, file)| file).chain(&parts.library);
-        for file in libraries.map(PathBuf::as_path).chain([host]) {
+        add(inputs.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
+        let dependencies = inputs.dependencies.iter().map(|(_, file)| file.as_path());
+        for file in dependencies.chain(inputs.code.compiled_library()).chain([host]) {
             let metadata = file.metadata()?;
             let mtime =
                 metadata.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
@@ -300,12 +222,14 @@ impl RustBuilder<'_> {
             add(&metadata.len().to_le_bytes());
             add(&mtime.as_nanos().to_le_bytes());
         }
-        for (name, _) in &parts.dependencies {
+        for (name, _) in &inputs.dependencies {
             add(name.as_bytes());
         }
-        for (file, text) in parts.sources.iter().flat_map(|sources| &sources.files) {
-            add(file.as_os_str().as_encoded_bytes());
-            add(text.as_bytes());
+        if let Code::Sources(sources) = &inputs.code {
+            for (file, text) in &sources.files {
+                add(file.as_os_str().as_encoded_bytes());
+                add(text.as_bytes());
+            }
         }
         Ok(short_name(hash))
     }
@@ -336,58 +260,8 @@ pub fn read_found_locks(program: &Path) -> Result<Locks> {
     locks.map_err(|error| machine::fault(format_args!("cannot read `{}`", file.display()), error))
 }
 
-/// Returns the arguments for compiling a submission's library. The compiler and the linter use the
-/// same arguments.
-pub(super) fn library_arguments(
-    sources: &Sources,
-    dependencies: &[(String, PathBuf)],
-    prebuilt: &Prebuilt,
-    settings: &BuildSettings,
-) -> Vec<OsString> {
-    let manifest = &sources.manifest;
-    let mut arguments = rustc::flags(&manifest.edition);
-    arguments.extend(option("--crate-name", &manifest.crate_name));
-    arguments.extend(option("--crate-type", "lib"));
-    arguments.extend(option("-C", "metadata=submission"));
-    arguments.extend(option("-L", path_argument("dependency", &prebuilt.library_folder)));
-    if !settings.allow_unsafe {
-        for lint in UNSAFE_LINTS {
-            arguments.extend(option("-F", lint));
-        }
-    }
-    for feature in &manifest.features {
-        arguments.extend(option("--cfg", format!("feature={feature:?}")));
-    }
-    for (name, file) in dependencies {
-        arguments.extend(extern_arguments(name, file));
-    }
-    // Prefix the root file with `./`, so that its name cannot be parsed as an option or an argument
-    // file. The remapping removes the prefix from source locations.
-    arguments.extend(option("--remap-path-prefix", ".="));
-    arguments.push(Path::new(".").join(&manifest.library).into());
-    arguments
-}
-
-/// The lints that detect unsafe code. The second lint is needed because, before edition 2024,
-/// `unsafe_code` does not detect an `extern` block, even if that block specifies a file for the
-/// linker.
-const UNSAFE_LINTS: [&str; 2] = ["unsafe_code", "missing_unsafe_on_extern"];
 /// The compiler's error codes for a name that is missing or private.
 const NOT_FOUND_ERROR_CODES: &[&str] = &["E0425", "E0603"];
-
-/// Returns the environment variables with which cargo describes a package during its build.
-pub(super) fn cargo_env_vars(manifest: &Manifest) -> Vec<(&'static str, String)> {
-    let version: Vec<&str> = manifest.version.split(['.', '-', '+']).collect();
-    let part = |index: usize| version.get(index).copied().unwrap_or("0").to_owned();
-    vec![
-        ("CARGO_PKG_NAME", manifest.name.clone()),
-        ("CARGO_PKG_VERSION", manifest.version.clone()),
-        ("CARGO_PKG_VERSION_MAJOR", part(0)),
-        ("CARGO_PKG_VERSION_MINOR", part(1)),
-        ("CARGO_PKG_VERSION_PATCH", part(2)),
-        ("CARGO_CRATE_NAME", manifest.crate_name.clone()),
-    ]
-}
 
 /// Returns the error for a failed build of the toolkit's own sample submission, which indicates a
 /// problem with the machine.

@@ -6,15 +6,15 @@
 //! submission's folder.
 
 use std::ffi::OsStr;
-use std::fs;
-use std::io;
+
 use std::path::{Path, PathBuf};
 
 use backend::work::{Files, LeftOut, Rules};
 use confine::files::Unreadable;
 use confine::walk::Entry;
 
-use super::manifest::{Manifest, PLAIN_PATH_RULE, Refusal, inherited_edition, is_plain_path};
+use super::manifest::names::{PLAIN_PATH_RULE, is_plain_path};
+use super::manifest::{Manifest, Refusal, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 
 /// The manifest and the source files of a Rust submission.
@@ -73,21 +73,8 @@ impl Sources {
         files.push((Manifest::FILE.into(), text));
         files.sort();
         let read_config = |file| files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).ok();
-        let rustfmt = RUSTFMT_FILES.iter().find_map(read_config);
-        Ok(Self { manifest, files, rustfmt_config: rustfmt })
-    }
-
-    /// Writes the source files and the manifest to `folder`.
-    ///
-    /// # Errors
-    /// Fails if a file or folder cannot be written.
-    pub(super) fn write(&self, folder: &Path) -> io::Result<()> {
-        for (file, text) in &self.files {
-            let file = folder.join(file);
-            fs::create_dir_all(file.parent().unwrap_or(folder))?;
-            fs::write(file, text)?;
-        }
-        Ok(())
+        let rustfmt_config = RUSTFMT_FILES.iter().find_map(read_config);
+        Ok(Self { manifest, files, rustfmt_config })
     }
 }
 
@@ -192,6 +179,7 @@ fn collect_sources(
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::ffi::OsStrExt;
     use std::os::unix::fs::symlink;
 

@@ -11,18 +11,20 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use backend::refusal::refused;
 use style::{ToolError, ToolOutput, tools};
 
+use super::builder::RustBuilder;
 use super::prebuilt::Prebuilt;
-use super::rust::{RustBuilder, cargo_env_vars, library_arguments, resolve_dependencies};
+use super::rust::resolve_dependencies;
 use super::rustc::{ToolExit, ToolInvocation, option};
 use super::sources::Sources;
+use super::stage::{cargo_env_vars, library_arguments};
 use crate::exit::Result;
+use crate::files::write_all;
 use crate::machine;
 use crate::package::Package;
 use crate::process::Line;
-use crate::terminal::Activity;
-use backend::refusal::refused;
 
 /// Subfolder of the style check's work folder that contains the sources. The tools write their
 /// output to the rest of the work folder.
@@ -63,11 +65,7 @@ impl RustBuilder<'_> {
         };
         check.write_inputs().map_err(io_fault)?;
 
-        let mut activity = if self.show_progress {
-            Activity::new(format!("checking the code style of `{}`", package.name))
-        } else {
-            Activity::unseen()
-        };
+        let mut activity = self.activity(format!("checking the code style of `{}`", package.name));
         activity.at("running rustfmt");
         let rust_sources = check.rust_sources();
         let mut formatted = BTreeMap::new();
@@ -93,7 +91,7 @@ impl StyleCheck<'_> {
         let source = self.work_folder.join(SOURCE_FOLDER);
         fs::create_dir(&source)?;
         fs::create_dir(self.work_folder.join(CLIPPY_CONFIG_FOLDER))?;
-        self.sources.write(&source)?;
+        write_all(&source, &self.sources.files)?;
         // Always write a `rustfmt.toml`, even an empty one. Without it, rustfmt would search the
         // parent folders and use the toolkit's settings.
         fs::write(
@@ -178,21 +176,21 @@ impl StyleCheck<'_> {
     fn tool_invocation<'a>(
         &'a self,
         tool: &'a str,
-        folder: &'a Path,
+        working_dir: &'a Path,
         arguments: Vec<OsString>,
-        variables: &'a [(&'static str, String)],
+        env_vars: &'a [(&'static str, String)],
     ) -> ToolInvocation<'a> {
         let (prebuilt, sandbox) = (self.prebuilt, self.builder.sandbox);
         ToolInvocation {
             tool,
             compiler: &prebuilt.compiler,
             sandbox,
-            working_dir: folder,
+            working_dir,
             output_dir: self.work_folder,
             library_dir: &prebuilt.library_folder,
             readable_files: Vec::new(),
             arguments,
-            env_vars: variables,
+            env_vars,
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Resolves the flags, the environment variables and the settings file into the plan of a command.
 
 pub mod command;
-pub mod embedded;
 pub mod environment;
 mod failed;
+pub mod finders;
 pub mod isolation;
 pub mod jobs;
 pub mod late;
@@ -31,7 +31,6 @@ use reports::Shard;
 use crate::cli::values::{CacheSize, Count, ExploreLimit, Seed};
 use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
-use crate::explore::graded;
 use crate::files::{absolute, current_folder};
 use crate::history::HistoryStore;
 use crate::lab;
@@ -149,6 +148,13 @@ impl BaseConfig {
         Cache::new(toolkit.target_dir(), cache_home.as_deref(), self.cache_size.0)
     }
 
+    /// Returns the path by which reports and the history identify `source`. Returns `None` for the
+    /// toolkit's reference solutions.
+    pub(crate) fn reported_path<'a>(&self, source: &'a Source) -> Option<&'a Path> {
+        let reference = self.toolkit().ok().and_then(|toolkit| toolkit.reference_folder());
+        Some(source.path()).filter(|path| reference.as_deref() != Some(*path))
+    }
+
     /// Returns the toolkit that a student's package should link to.
     pub fn toolkit_to_link(&self) -> Result<Toolkit> {
         Toolkit::find_for_linking(self.toolkit_override.as_deref())
@@ -165,7 +171,7 @@ impl BaseConfig {
             settings: self.settings.go.clone(),
             allow_unsafe: self.settings.build.allow_unsafe,
             sandbox: self.sandbox.clone(),
-            target: self.toolkit()?.target_dir().join("grader"),
+            target: self.toolkit()?.cache_root(),
             date: self.start_date,
         };
         Ok(GoBuilder::new(base, race, interrupt, show_progress)?
@@ -464,7 +470,7 @@ impl TestPlan {
     pub fn exploration_limit(&self, catalogue: &Catalogue) -> Option<ExploreLimit> {
         let suites = self.selection.apply(catalogue).unwrap_or_default();
         let explores = suites.iter().any(|suite| suite.kind == SuiteKind::Explores);
-        explores.then(|| self.explore.unwrap_or(graded::DEFAULT_LIMIT))
+        explores.then(|| self.explore.unwrap_or(ExploreLimit::DEFAULT))
     }
 
     /// Returns an error if the exploration alone would use up `time_limit`, the time for all tests.
