@@ -6,6 +6,7 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -146,7 +147,7 @@ impl Target {
         };
         match fs::metadata(&path) {
             Ok(metadata) if metadata.is_dir() => Err(io::ErrorKind::IsADirectory.into()),
-            Ok(metadata) if is_pipe(&metadata) => Ok(Self::Pipe(open_pipe(&path)?)),
+            Ok(metadata) if metadata.file_type().is_fifo() => Ok(Self::Pipe(open_pipe(&path)?)),
             Ok(metadata) if !metadata.is_file() => Ok(Self::Stream),
             Ok(_) => {
                 File::options().append(true).open(&path)?;
@@ -195,11 +196,8 @@ fn create_temp_file(path: &Path) -> io::Result<NamedTempFile> {
         let reason = format!("the folder `{}` does not exist", folder.display());
         return Err(io::Error::new(io::ErrorKind::NotFound, reason));
     }
-    let mut builder = tempfile::Builder::new();
-    builder.prefix(".report-");
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
-    builder.tempfile_in(folder)
+    let permissions = fs::Permissions::from_mode(0o666);
+    tempfile::Builder::new().prefix(".report-").permissions(permissions).tempfile_in(folder)
 }
 
 fn replace_file(path: &Path, contents: &[u8]) -> io::Result<()> {
@@ -219,21 +217,8 @@ fn replace_file(path: &Path, contents: &[u8]) -> io::Result<()> {
         write_and_flush(&mut file, contents)?;
         return file.sync_all();
     }
-    // Sync the parent folder if the system supports it, because the rename is durable only once the
-    // folder is on disk.
-    #[cfg(unix)]
-    File::open(parent_folder(path))?.sync_all()?;
-    Ok(())
-}
-
-#[cfg(unix)]
-fn is_pipe(metadata: &fs::Metadata) -> bool {
-    std::os::unix::fs::FileTypeExt::is_fifo(&metadata.file_type())
-}
-
-#[cfg(not(unix))]
-fn is_pipe(_: &fs::Metadata) -> bool {
-    false
+    // Sync the parent folder, because the rename is durable only once the folder is on disk.
+    File::open(parent_folder(path))?.sync_all()
 }
 
 /// Opens a named pipe for writing without blocking. Returns an error if the pipe has no reader.

@@ -2,6 +2,7 @@
 //! start, and a report file must be either complete or absent.
 
 use std::fs;
+use std::os::unix::fs::{FileTypeExt, PermissionsExt, symlink};
 use std::path::Path;
 
 use insta::assert_snapshot;
@@ -63,39 +64,32 @@ fn report_writer_treats_a_dash_as_stdout() {
     assert!(!Writer::open(Path::new("/dev/null")).unwrap().is_stdout());
 }
 
-#[cfg(unix)]
-mod unix {
-    use std::os::unix::fs::{FileTypeExt, PermissionsExt, symlink};
+#[test]
+fn report_writer_writes_to_a_device_without_replacing_the_device() {
+    Writer::open(Path::new("/dev/null")).unwrap().write(b"report").unwrap();
+    assert!(fs::metadata("/dev/null").unwrap().file_type().is_char_device());
+}
 
-    use super::*;
+#[test]
+fn report_writer_writes_to_the_target_of_a_symlink() {
+    let folder = tempfile::tempdir().unwrap();
+    let (file, link) = (folder.path().join("file"), folder.path().join("link"));
+    fs::write(&file, "old").unwrap();
+    symlink("file", &link).unwrap();
+    Writer::open(&link).unwrap().write(b"new").unwrap();
+    assert!(fs::symlink_metadata(&link).unwrap().is_symlink());
+    assert_eq!(fs::read(&file).unwrap(), b"new");
+}
 
-    #[test]
-    fn report_writer_writes_to_a_device_without_replacing_the_device() {
-        Writer::open(Path::new("/dev/null")).unwrap().write(b"report").unwrap();
-        assert!(fs::metadata("/dev/null").unwrap().file_type().is_char_device());
-    }
-
-    #[test]
-    fn report_writer_writes_to_the_target_of_a_symlink() {
-        let folder = tempfile::tempdir().unwrap();
-        let (file, link) = (folder.path().join("file"), folder.path().join("link"));
-        fs::write(&file, "old").unwrap();
-        symlink("file", &link).unwrap();
-        Writer::open(&link).unwrap().write(b"new").unwrap();
-        assert!(fs::symlink_metadata(&link).unwrap().is_symlink());
-        assert_eq!(fs::read(&file).unwrap(), b"new");
-    }
-
-    #[test]
-    fn report_file_gets_default_permissions_or_keeps_existing_permissions() {
-        let folder = tempfile::tempdir().unwrap();
-        let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
-        let (ours, other) = (folder.path().join("ours"), folder.path().join("other"));
-        fs::write(&other, "").unwrap();
-        Writer::open(&ours).unwrap().write(b"new").unwrap();
-        assert_eq!(mode(&ours), mode(&other));
-        fs::set_permissions(&other, fs::Permissions::from_mode(0o640)).unwrap();
-        Writer::open(&other).unwrap().write(b"new").unwrap();
-        assert_eq!(mode(&other), 0o640);
-    }
+#[test]
+fn report_file_gets_default_permissions_or_keeps_existing_permissions() {
+    let folder = tempfile::tempdir().unwrap();
+    let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+    let (ours, other) = (folder.path().join("ours"), folder.path().join("other"));
+    fs::write(&other, "").unwrap();
+    Writer::open(&ours).unwrap().write(b"new").unwrap();
+    assert_eq!(mode(&ours), mode(&other));
+    fs::set_permissions(&other, fs::Permissions::from_mode(0o640)).unwrap();
+    Writer::open(&other).unwrap().write(b"new").unwrap();
+    assert_eq!(mode(&other), 0o640);
 }

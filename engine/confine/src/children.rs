@@ -109,8 +109,7 @@ pub(crate) fn capture_stdout(command: &mut Command) -> io::Result<Vec<u8>> {
 /// are registered, so they are not treated as orphans.
 ///
 /// # Errors
-/// Fails if the system does not support subreapers. Only Linux supports them.
-#[cfg(target_os = "linux")]
+/// Fails if the kernel refuses to make this process a subreaper.
 pub fn adopt_orphans() -> io::Result<()> {
     let _spawn_guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
     if !adopts_orphans() {
@@ -120,15 +119,6 @@ pub fn adopt_orphans() -> io::Result<()> {
         IS_SUBREAPER.store(true, Ordering::Release);
     }
     Ok(())
-}
-
-/// Would make this process adopt its orphaned descendants, which only Linux supports.
-///
-/// # Errors
-/// Always fails on this platform.
-#[cfg(not(target_os = "linux"))]
-pub fn adopt_orphans() -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Returns whether this process adopts its orphaned descendants.

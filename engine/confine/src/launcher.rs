@@ -7,8 +7,8 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, exit};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::Error;
 use crate::launch_config::{LAUNCH_FLAG, LaunchConfig, PROBE_FLAG};
+use crate::{Error, linux};
 
 /// Exit code of a launcher that could not confine or start the program. The program may use the
 /// same code, so the launcher also prints a secret token before its error message.
@@ -47,7 +47,7 @@ fn launch(mut args: ArgsOs) -> ! {
 /// [command](crate::Job::command_of_ours). The process must be single-threaded.
 pub fn obey(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
-    if let Err(error) = confine(&config) {
+    if let Err(error) = linux::confine(&config) {
         exit_with_error(&config, &error);
     }
 }
@@ -58,8 +58,7 @@ pub fn obey(config_json: &str) {
 /// rules](crate::Rules::for_fork_server).
 pub fn obey_in_fork(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
-    #[cfg(target_os = "linux")]
-    if let Err(error) = crate::linux::confine_fork(&config) {
+    if let Err(error) = linux::confine_fork(&config) {
         exit_with_error(&config, &error);
     }
 }
@@ -72,8 +71,7 @@ pub fn obey_in_fork(config_json: &str) {
 pub fn obey_for_forks(config_json: &str) {
     obey(config_json);
     let config = parse_config(config_json.as_bytes());
-    #[cfg(target_os = "linux")]
-    if let Err(error) = crate::linux::deny_child_processes(&config) {
+    if let Err(error) = linux::deny_child_processes(&config) {
         exit_with_error(&config, &error);
     }
 }
@@ -97,34 +95,14 @@ fn confine_and_exec(
     args: ArgsOs,
 ) -> Result<Infallible, Error> {
     crate::inherited::close();
-    confine(config)?;
+    linux::confine(config)?;
     let error = Command::new(&program).args(args).exec();
     Err(Error::Program { program, error })
 }
 
-#[cfg(target_os = "linux")]
-fn confine(config: &LaunchConfig) -> Result<(), Error> {
-    crate::linux::confine(config)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn confine(_config: &LaunchConfig) -> Result<(), Error> {
-    Ok(())
-}
-
 fn probe(mut args: ArgsOs) -> ! {
     let id = args.next().and_then(|arg| arg.to_str()?.parse().ok());
-    let json = serde_json::to_string(&probe_features(id)).expect("always JSON");
+    let json = serde_json::to_string(&linux::probe(id)).expect("always JSON");
     println!("{json}");
     exit(0)
-}
-
-#[cfg(target_os = "linux")]
-fn probe_features(id: Option<u32>) -> crate::launch_config::ProbeResult {
-    crate::linux::probe(id)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn probe_features(_id: Option<u32>) -> crate::launch_config::ProbeResult {
-    crate::launch_config::ProbeResult::unavailable(crate::protection::NotInForce::OtherSystem)
 }

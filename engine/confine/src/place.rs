@@ -9,11 +9,13 @@ use std::io;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use crate::walk;
+use rustix::fs::{Access, StatVfsMountFlags, access, statvfs};
+use rustix::process::{Gid, Uid};
+use rustix::thread::{set_thread_groups, set_thread_res_gid, set_thread_res_uid};
 use tempfile::{Builder, TempDir};
 
-#[cfg(target_os = "linux")]
 use crate::user_ids::UserId;
+use crate::walk;
 
 /// A program at a path that sandboxed jobs can access.
 #[derive(Debug)]
@@ -129,12 +131,7 @@ pub(crate) fn is_accessible(path: &Path) -> bool {
 /// Checks access to `path` with the user ID of a job. The mode bits are not enough, because some
 /// file systems admit only the user who mounted them, and others forbid execution. Returns `true`
 /// if this process cannot switch users to run the check.
-#[cfg(target_os = "linux")]
 fn job_user_can_access(path: &Path) -> bool {
-    use rustix::fs::{Access, access};
-    use rustix::process::{Gid, Uid};
-    use rustix::thread::{set_thread_groups, set_thread_res_gid, set_thread_res_uid};
-
     // Reserve an unused user ID, so that no job can interfere with the thread that runs the check.
     let Ok(id) = UserId::reserve() else { return true };
     let (user, group) = (Uid::from_raw(id.id()), Gid::from_raw(id.id()));
@@ -151,11 +148,6 @@ fn job_user_can_access(path: &Path) -> bool {
     })
 }
 
-#[cfg(not(target_os = "linux"))]
-fn job_user_can_access(_path: &Path) -> bool {
-    true
-}
-
 fn has_mode_bits(metadata: &Metadata, bits: u32) -> bool {
     metadata.permissions().mode() & bits == bits
 }
@@ -168,17 +160,9 @@ pub(crate) fn find_public_temp() -> Option<PathBuf> {
 }
 
 /// Returns whether the file system of `folder` is writable and allows programs to be executed.
-#[cfg(target_os = "linux")]
 fn can_host_programs(folder: &Path) -> bool {
-    use rustix::fs::{StatVfsMountFlags, statvfs};
-
     let blocking_flags = StatVfsMountFlags::NOEXEC | StatVfsMountFlags::RDONLY;
     statvfs(folder).is_ok_and(|stats| !stats.f_flag.intersects(blocking_flags))
-}
-
-#[cfg(not(target_os = "linux"))]
-fn can_host_programs(_folder: &Path) -> bool {
-    true
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::protection::Kind;
-use crate::{Error, Mode, Rules, Sandbox};
+use crate::{Error, Mode, Rules, Sandbox, linux};
 
 /// Specifies which kernel mechanisms a process uses to isolate itself from other processes. The
 /// process uses the same mechanisms as the sandbox in which it runs.
@@ -42,7 +42,7 @@ impl Seal {
     /// Fails if the kernel rejects a restriction.
     pub fn enforce(self) -> Result<(), Error> {
         let executable = std::env::current_exe().map_err(Error::Executable)?;
-        self.enforce_with(&Rules { read: vec![executable], ..Rules::default() }, false)
+        linux::seal(self, &Rules { read: vec![executable], ..Rules::default() }, false)
     }
 
     /// Permanently isolates a process that runs on the simulated clock. Afterwards, the process can
@@ -53,9 +53,8 @@ impl Seal {
     /// # Errors
     /// Fails if the kernel rejects a restriction.
     pub fn enforce_on_guest(self) -> Result<(), Error> {
-        #[cfg(target_os = "linux")]
         if self.calls {
-            return crate::linux::seal_compute_only();
+            return linux::seal_compute_only();
         }
         self.enforce()
     }
@@ -66,7 +65,7 @@ impl Seal {
     /// # Errors
     /// Fails if the kernel rejects a restriction.
     pub fn enforce_before(self, program: &Path) -> Result<(), Error> {
-        self.enforce_with(&Rules::minimal_for_program(program), false)
+        linux::seal(self, &Rules::minimal_for_program(program), false)
     }
 
     /// Permanently isolates a process that is about to execute a server written in any language.
@@ -78,16 +77,6 @@ impl Seal {
     /// # Errors
     /// Fails if the kernel rejects a restriction.
     pub fn enforce_before_server(self, folders: &[PathBuf]) -> Result<(), Error> {
-        self.enforce_with(&Rules::of_server(folders), true)
-    }
-
-    #[cfg(target_os = "linux")]
-    fn enforce_with(self, rules: &Rules, may_stat_paths: bool) -> Result<(), Error> {
-        crate::linux::seal(self, rules, may_stat_paths)
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    fn enforce_with(self, _rules: &Rules, _may_stat_paths: bool) -> Result<(), Error> {
-        Ok(())
+        linux::seal(self, &Rules::of_server(folders), true)
     }
 }

@@ -6,8 +6,8 @@
 
 use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
-
-use std::os::unix::net::UnixDatagram;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 
 /// The range of user IDs for sandboxed jobs. No real account should use an ID in this range.
 pub(crate) const JOB_USER_IDS: RangeInclusive<u32> = 60_706..=61_183;
@@ -47,21 +47,12 @@ impl UserId {
     }
 }
 
-#[cfg(target_os = "linux")]
 fn lock_user_id(id: u32) -> io::Result<UnixDatagram> {
-    use std::os::linux::net::SocketAddrExt;
-    use std::os::unix::net::SocketAddr;
-
     let address = SocketAddr::from_abstract_name(format!("confine/user/{id}"))?;
     UnixDatagram::bind_addr(&address)
 }
 
-#[cfg(not(target_os = "linux"))]
-fn lock_user_id(_id: u32) -> io::Result<UnixDatagram> {
-    Err(ErrorKind::Unsupported.into())
-}
-
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests {
     use super::*;
 

@@ -2,8 +2,7 @@
 //!
 //! A write normally finishes almost instantly, so a crash or stall rarely leaves a partly written
 //! file. This module lets a test choose where a write stalls. It intercepts every call to the C
-//! library's `write` on a regular file, which is the function that `std::fs` uses. This works only
-//! on Linux.
+//! library's `write` on a regular file, which is the function that `std::fs` uses.
 //!
 //! ```
 //! use labrt::disk::{self, Disk, Held};

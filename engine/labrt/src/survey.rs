@@ -1,16 +1,13 @@
 //! Finds out what the OS threads of a process are waiting for, and for how long.
 //!
 //! This module is for processes that run on the real clock and use the standard library's threads,
-//! locks and channels. It works only on Linux, and reports no threads on other systems.
+//! locks and channels.
 
-#[cfg(target_os = "linux")]
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-#[cfg(target_os = "linux")]
 use crate::os::threads::{self, ThreadId};
 use crate::waits::Thread;
-#[cfg(target_os = "linux")]
 use crate::waits::{ACCEPT_WAIT, LOCK_WAIT, READ_WAIT, Wait};
 
 /// Tracks how long each thread of this process has been idle. The precision depends on how often
@@ -28,12 +25,10 @@ use crate::waits::{ACCEPT_WAIT, LOCK_WAIT, READ_WAIT, Wait};
 #[derive(Debug)]
 pub struct Survey {
     start_time: Instant,
-    #[cfg(target_os = "linux")]
     idle_threads: BTreeMap<ThreadId, IdleThread>,
 }
 
 /// A thread that has not used any CPU time since an earlier sample.
-#[cfg(target_os = "linux")]
 #[derive(Clone, Copy, Debug)]
 struct IdleThread {
     /// Total CPU time that the thread had used when it became idle.
@@ -43,11 +38,7 @@ struct IdleThread {
 
 impl Default for Survey {
     fn default() -> Self {
-        Self {
-            start_time: Instant::now(),
-            #[cfg(target_os = "linux")]
-            idle_threads: BTreeMap::new(),
-        }
+        Self { start_time: Instant::now(), idle_threads: BTreeMap::new() }
     }
 }
 
@@ -57,21 +48,7 @@ impl Survey {
     pub fn now(&self) -> Duration {
         self.start_time.elapsed()
     }
-}
 
-#[cfg(not(target_os = "linux"))]
-impl Survey {
-    /// Does nothing, because threads can be inspected only on Linux.
-    pub fn look(&mut self) {}
-
-    /// Returns an empty list, because threads can be inspected only on Linux.
-    pub fn threads(&mut self) -> Vec<Thread> {
-        Vec::new()
-    }
-}
-
-#[cfg(target_os = "linux")]
-impl Survey {
     /// Samples the CPU time of the other threads, to find out which of them have run since the
     /// previous call. No thread is interrupted.
     pub fn look(&mut self) {
@@ -112,7 +89,6 @@ impl Survey {
 ///
 /// The first table row that matches both the file and the function is used. The file is needed
 /// because the name of an inlined function does not include its type.
-#[cfg(target_os = "linux")]
 fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
     const BLOCKING_FUNCTIONS: [(&str, &str, &str); 24] = [
         ("api/src/process/remote", "map", "the test's map function to return"),
@@ -146,7 +122,7 @@ fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
     BLOCKING_FUNCTIONS.iter().find(is_match).map(|(_, _, reason)| *reason)
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests {
     use super::*;
 

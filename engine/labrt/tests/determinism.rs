@@ -142,7 +142,6 @@ fn simulation_output_is_identical_in_two_processes() {
 
 /// The default hasher of hashbrown depends on memory addresses, so this test turns off address
 /// space randomisation.
-#[cfg(target_os = "linux")]
 #[needs::needs(fixed_addresses)]
 #[test]
 fn memory_addresses_are_identical_in_two_processes_without_aslr() {

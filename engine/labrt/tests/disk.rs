@@ -1,6 +1,5 @@
 //! Tests that a file write can be paused partway through. This binary has only one test, because
 //! the `Disk` hook applies to the whole process.
-#![cfg(target_os = "linux")]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it is about these")]
 
 use std::fs::{self, File};

@@ -1,5 +1,4 @@
 //! Tests `Survey`, which reports what the other OS threads of the process are blocked on.
-#![cfg(target_os = "linux")]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it is about these")]
 
 use std::sync::mpsc::sync_channel;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use std::{fs, process, thread};
 
 use protocol::debugging;
+use rustix::process::{DumpableBehavior, PTracer, set_dumpable_behavior, set_ptracer};
 
 static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
 
@@ -37,13 +38,7 @@ pub fn wait() {
 /// Allows a debugger to attach. This makes the process dumpable again after
 /// [`harden`](crate::private::harden). It also permits a tracer that is not an ancestor, which
 /// Ubuntu forbids by default. Errors are ignored, because gdb reports a failure to attach.
-#[cfg(target_os = "linux")]
 fn allow_ptrace() {
-    use rustix::process::{DumpableBehavior, PTracer, set_dumpable_behavior, set_ptracer};
-
     let _ = set_dumpable_behavior(DumpableBehavior::Dumpable);
     let _ = set_ptracer(PTracer::Any);
 }
-
-#[cfg(not(target_os = "linux"))]
-fn allow_ptrace() {}

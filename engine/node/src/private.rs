@@ -12,6 +12,9 @@ use std::os::fd::OwnedFd;
 
 use rustix::fs::{Mode, OFlags};
 use rustix::io::fcntl_dupfd_cloexec;
+use rustix::process::{
+    DumpableBehavior, Signal, set_dumpable_behavior, set_parent_process_death_signal,
+};
 use rustix::stdio::{dup2_stdin, dup2_stdout, stderr, stdin, stdout};
 
 /// Lowest file descriptor number for the hidden pipes. It is higher than the descriptors that
@@ -77,28 +80,16 @@ pub fn close_input() -> io::Result<()> {
 /// Makes this process exit when its parent exits, and makes this process non-dumpable. The memory
 /// of this process, which contains the nonce, then cannot be read through `/proc`. Errors are
 /// ignored, because they do not affect the run.
-#[cfg(target_os = "linux")]
 pub fn harden() {
-    use rustix::process::{DumpableBehavior, set_dumpable_behavior};
-
     exit_with_parent();
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
 }
 
-#[cfg(not(target_os = "linux"))]
-pub fn harden() {}
-
 /// Makes the kernel kill this process when its parent exits. A forked process does not inherit this
 /// setting, and must call this function again.
-#[cfg(target_os = "linux")]
 pub(crate) fn exit_with_parent() {
-    use rustix::process::{Signal, set_parent_process_death_signal};
-
     let _ = set_parent_process_death_signal(Some(Signal::KILL));
 }
-
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn exit_with_parent() {}
 
 /// Keeps `/proc/self` open, so that it stays readable inside the sandbox. A template process (from
 /// which nodes are forked) must not call this function, because all its forks would share the open

@@ -10,9 +10,7 @@
 
 #![allow(unsafe_code, reason = "a process is split in two")]
 
-#[cfg(target_os = "linux")]
 mod reuse;
-#[cfg(target_os = "linux")]
 mod snapshot;
 
 use std::error::Error;
@@ -29,7 +27,6 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
 use crate::{debugger, private};
-#[cfg(target_os = "linux")]
 pub use reuse::serve_in_own_memory;
 
 /// Exit code of a node that failed before it reached the submission's code. Shells use the same
@@ -125,7 +122,6 @@ pub fn serve(
 ///
 /// # Errors
 /// Fails in a fork if its standard streams cannot be redirected.
-#[cfg(target_os = "linux")]
 pub fn fork_runs(control: UnixStream) -> io::Result<()> {
     while let Ok(Some([input, output, log])) = confine::streams::receive(&control, &mut [0]) {
         let (flags, none) = (libc::c_long::from(libc::CLONE_PARENT | libc::SIGCHLD), 0_usize);

@@ -7,6 +7,7 @@
 use std::fmt;
 
 use nix::errno::Errno;
+use nix::sys::personality::{self, Persona};
 
 /// The reason why address randomization could not be disabled. The `Display` text appears in
 /// reports.
@@ -14,7 +15,8 @@ use nix::errno::Errno;
 pub enum StayRandom {
     /// The kernel or a sandbox does not allow the process to disable address randomization.
     Refused(Errno),
-    /// The platform does not support disabling address randomization.
+    /// The platform does not support disabling address randomization. This reason never occurs,
+    /// because the toolkit builds only on Linux. The variant is part of the released interface.
     NotOnThisPlatform,
 }
 
@@ -35,21 +37,9 @@ impl std::error::Error for StayRandom {}
 ///
 /// # Errors
 /// Fails if the kernel refuses the change.
-#[cfg(target_os = "linux")]
 pub fn fix() -> Result<(), StayRandom> {
-    use nix::sys::personality::{self, Persona};
-
     personality::get()
         .and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE))
         .map(drop)
         .map_err(StayRandom::Refused)
-}
-
-/// Would disable address randomization for child processes, which only Linux supports.
-///
-/// # Errors
-/// Always fails on this platform.
-#[cfg(not(target_os = "linux"))]
-pub fn fix() -> Result<(), StayRandom> {
-    Err(StayRandom::NotOnThisPlatform)
 }

@@ -15,10 +15,8 @@ pub struct Allowance {
     /// processes use is not counted.
     pub wall: Duration,
     /// Maximum CPU time of each process of the run, in whole seconds, or `None` for no limit.
-    /// Enforced on Linux only.
     pub cpu: Option<Duration>,
-    /// Maximum total memory of the run's processes in bytes, or `None` for no limit. Enforced on
-    /// Linux only.
+    /// Maximum total memory of the run's processes in bytes, or `None` for no limit.
     pub memory_bytes: Option<u64>,
     /// Maximum size of the run's temporary folder in bytes, or `None` for no limit.
     pub disk_bytes: Option<u64>,

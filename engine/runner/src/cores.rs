@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rustix::process::Pid;
+use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu};
 
 /// Number of active runs on each CPU core, keyed by the core's number.
 static RUNS_PER_CORE: Mutex<BTreeMap<u32, usize>> = Mutex::new(BTreeMap::new());
@@ -21,7 +22,7 @@ fn lock_runs_per_core() -> MutexGuard<'static, BTreeMap<u32, usize>> {
 pub(crate) struct AssignedCore(u32);
 
 impl AssignedCore {
-    /// Assigns the CPU core that has the fewest runs. Returns `None` if the system does not report
+    /// Assigns the CPU core that has the fewest runs. Returns `None` if the kernel does not report
     /// the usable cores.
     ///
     /// If several cores have equally few runs, the core of the calling thread is preferred. The
@@ -29,8 +30,8 @@ impl AssignedCore {
     /// host from all choosing the first core.
     pub(crate) fn least_busy() -> Option<Self> {
         let mut runs = lock_runs_per_core();
-        let own_core = current_core();
-        let rank = |core: &u32| (runs.get(core).copied().unwrap_or(0), Some(*core) != own_core);
+        let own_core = sched_getcpu() as u32;
+        let rank = |core: &u32| (runs.get(core).copied().unwrap_or(0), *core != own_core);
         let core = usable_cores(None).min_by_key(rank)?;
         *runs.entry(core).or_default() += 1;
         Some(Self(core))
@@ -48,27 +49,10 @@ impl Drop for AssignedCore {
     }
 }
 
-/// Returns the number of the core on which the calling thread runs, if the system reports it.
-fn current_core() -> Option<u32> {
-    #[cfg(target_os = "linux")]
-    return u32::try_from(rustix::thread::sched_getcpu()).ok();
-    #[cfg(not(target_os = "linux"))]
-    None
-}
-
 /// Returns the numbers of the CPU cores that `process` may use. `None` means this process.
-#[cfg(target_os = "linux")]
 pub(crate) fn usable_cores(process: Option<Pid>) -> impl Iterator<Item = u32> {
-    use rustix::thread::{CpuSet, sched_getaffinity};
-
     let cpu_set = sched_getaffinity(process).unwrap_or_default();
     (0..CpuSet::MAX_CPU).filter(move |&core| cpu_set.is_set(core)).map(|core| core as u32)
-}
-
-/// Returns no cores, because a process can be pinned to a core only on Linux.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn usable_cores(_process: Option<Pid>) -> impl Iterator<Item = u32> {
-    std::iter::empty()
 }
 
 #[cfg(test)]
@@ -76,7 +60,6 @@ mod tests {
     use super::*;
 
     #[test]
-    #[cfg(target_os = "linux")]
     fn runs_are_distributed_over_all_cpu_cores() {
         let core_count = crate::shares::cores();
         let assigned: Vec<_> =

@@ -4,7 +4,8 @@
 //! namespace. The kernel releases it when the owning process exits, even after a crash.
 
 use std::io::{self, ErrorKind};
-use std::os::unix::net::UnixDatagram;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -33,14 +34,14 @@ impl PortsGuard {
     }
 }
 
-/// Waits for the lock called `name` and acquires it. Returns `None` if the system does not support
-/// such locks, or if `cancel` is triggered.
+/// Waits for the lock called `name` and acquires it. Returns `None` if `cancel` is triggered.
 fn lock(name: &str, cancel: &CancelToken) -> io::Result<Option<UnixDatagram>> {
+    let address = SocketAddr::from_abstract_name(format!("runner/ports/{name}"))?;
     let start = Instant::now();
     while !cancel.is_cancelled() {
-        match try_lock(name) {
+        match UnixDatagram::bind_addr(&address) {
             Err(error) if error.kind() == ErrorKind::AddrInUse => sleep(RETRY_INTERVAL),
-            result => return result,
+            result => return result.map(Some),
         }
         if start.elapsed() > LOCK_TIMEOUT {
             let minutes = LOCK_TIMEOUT.as_secs() / 60;
@@ -52,19 +53,5 @@ fn lock(name: &str, cancel: &CancelToken) -> io::Result<Option<UnixDatagram>> {
             return Err(io::Error::other(message));
         }
     }
-    Ok(None)
-}
-
-#[cfg(target_os = "linux")]
-fn try_lock(name: &str) -> io::Result<Option<UnixDatagram>> {
-    use std::os::linux::net::SocketAddrExt;
-    use std::os::unix::net::SocketAddr;
-
-    let address = SocketAddr::from_abstract_name(format!("runner/ports/{name}"))?;
-    UnixDatagram::bind_addr(&address).map(Some)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn try_lock(_name: &str) -> io::Result<Option<UnixDatagram>> {
     Ok(None)
 }

@@ -61,8 +61,7 @@ fn flatten_and_remove(top: &OwnedFd, name: &CStr, move_count: &mut u64) -> io::R
 fn remove_file(folder: &OwnedFd, name: &CStr) -> io::Result<bool> {
     match unlinkat(folder, name, AtFlags::empty()) {
         Ok(()) | Err(Errno::NOENT) => Ok(true),
-        // When the entry is a folder, Linux returns `EISDIR` and POSIX specifies `EPERM`.
-        Err(Errno::ISDIR | Errno::PERM) => Ok(false),
+        Err(Errno::ISDIR) => Ok(false),
         Err(error) => Err(error.into()),
     }
 }

@@ -29,8 +29,7 @@ const MIN_DELAY_FRACTION: f64 = 0.1;
 const TICK: Duration = Duration::from_millis(10);
 
 /// Measures how much a busy machine delays this process and its descendants. Measuring stops when
-/// this value and all its clones are dropped. The delay is always zero on a system without Linux's
-/// `/proc`.
+/// this value and all its clones are dropped.
 #[derive(Clone, Debug)]
 pub struct DelayMeter(Arc<Mutex<Reading>>);
 
@@ -261,7 +260,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
     fn process_tree_contains_children_but_not_the_parent() {
         let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
         let ids: Vec<u32> = process_tree().iter().map(|process| process.id).collect();

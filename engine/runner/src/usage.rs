@@ -330,7 +330,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
     fn memory_usage_excludes_reserved_but_untouched_pages() {
         let (reserved, used) = (4 << 30, 64 << 20);
         let mut bytes: Vec<u8> = Vec::with_capacity(reserved);

@@ -66,7 +66,6 @@ pub(crate) struct ProcessOutput {
 
 /// Limits the CPU time of `child` and disables its core dumps. The limits are set from outside with
 /// `prlimit`, so the child cannot skip them.
-#[cfg(target_os = "linux")]
 pub(crate) fn apply_limits(child: &Process, allowance: &Allowance) {
     use rustix::process::{Resource, Rlimit, prlimit};
 
@@ -83,11 +82,6 @@ pub(crate) fn apply_limits(child: &Process, allowance: &Allowance) {
         set_limit(Resource::Cpu, cpu_s, cpu_s + 2);
     }
 }
-
-/// Does nothing, because `prlimit` is specific to Linux. Only the wall-clock limit applies on this
-/// platform.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn apply_limits(_child: &Process, _allowance: &Allowance) {}
 
 /// Waits for `child` to exit and collects its output. Kills the child's process group early if the
 /// run times out, exceeds a limit that `meter` checks, or is cancelled. Calls `add_lost_time` with
@@ -194,14 +188,8 @@ pub(crate) fn watch(
 
 /// Returns a file descriptor that becomes readable when the process exits, or `None` if the kernel
 /// does not support `pidfd`.
-#[cfg(target_os = "linux")]
 fn open_pidfd(pid: Pid) -> Option<OwnedFd> {
     rustix::process::pidfd_open(pid, rustix::process::PidfdFlags::empty()).ok()
-}
-
-#[cfg(not(target_os = "linux"))]
-fn open_pidfd(_pid: Pid) -> Option<OwnedFd> {
-    None
 }
 
 /// Returns whether the process has exited, without reaping it.

@@ -19,7 +19,7 @@ use runner::{Allowance, CancelToken, Program, RunResult, run_once};
 
 fn main() -> ExitCode {
     confine::launch_if_asked();
-    children::adopt_orphans().expect("it is Linux");
+    children::adopt_orphans().expect("the kernel allows a subreaper");
     let trial = |name: &str, check: fn()| {
         Trial::test(name, move || {
             check();

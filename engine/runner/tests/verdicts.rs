@@ -267,7 +267,6 @@ fn missing_program_is_reported_as_an_internal_error() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn process_is_killed_at_the_cpu_time_limit() {
     let program = Program {
         args: vec!["-c".into(), "while :; do :; done".into()],

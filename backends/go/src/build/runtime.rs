@@ -21,9 +21,8 @@ use super::versions::{RELEASES, supported_range};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoClock;
 
-/// Whether the runtime patches support this operating system and processor.
-const IS_PLATFORM_SUPPORTED: bool =
-    cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));
+/// Whether the runtime patches support this machine's processor.
+const IS_PLATFORM_SUPPORTED: bool = cfg!(any(target_arch = "x86_64", target_arch = "aarch64"));
 
 /// Go's name (`GOARCH`) for this machine's processor architecture.
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };

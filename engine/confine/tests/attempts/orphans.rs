@@ -48,7 +48,7 @@ pub(crate) fn run_case(case_name: &str) -> ExitCode {
 /// and session, so killing the group would miss them.
 fn cleanup_kills_orphaned_daemons() {
     let mut earlier_child = Command::new("/bin/sleep").arg("1000").spawn().expect("a child");
-    children::adopt_orphans().expect("it is Linux");
+    children::adopt_orphans().expect("the kernel allows a subreaper");
     let daemon = "setsid sh -c 'echo $$; sleep 1000 & echo $!; wait' &";
     let mut job = children::spawn(shell_command(daemon).process_group(0)).expect("a job");
     let mut lines = BufReader::new(job.stdout.take().expect("piped")).lines();
@@ -71,7 +71,7 @@ fn cleanup_kills_orphaned_daemons() {
 /// Checks that `end_orphans` kills neither a running child nor an orphan in the process group of
 /// that child.
 fn cleanup_skips_process_groups_of_running_children() {
-    children::adopt_orphans().expect("it is Linux");
+    children::adopt_orphans().expect("the kernel allows a subreaper");
     let inner = "sh -c 'sleep 1000 & echo $!'; read line";
     let mut job = children::spawn(shell_command(inner).process_group(0)).expect("a job");
     let mut lines = BufReader::new(job.stdout.take().expect("piped")).lines();

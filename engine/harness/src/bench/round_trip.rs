@@ -33,9 +33,7 @@ pub(crate) fn run_echo() -> ExitCode {
 /// core.
 pub(super) fn measure_ns() -> io::Result<f64> {
     const TRIPS: u32 = 20_000;
-    if let Some(core) = affinity::current_core() {
-        affinity::pin_to_core(core);
-    }
+    affinity::pin_to_current_core();
     let mut echo = Command::new(std::env::current_exe()?)
         .env(ROLE_MARKER, ROLE)
         .stdin(Stdio::piped())

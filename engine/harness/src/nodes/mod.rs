@@ -86,9 +86,7 @@ impl Nodes {
     /// Returns an error if the program cannot be started.
     pub(crate) fn for_benchmark(program: &Path, role: &str, seed: u64) -> io::Result<Arc<Self>> {
         let seal = serde_json::to_string(&Seal::default())?;
-        if let Some(core) = affinity::current_core() {
-            affinity::pin_to_core(core);
-        }
+        affinity::pin_to_current_core();
         let program = NodeProgram { path: program.to_owned(), seal, locks: None, anew: false };
         let (clock, policy) = (Clock::Sim, Policy::default());
         let settings = Settings { seed, clock, policy, verbosity: 0, forwards_logs: false };

@@ -12,7 +12,6 @@ use std::io;
 ///
 /// # Errors
 /// Fails if the kernel rejects the request, or if the CPU's counter cannot be disabled.
-#[cfg(target_os = "linux")]
 pub(crate) fn disable_direct_access() -> io::Result<()> {
     let maps = std::fs::read_to_string("/proc/self/maps")?;
     for (start, length) in maps.lines().filter_map(parse_vvar_mapping) {
@@ -31,31 +30,19 @@ pub(crate) fn disable_direct_access() -> io::Result<()> {
 }
 
 /// Allows this thread to read the CPU's timestamp counter again.
-#[cfg(target_os = "linux")]
 pub(crate) fn enable_cpu_counter() {
     // Ignore errors. If the system does not support this setting, the counter was never disabled.
     let _ = set_counter_access(libc::PR_TSC_ENABLE);
 }
 
-#[cfg(target_os = "linux")]
 fn set_counter_access(access: std::ffi::c_int) -> io::Result<()> {
     // SAFETY: this `prctl` call takes and returns only integers.
     let failed = unsafe { libc::prctl(libc::PR_SET_TSC, access) } != 0;
     if failed { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn enable_cpu_counter() {}
-
-/// Returns an error, because clock access can be disabled only on Linux.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn disable_direct_access() -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
-}
-
 /// Parses a line of `/proc/self/maps`. Returns the start and length of the mapping if it contains
 /// the kernel's time data. There are several such mappings, and their names all start with `[vvar`.
-#[cfg(target_os = "linux")]
 fn parse_vvar_mapping(line: &str) -> Option<(usize, usize)> {
     let (range, rest) = line.split_once(' ')?;
     let (start, end) = range.split_once('-')?;

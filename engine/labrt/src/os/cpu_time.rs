@@ -6,20 +6,12 @@ use std::time::Duration;
 /// is longer than one OS time slice, so a waiting thread of the same priority gets a chance to run.
 const SPIN_CPU_TIME: Duration = Duration::from_millis(50);
 
-/// Returns the CPU time that a process has used. Returns `None` if the process has exited or the
-/// system does not provide the value.
-#[cfg(target_os = "linux")]
+/// Returns the CPU time that a process has used, or `None` if the process has exited.
 pub(super) fn for_process(process: libc::pid_t) -> Option<Duration> {
     read_clock((!process << 3) | 0b010)
 }
 
-#[cfg(not(target_os = "linux"))]
-pub(super) fn for_process(_process: libc::pid_t) -> Option<Duration> {
-    None
-}
-
 /// Returns the CPU time that a thread has used, or `None` if the thread has exited.
-#[cfg(target_os = "linux")]
 pub(super) fn for_thread(thread: libc::pid_t) -> Option<Duration> {
     read_clock((!thread << 3) | 0b110)
 }

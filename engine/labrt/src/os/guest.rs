@@ -103,12 +103,9 @@ impl Watch {
     pub fn begins(&mut self, pid: i32) {
         self.pid = pid;
         SHARED_PROGRESS.store(ptr::null_mut(), Ordering::Relaxed);
-        #[cfg(target_os = "linux")]
         // SAFETY: this `Watch` owns the mapping. `MADV_DONTFORK` ensures that processes that are
         // forked later share no memory with this guest.
-        unsafe {
-            libc::madvise(self.progress.cast(), PAGE_BYTES, libc::MADV_DONTFORK)
-        };
+        unsafe { libc::madvise(self.progress.cast(), PAGE_BYTES, libc::MADV_DONTFORK) };
     }
 
     /// Checks whether the guest is making progress, and sends it a signal if it is stuck. Returns
@@ -189,7 +186,6 @@ pub(crate) fn take_shared_progress() -> Option<&'static Progress> {
 /// before the guest's process gives up that access.
 pub(crate) fn prepare() {
     symbols::open();
-    #[cfg(target_os = "linux")]
     super::interpose::detect_parker_address();
 }
 
@@ -206,7 +202,6 @@ pub(crate) fn run<T>(progress: &Progress, simulate: impl FnOnce() -> T) -> T {
         }
     });
     overflow::install();
-    #[cfg(target_os = "linux")]
     super::interpose::detect_parker_address();
     let results = simulate();
     // Suspend the watchdog, because the remaining work, such as resolving a source location, can

@@ -14,7 +14,7 @@
 //! | `source_paths` | shortens and classifies the paths of source files |
 //! | `signals` | installs signal handlers |
 //! | `threads` | lists the OS threads of this process, and captures their backtraces |
-//! | [`interpose`] | redirects the C library calls of lab threads to the simulation (Linux) |
+//! | [`interpose`] | redirects the C library calls of lab threads to the simulation |
 
 #![allow(unsafe_code, reason = "system calls, signal handlers and interposed symbols")]
 
@@ -23,7 +23,6 @@ mod cpu_time;
 pub(crate) mod debugger;
 mod frames;
 pub(crate) mod guest;
-#[cfg(target_os = "linux")]
 mod interpose;
 pub(crate) mod memory;
 pub(crate) mod overflow;
@@ -31,7 +30,6 @@ mod signals;
 pub(crate) mod source_paths;
 pub(crate) mod supervisor;
 pub mod symbols;
-#[cfg(target_os = "linux")]
 pub(crate) mod threads;
 
 use std::ptr;

@@ -22,13 +22,13 @@ pub(super) fn set_handler(signal: c_int, handler: Handler, flags: c_int) -> libc
     }
 }
 
-/// Returns the address of the instruction that a signal interrupted. On unsupported platforms, this
-/// function returns `None`.
+/// Returns the address of the instruction that a signal interrupted. Returns `None` on processors
+/// other than x86-64 and ARM64.
 ///
 /// # Safety
 /// `context` must be the context that the kernel passes to a handler with `SA_SIGINFO`.
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-#[allow(clippy::unnecessary_wraps, reason = "elsewhere there is none")]
+#[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
+#[allow(clippy::unnecessary_wraps, reason = "the function for other processors returns `None`")]
 pub(super) unsafe fn program_counter(context: *mut c_void) -> Option<usize> {
     // SAFETY: the caller guarantees that `context` is the `ucontext_t` that the kernel passed to
     // the signal handler.
@@ -40,7 +40,7 @@ pub(super) unsafe fn program_counter(context: *mut c_void) -> Option<usize> {
     Some(counter)
 }
 
-#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
+#[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub(super) unsafe fn program_counter(_context: *mut c_void) -> Option<usize> {
     None
 }

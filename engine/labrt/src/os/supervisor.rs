@@ -70,7 +70,6 @@ pub(crate) fn spawn_sim_thread<T: Send + 'static>(
         .name("world".into())
         .spawn(move || {
             overflow::install();
-            #[cfg(target_os = "linux")]
             super::interpose::detect_parker_address();
             let _ = id_sender.send(current_thread_id());
             let _ = result_sender.send(body());
@@ -183,20 +182,13 @@ fn current_thread_id() -> ThreadId {
     ThreadId(unsafe { libc::pthread_self() })
 }
 
-/// Returns the CPU time that the thread has used, or `None` if the system does not provide the
-/// value.
-#[cfg(target_os = "linux")]
+/// Returns the CPU time that the thread has used, or `None` if its clock cannot be read.
 fn thread_cpu_time(thread: ThreadId) -> Option<Duration> {
     let mut clock = 0;
     // SAFETY: the simulation's thread never exits, so its ID stays valid. `clock` is a valid,
     // writable variable.
     unsafe { libc::pthread_getcpuclockid(thread.0, &raw mut clock) };
     cpu_time::read_clock(clock)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn thread_cpu_time(_thread: ThreadId) -> Option<Duration> {
-    None
 }
 
 fn install_handler() {

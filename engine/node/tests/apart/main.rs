@@ -8,7 +8,6 @@
 //! This binary has three roles: the *test*, the *template* process that the test starts, and each
 //! *incarnation* that is forked from the template.
 
-#![cfg(target_os = "linux")]
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,

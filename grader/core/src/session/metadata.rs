@@ -61,11 +61,8 @@ pub fn sandbox_info(sandbox: &Sandbox, may_run_before_main: bool) -> reports::Sa
     } else {
         Err("the grader cannot track orphaned processes on this system")
     };
-    let usage_monitoring = if cfg!(target_os = "linux") {
-        Ok("the grader periodically checks how much memory and disk space a run uses".to_owned())
-    } else {
-        Err("this operating system does not report how much memory and disk space a run uses")
-    };
+    let usage_monitoring: Result<_, &str> =
+        Ok("the grader periodically checks how much memory and disk space a run uses".to_owned());
     let run_protections = [
         Reported::new("nothing left running", orphan_cleanup),
         Reported::new("memory and disk", usage_monitoring),

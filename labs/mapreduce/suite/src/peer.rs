@@ -1,21 +1,24 @@
 //! Implements the judge's end of the connection to one worker process.
 
-use std::io::{self, Read};
-use std::os::fd::OwnedFd;
+use std::io::{self, IoSliceMut, Read};
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
+
+use nix::sys::socket::{
+    ControlMessageOwned, MsgFlags, UnixCredentials, recvmsg, setsockopt, sockopt,
+};
 
 /// Creates a connected socket pair. Returns the judge's end, and the file descriptor to pass to a
 /// new child process.
 pub(super) fn socket_pair() -> io::Result<(UnixStream, OwnedFd)> {
     let (judge_end, child_end) = UnixStream::pair()?;
-    #[cfg(target_os = "linux")]
-    linux::enable_sender_credentials(&judge_end)?;
+    // Make the kernel report the sending process for all data that the judge's end receives.
+    setsockopt(&judge_end, sockopt::PassCred, &true)?;
     Ok((judge_end, child_end.into()))
 }
 
-/// A reader that accepts data from only one process. On Linux, a read fails if the data was sent by
-/// another process that inherited or received the connection. Other systems do not report the
-/// sender.
+/// A reader that accepts data from only one process. A read fails if the data was sent by another
+/// process that inherited or received the connection.
 pub(super) struct PeerReader {
     pub(super) stream: UnixStream,
     /// ID of the process that is allowed to send data.
@@ -24,10 +27,7 @@ pub(super) struct PeerReader {
 
 impl Read for PeerReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        #[cfg(target_os = "linux")]
-        let (bytes_read, sender) = linux::read(&self.stream, buffer)?;
-        #[cfg(not(target_os = "linux"))]
-        let (bytes_read, sender) = (self.stream.read(buffer)?, self.pid);
+        let (bytes_read, sender) = read_with_sender(&self.stream, buffer)?;
         if bytes_read > 0 && sender != self.pid {
             return Err(io::Error::other(
                 "the data came from another process, not from the worker",
@@ -37,41 +37,23 @@ impl Read for PeerReader {
     }
 }
 
-#[cfg(target_os = "linux")]
-mod linux {
-    use std::io::{self, IoSliceMut};
-    use std::os::fd::AsRawFd;
-    use std::os::unix::net::UnixStream;
-
-    use nix::sys::socket::{
-        ControlMessageOwned, MsgFlags, UnixCredentials, recvmsg, setsockopt, sockopt,
-    };
-
-    /// Enables `SO_PASSCRED`, so that the kernel reports the sending process for all data that
-    /// `stream` receives.
-    pub(super) fn enable_sender_credentials(stream: &UnixStream) -> io::Result<()> {
-        Ok(setsockopt(stream, sockopt::PassCred, &true)?)
-    }
-
-    /// Reads from `stream`, and returns the number of bytes and the process ID of the sender.
-    /// Returns `(0, 0)` at the end of the stream.
-    pub(super) fn read(stream: &UnixStream, buffer: &mut [u8]) -> io::Result<(usize, u32)> {
-        let mut control_buffer = nix::cmsg_space!(UnixCredentials);
-        let mut parts = [IoSliceMut::new(buffer)];
-        let flags = MsgFlags::MSG_CMSG_CLOEXEC;
-        let message =
-            recvmsg::<()>(stream.as_raw_fd(), &mut parts, Some(&mut control_buffer), flags)?;
-        // The control buffer has room only for credentials, so `cmsgs` returns an error if the peer
-        // also sent file descriptors.
-        let sender = message.cmsgs()?.find_map(|control_message| match control_message {
-            ControlMessageOwned::ScmCredentials(sender) => Some(sender.pid().cast_unsigned()),
-            _ => None,
-        });
-        Ok((message.bytes, sender.unwrap_or_default()))
-    }
+/// Reads from `stream`, and returns the number of bytes and the process ID of the sender.
+/// Returns `(0, 0)` at the end of the stream.
+fn read_with_sender(stream: &UnixStream, buffer: &mut [u8]) -> io::Result<(usize, u32)> {
+    let mut control_buffer = nix::cmsg_space!(UnixCredentials);
+    let mut parts = [IoSliceMut::new(buffer)];
+    let flags = MsgFlags::MSG_CMSG_CLOEXEC;
+    let message = recvmsg::<()>(stream.as_raw_fd(), &mut parts, Some(&mut control_buffer), flags)?;
+    // The control buffer has room only for credentials, so `cmsgs` returns an error if the peer
+    // also sent file descriptors.
+    let sender = message.cmsgs()?.find_map(|control_message| match control_message {
+        ControlMessageOwned::ScmCredentials(sender) => Some(sender.pid().cast_unsigned()),
+        _ => None,
+    });
+    Ok((message.bytes, sender.unwrap_or_default()))
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests {
     use std::process::{Command, Stdio};
 
