@@ -10,6 +10,8 @@ use std::sync::LazyLock;
 
 use rustix::process::{Pid, getpid};
 
+use crate::process_stat::{ProcessStat, parse_pid};
+
 /// The source of the information about the children of a process.
 enum ChildSource {
     /// The kernel's `children` files.
@@ -28,7 +30,7 @@ impl ChildSource {
     fn scan() -> Self {
         let mut children = HashMap::<Pid, Vec<Pid>>::new();
         for pid in all_processes() {
-            if let Some(parent) = read_parent(pid) {
+            if let Some(parent) = ProcessStat::for_process(pid).and_then(|stat| stat.parent) {
                 children.entry(parent).or_default().push(pid);
             }
         }
@@ -83,17 +85,6 @@ fn read_children(parent: Pid) -> Vec<Pid> {
         children.extend(list.split_whitespace().filter_map(parse_pid));
     }
     children
-}
-
-fn read_parent(pid: Pid) -> Option<Pid> {
-    let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-    // The format is `PID (NAME) STATE PARENT …`. Split at the last `)`, because the name may
-    // contain any byte.
-    parse_pid(String::from_utf8_lossy(&stat).rsplit_once(')')?.1.split_whitespace().nth(1)?)
-}
-
-fn parse_pid(text: &str) -> Option<Pid> {
-    text.parse().ok().and_then(Pid::from_raw)
 }
 
 #[cfg(test)]

@@ -8,13 +8,13 @@
 //! spinning thread takes from the other threads is still CPU time of the same processes.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use confine::process_stat::ProcessStat;
 use confine::process_tree::own_tree;
+use rustix::thread::gettid;
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::stall;
@@ -24,9 +24,6 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A delay below this fraction of the elapsed time is treated as a measurement error.
 const MIN_DELAY_FRACTION: f64 = 0.1;
-
-/// The unit of the CPU times in `/proc/PID/stat`.
-const TICK: Duration = Duration::from_millis(10);
 
 /// Measures how much a busy machine delays this process and its descendants. Measuring stops when
 /// this value and all its clones are dropped.
@@ -118,13 +115,11 @@ fn ratio(part: Duration, whole: Duration) -> f64 {
 }
 
 fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
-    let own_thread = fs::read_link("/proc/thread-self").unwrap_or_default();
-    let own_thread = own_thread.file_name().and_then(|id| id.to_str()?.parse().ok());
     let mut last_time = stall::now();
     let mut last_cpu = total_cpu(&process_tree());
     loop {
         thread::sleep(SAMPLE_INTERVAL);
-        let (cores, cpu) = take_sample(own_thread);
+        let (cores, cpu) = take_sample();
         let awake = stall::elapsed(last_time);
         let now = Instant::now();
         let elapsed = now - last_time;
@@ -142,7 +137,7 @@ fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
 
 /// Looks at this process and its descendants. Returns the number of cores on which they have a
 /// runnable thread, and their total CPU time.
-fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
+fn take_sample() -> (u32, Duration) {
     const MAX_ATTEMPTS: u32 = 4;
     let thread_cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime));
     let mut attempts = 0;
@@ -150,7 +145,7 @@ fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
         let start = Instant::now();
         let cpu_before = thread_cpu_time().unwrap_or_default();
         let processes = process_tree();
-        let cores = cores_in_demand(&processes, own_thread);
+        let cores = cores_in_demand(&processes);
         let scan_cpu = thread_cpu_time().unwrap_or_default().saturating_sub(cpu_before);
         attempts += 1;
         // If this thread loses its CPU during the scan, it may see each process at a moment when
@@ -162,54 +157,21 @@ fn take_sample(own_thread: Option<u32>) -> (u32, Duration) {
     }
 }
 
-/// The fields of `/proc/PID/stat` that the meter needs, for a process or a thread.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Stat {
-    id: u32,
-    is_runnable: bool,
-    /// CPU time in ticks, including the exited children that the process has waited for.
-    cpu_ticks: u64,
-    /// The core on which the thread runs or waits to run.
-    core: u32,
-}
-
-impl Stat {
-    fn parse(text: &str) -> Option<Self> {
-        // The format is `PID (NAME) STATE PARENT …`, and the name may contain any character.
-        let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
-        let ticks = fields.get(11..15)?.iter().map(|field| field.parse::<u64>().ok());
-        Some(Self {
-            id: text.split_once(' ')?.0.parse().ok()?,
-            is_runnable: fields[0] == "R",
-            cpu_ticks: ticks.sum::<Option<u64>>()?,
-            core: fields.get(36)?.parse().ok()?,
-        })
-    }
-}
-
-/// Reads the `stat` file in `folder`, which is the folder of a process or a thread in `/proc`.
-fn read_stat(folder: PathBuf) -> Option<Stat> {
-    // A process chooses its own name, which therefore may not be valid UTF-8.
-    Stat::parse(&String::from_utf8_lossy(&fs::read(folder.join("stat")).ok()?))
-}
-
 /// Returns this process and all its descendants.
-fn process_tree() -> Vec<Stat> {
-    own_tree().iter().filter_map(|pid| read_stat(format!("/proc/{pid}").into())).collect()
+fn process_tree() -> Vec<ProcessStat> {
+    own_tree().into_iter().filter_map(ProcessStat::for_process).collect()
 }
 
-fn total_cpu(processes: &[Stat]) -> Duration {
-    let ticks: u64 = processes.iter().map(|process| process.cpu_ticks).sum();
-    TICK.mul_f64(ticks as f64)
+fn total_cpu(processes: &[ProcessStat]) -> Duration {
+    processes.iter().map(ProcessStat::total_cpu_time).sum()
 }
 
-/// Returns the number of cores on which `processes` have a runnable thread, apart from the thread
-/// with the ID `ignored_thread`.
-fn cores_in_demand(processes: &[Stat], ignored_thread: Option<u32>) -> u32 {
-    let folders =
-        processes.iter().flat_map(|process| fs::read_dir(format!("/proc/{}/task", process.id)));
-    let threads = folders.flatten().flatten().filter_map(|thread| read_stat(thread.path()));
-    let runnable = threads.filter(|thread| thread.is_runnable && Some(thread.id) != ignored_thread);
+/// Returns the number of cores on which `processes` have a runnable thread, apart from the calling
+/// thread.
+fn cores_in_demand(processes: &[ProcessStat]) -> u32 {
+    let own_thread = gettid();
+    let threads = processes.iter().flat_map(|process| ProcessStat::for_threads(process.id));
+    let runnable = threads.filter(|thread| thread.state == 'R' && thread.id != own_thread);
     runnable.map(|thread| thread.core).collect::<BTreeSet<_>>().len() as u32
 }
 
@@ -253,16 +215,10 @@ mod tests {
     }
 
     #[test]
-    fn proc_stat_parser_handles_parentheses_in_a_process_name() {
-        let text = format!("7 (a) R 1 (b) S 5 {}1 2 3 4 {}3 0", "0 ".repeat(9), "0 ".repeat(21));
-        let expected = Stat { id: 7, is_runnable: false, cpu_ticks: 10, core: 3 };
-        assert_eq!(Stat::parse(&text), Some(expected));
-    }
-
-    #[test]
     fn process_tree_contains_children_but_not_the_parent() {
         let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
-        let ids: Vec<u32> = process_tree().iter().map(|process| process.id).collect();
+        let ids: Vec<u32> =
+            process_tree().iter().map(|process| process.id.as_raw_nonzero().get() as u32).collect();
         child.kill().unwrap();
         child.wait().unwrap();
         assert!(ids.contains(&child.id()) && !ids.contains(&std::os::unix::process::parent_id()));

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use bytesize::ByteSize;
 use confine::children::adopts_orphans;
+use confine::process_stat::ProcessStat;
 use confine::process_tree::{all_processes, own_tree};
 use protocol::Schedule;
 use protocol::lost_time::LostTime;
@@ -88,7 +89,7 @@ impl<'a> UsageMeter<'a> {
 
     /// Returns the total memory usage of the run's processes, in bytes.
     fn memory_bytes(&self) -> u64 {
-        self.process_ids().iter().map(|process| process_memory_bytes(process)).sum()
+        self.process_ids().into_iter().map(process_memory_bytes).sum()
     }
 
     /// Returns the ID of the run's main process.
@@ -98,37 +99,25 @@ impl<'a> UsageMeter<'a> {
 
     /// Returns the CPU time and the CPU waiting time of each thread of the run.
     pub(crate) fn threads(&self) -> Vec<Thread> {
-        self.process_ids().iter().flat_map(|process| thread_stats(process)).collect()
+        self.process_ids().into_iter().flat_map(thread_stats).collect()
     }
 
     /// Returns whether any process of the run is currently suspended by a signal.
     pub(crate) fn is_stopped(&self) -> bool {
-        self.process_ids()
-            .iter()
-            .any(|process| stat_field(process, 0).is_some_and(|state| state == "T"))
+        self.process_stats().any(|process| process.state == 'T')
     }
 
     /// Returns whether all threads of the run are sleeping, so that no thread is runnable, waiting
     /// for a disk or suspended.
     pub(crate) fn is_asleep(&self) -> bool {
-        let processes = self.process_ids();
-        let tasks = processes.iter().flat_map(|pid| fs::read_dir(format!("/proc/{pid}/task")));
-        let ids = tasks.flatten().flatten().filter_map(|task| task.file_name().into_string().ok());
-        ids.filter_map(|id| stat_field(&id, 0))
-            .all(|state| !matches!(&*state, "R" | "D" | "T" | "t"))
+        let mut threads = self.process_ids().into_iter().flat_map(ProcessStat::for_threads);
+        threads.all(|thread| !matches!(thread.state, 'R' | 'D' | 'T' | 't'))
     }
 
     /// Returns the CPU time of the run's processes, including the exited children that they have
     /// waited for.
     pub(crate) fn cpu_time(&self) -> Duration {
-        /// Indexes of the fields `utime`, `stime`, `cutime` and `cstime` in `/proc/PID/stat`,
-        /// counted after the process name. Their unit is 10 ms.
-        const CPU_TIME_FIELDS: [usize; 4] = [11, 12, 13, 14];
-        let processes = self.process_ids();
-        let fields =
-            processes.iter().flat_map(|pid| CPU_TIME_FIELDS.map(|field| stat_field(pid, field)));
-        let ticks: u64 = fields.filter_map(|field| field?.parse::<u64>().ok()).sum();
-        Duration::from_millis(10 * ticks)
+        self.process_stats().map(|process| process.total_cpu_time()).sum()
     }
 
     /// Returns whether the run has a schedule file, through which the run's judge receives CPU
@@ -152,22 +141,25 @@ impl<'a> UsageMeter<'a> {
         }
     }
 
+    fn process_stats(&self) -> impl Iterator<Item = ProcessStat> {
+        self.process_ids().into_iter().filter_map(ProcessStat::for_process)
+    }
+
     /// Returns the IDs of the run's processes.
-    fn process_ids(&self) -> Vec<String> {
-        let leader = self.leader.as_raw_nonzero().to_string();
+    fn process_ids(&self) -> Vec<Pid> {
         if !self.is_multi_process() {
-            return vec![leader];
+            return vec![self.leader];
         }
         let mut cache = GROUP_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
         if cache.as_ref().is_none_or(|(scanned_at, _)| scanned_at.elapsed() > MAX_GROUP_CACHE_AGE) {
             *cache = Some((Instant::now(), scan_process_groups()));
         }
-        cache.as_ref().and_then(|(_, groups)| groups.get(&leader).cloned()).unwrap_or_default()
+        cache.as_ref().and_then(|(_, groups)| groups.get(&self.leader).cloned()).unwrap_or_default()
     }
 }
 
 /// Maps each process group ID to the IDs of the processes in that group.
-type ProcessGroups = HashMap<String, Vec<String>>;
+type ProcessGroups = HashMap<Pid, Vec<Pid>>;
 
 /// The most recent scan of the process groups, and the time of that scan. All runs share this
 /// cache, because a scan covers all runs, and many real-clock runs need the result at once.
@@ -181,23 +173,17 @@ fn scan_process_groups() -> ProcessGroups {
     // process of a run leaves the tree when the parent of that process exits.
     let candidates = if adopts_orphans() { own_tree() } else { all_processes() };
     let mut groups = ProcessGroups::new();
-    for pid in candidates.iter().map(Pid::to_string) {
-        if let Some(group) = stat_field(&pid, 2) {
+    for pid in candidates {
+        if let Some(group) = ProcessStat::for_process(pid).and_then(|stat| stat.group) {
             groups.entry(group).or_default().push(pid);
         }
     }
     groups
 }
 
-/// Reads the file `/proc/PID/NAME`. A process chooses its own name, so the file may not be valid
-/// UTF-8.
-fn read_process_file(pid: &str, name: &str) -> Option<String> {
-    Some(String::from_utf8_lossy(&fs::read(format!("/proc/{pid}/{name}")).ok()?).into_owned())
-}
-
 /// Returns the CPU time and the CPU waiting time of each thread of the process `pid`. The list is
-/// empty if the system does not report these times.
-fn thread_stats(pid: &str) -> Vec<Thread> {
+/// empty if the kernel does not report these times.
+fn thread_stats(pid: Pid) -> Vec<Thread> {
     let entries = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     let thread = |entry: fs::DirEntry| {
         // `schedstat` contains the nanoseconds spent on a CPU, the nanoseconds spent waiting for a
@@ -205,7 +191,7 @@ fn thread_stats(pid: &str) -> Vec<Thread> {
         let text = fs::read_to_string(entry.path().join("schedstat")).ok()?;
         let mut numbers = text.split_whitespace().map(str::parse);
         Some(Thread {
-            process: pid.parse().ok()?,
+            process: pid.as_raw_nonzero().get().cast_unsigned(),
             id: entry.file_name().to_str()?.parse().ok()?,
             worked_ns: numbers.next()?.ok()?,
             waited_ns: numbers.next()?.ok()?,
@@ -214,20 +200,12 @@ fn thread_stats(pid: &str) -> Vec<Thread> {
     entries.filter_map(thread).collect()
 }
 
-/// Returns a field of `/proc/PID/stat`. The index counts from the first field after the process
-/// name, so 0 is the state and 2 is the process group.
-fn stat_field(pid: &str, field: usize) -> Option<String> {
-    let stat = read_process_file(pid, "stat")?;
-    // The format is `PID (NAME) STATE PARENT GROUP …`. Split at the last `)`, because the name may
-    // contain any character.
-    let fields = stat.rsplit_once(')')?.1;
-    fields.split_whitespace().nth(field).map(str::to_owned)
-}
-
 /// Returns the memory usage of the process `pid` in bytes, including swap but excluding mapped
-/// files. Returns 0 if the process has exited or the system does not report its usage.
-fn process_memory_bytes(pid: &str) -> u64 {
-    let status = read_process_file(pid, "status").unwrap_or_default();
+/// files. Returns 0 if the process has exited or the kernel does not report its usage.
+fn process_memory_bytes(pid: Pid) -> u64 {
+    let status = fs::read(format!("/proc/{pid}/status")).unwrap_or_default();
+    // A process chooses its own name, so the file may not be valid UTF-8.
+    let status = String::from_utf8_lossy(&status);
     let kilobytes = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name))?;
         line.split_whitespace().next()?.parse::<u64>().ok()
@@ -306,8 +284,8 @@ mod tests {
         shell.args(["-c", r"printf '\377' >/proc/$$/comm && echo && read line"]);
         let mut child = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         child.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
-        let pid = child.id().to_string();
-        assert!(process_memory_bytes(&pid) > 0);
+        let pid = Pid::from_child(&child);
+        assert!(process_memory_bytes(pid) > 0);
         assert!(scan_process_groups().values().any(|group| group.contains(&pid)));
         child.wait().unwrap();
     }
@@ -335,9 +313,10 @@ mod tests {
         let mut bytes: Vec<u8> = Vec::with_capacity(reserved);
         bytes.resize(used, 1);
         // Check only a range, because other tests in this process use an unknown amount of memory.
-        let counted = process_memory_bytes(&std::process::id().to_string());
+        let counted = process_memory_bytes(rustix::process::getpid());
         assert!((used as u64..reserved as u64).contains(&counted), "{counted}");
         assert_eq!(bytes.len(), used);
-        assert_eq!(process_memory_bytes("no process"), 0);
+        let no_process = Pid::from_raw(i32::MAX).unwrap();
+        assert_eq!(process_memory_bytes(no_process), 0);
     }
 }

@@ -8,6 +8,7 @@
 
 use std::time::{Duration, Instant};
 
+use confine::process_stat::ProcessStat;
 use protocol::{Clock, FailureKind, Limits, PROTOCOL, Record, Request, Verdict};
 use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
 
@@ -186,10 +187,7 @@ fn runner_kills_a_grandchild_process_that_keeps_the_pipes_open() {
 /// because the kernel terminates a killed process asynchronously. A zombie counts as stopped,
 /// because its new parent may not reap it.
 fn wait_until_gone(pid: &str) -> bool {
-    let is_running = || {
-        let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        stat.rsplit(") ").next().is_some_and(|rest| !rest.is_empty() && !rest.starts_with('Z'))
-    };
+    let is_running = || ProcessStat::for_process(pid).is_some_and(|stat| stat.state != 'Z');
     let start = Instant::now();
     while is_running() && start.elapsed() < LONG_TIMEOUT {
         std::thread::yield_now();

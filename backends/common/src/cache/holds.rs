@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
+use confine::process_stat::ProcessStat;
 use confine::walk;
 use tempfile::TempDir;
 
@@ -139,9 +140,7 @@ fn lease_line(entry: &Path) -> Vec<u8> {
 /// Returns the ID and the start time of the process `pid`, or `None` if it does not exist. The
 /// start time distinguishes the process from a later one with the same ID.
 fn lease_name(pid: &str) -> Option<String> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let start_time = stat.rsplit_once(") ")?.1.split(' ').nth(19)?;
-    Some(format!("{pid}-{start_time}"))
+    Some(format!("{pid}-{}", ProcessStat::for_process(pid)?.start_ticks))
 }
 
 fn is_active(lease: &walk::Entry) -> bool {

@@ -7,6 +7,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use confine::children;
+use confine::process_stat::ProcessStat;
 use libtest_mimic::Trial;
 use rustix::process::{Pid, test_kill_process};
 
@@ -118,8 +119,7 @@ fn wait_for_a_confined_child() -> ExitCode {
 
 /// Returns whether the process `pid` is running. A zombie process does not count as running.
 fn is_alive(pid: Pid) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero()));
-    stat.is_ok_and(|stat| !stat.rsplit(") ").next().is_some_and(|rest| rest.starts_with('Z')))
+    ProcessStat::for_process(pid).is_some_and(|stat| stat.state != 'Z')
 }
 
 /// Maximum time to wait for a process to exit. The exit is normally immediate, but can take longer

@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use confine::process_stat::ProcessStat;
 use libtest_mimic::Trial;
 use protocol::{Clock, FailureKind, Limits, Request};
 
@@ -141,11 +142,7 @@ fn grandchild_process_is_killed_after_the_run() {
     assert!(result.passed(), "{result:?}");
     let last_line = result.log.last_lines(1).remove(0);
     let pid = last_line.strip_prefix("grandchild ").unwrap();
-    let is_running = || {
-        let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        let state = stat.rsplit(") ").next().unwrap_or_default();
-        !(state.is_empty() || state.starts_with('Z'))
-    };
+    let is_running = || ProcessStat::for_process(pid).is_some_and(|stat| stat.state != 'Z');
     // Poll until the process is gone, because the kernel terminates a killed process
     // asynchronously.
     let start = Instant::now();

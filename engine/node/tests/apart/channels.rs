@@ -20,6 +20,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
 use std::time::Duration;
 
+use confine::process_stat::ProcessStat;
 use libc::{c_int, c_long, syscall};
 
 use crate::lives::Isolation;
@@ -235,8 +236,11 @@ fn start_futex_waiter(word: &'static u32) -> i64 {
         let _ = sender.send(call!(SYS_gettid));
         call!(SYS_futex, &raw const *word, libc::FUTEX_WAIT, *word, null_mut::<u8>())
     });
-    let stat_file = format!("/proc/self/task/{}/stat", receiver.recv().unwrap_or(0));
-    while fs::read_to_string(&stat_file).is_ok_and(|stat| !stat.contains(") S ")) {
+    let thread_id = receiver.recv().unwrap_or(0);
+    let is_awake = |thread: ProcessStat| {
+        i64::from(thread.id.as_raw_nonzero().get()) == thread_id && thread.state != 'S'
+    };
+    while ProcessStat::for_threads(rustix::process::getpid()).any(is_awake) {
         std::thread::sleep(Duration::from_millis(1));
     }
     0

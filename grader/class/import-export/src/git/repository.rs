@@ -12,6 +12,7 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use confine::children;
+use confine::process_stat::ProcessStat;
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
@@ -26,8 +27,8 @@ use class_ledger::history::short;
 
 /// Git is stopped if it uses no processor time during this much wall-clock time.
 const GIT_IDLE_TIMEOUT: Duration = Duration::from_mins(2);
-/// Maximum processor time of one git command, in the kernel's ticks of 10 ms.
-const MAX_GIT_TICKS: u64 = 120 * 100;
+/// Maximum processor time of one git command.
+const MAX_GIT_CPU_TIME: Duration = Duration::from_mins(2);
 
 /// Git attributes that override the student's `.gitattributes`, so that the files of a commit are
 /// extracted exactly as they are stored.
@@ -49,13 +50,6 @@ pub(crate) fn find_enclosing(path: &Path, top: &Path) -> Option<PathBuf> {
     };
     let ancestors = path.ancestors().take_while(|folder| folder.starts_with(top)).chain([top]);
     ancestors.into_iter().find(has_history).map(Path::to_owned)
-}
-
-/// Returns the processor time that the process `pid` has used in user mode and in the kernel.
-fn processor_ticks(pid: Pid) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero())).ok()?;
-    let times = stat.rsplit_once(") ")?.1.split(' ').skip(11).take(2);
-    times.map(|ticks| ticks.parse::<u64>().ok()).sum()
 }
 
 impl Repository {
@@ -152,14 +146,15 @@ impl Repository {
             // which git blocks forever. A limit on wall-clock time would reject a student's commit
             // on a busy machine.
             scope.spawn(move || {
-                let mut previous_ticks = 0;
+                let mut previous_cpu_time = Duration::ZERO;
                 while done_receiver.recv_timeout(GIT_IDLE_TIMEOUT) == Err(RecvTimeoutError::Timeout)
                 {
-                    let ticks = processor_ticks(pid).unwrap_or_default();
-                    if ticks == previous_ticks || ticks > MAX_GIT_TICKS {
+                    let stat = ProcessStat::for_process(pid);
+                    let cpu_time = stat.map_or(Duration::ZERO, |stat| stat.own_cpu_time);
+                    if cpu_time == previous_cpu_time || cpu_time > MAX_GIT_CPU_TIME {
                         let _ = kill_process(pid, Signal::KILL);
                     }
-                    previous_ticks = ticks;
+                    previous_cpu_time = cpu_time;
                 }
             });
             let _done = done_sender;
