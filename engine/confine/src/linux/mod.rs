@@ -4,7 +4,9 @@
 //! | --- | --- |
 //! | `landlock` | restricts files, TCP, signals and abstract sockets |
 //! | `seccomp` | builds and installs system call filters |
-//! | `syscalls` | lists the system calls that the filters deny |
+//! | `filter_options` | describes what the filters must allow |
+//! | `syscalls` | lists the system calls that the filters deny by number |
+//! | `deny_rules` | lists the system calls that the filters deny for certain arguments |
 //! | `clocks` | tests whether access to the machine's clocks can be disabled |
 //! | `namespace` | creates private namespaces |
 //! | `network` | creates a private network |
@@ -13,6 +15,8 @@
 //! | `limits` | sets the resource limits of a process |
 
 mod clocks;
+mod deny_rules;
+mod filter_options;
 mod identity;
 mod landlock;
 mod limits;
@@ -28,7 +32,8 @@ use rustix::thread::set_no_new_privs;
 use crate::launch_config::{LaunchConfig, ProbeResult};
 use crate::protection::NotInForce;
 use crate::{Error, Rules, Seal, entry};
-use seccomp::FilterOptions;
+use deny_rules::{child_process_deny_rules, fork_deny_rules};
+use filter_options::FilterOptions;
 
 /// The part of `/proc` that a program may read by default, which is its whole `/proc/self` folder.
 const PROC_PATHS_DEFAULT: &[&str] = &["/proc/self"];
@@ -77,7 +82,7 @@ pub(crate) fn confine_fork(config: &LaunchConfig) -> Result<(), Error> {
         landlock::enforce(landlock::prepare(&config.rules, readable_proc_paths(config))?)?;
     }
     if config.seccomp && !config.rules.processes {
-        seccomp::add_filter(syscalls::fork_deny_rules(&FilterOptions::new(config)))?;
+        seccomp::add_filter(fork_deny_rules(&FilterOptions::new(config)))?;
     }
     Ok(())
 }
@@ -85,7 +90,7 @@ pub(crate) fn confine_fork(config: &LaunchConfig) -> Result<(), Error> {
 /// Prevents a fork server and its forks from starting child processes. They can still start sibling
 /// processes, which have the same parent as the caller.
 pub(crate) fn deny_child_processes(config: &LaunchConfig) -> Result<(), Error> {
-    if config.seccomp { seccomp::add_filter(syscalls::child_process_deny_rules()) } else { Ok(()) }
+    if config.seccomp { seccomp::add_filter(child_process_deny_rules()) } else { Ok(()) }
 }
 
 fn readable_proc_paths(config: &LaunchConfig) -> &'static [&'static str] {

@@ -1,6 +1,9 @@
 //! Tests the seccomp filters by evaluating them with a small BPF interpreter.
 
+use rustix::process::Pid;
+
 use super::*;
+use crate::linux::deny_rules::fork_deny_rules;
 
 const ALLOW: u32 = libc::SECCOMP_RET_ALLOW;
 const NOT_IMPLEMENTED: u32 = libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32;
@@ -290,7 +293,7 @@ fn filter_is_at_least_as_strict_after_fork_as_after_exec() {
         build_filters(&FilterOptions { pid: SERVER_PID, may_spawn: true, ..basic_options() })
             .unwrap()
             .to_vec();
-    forked.push(argument_filter(syscalls::fork_deny_rules(&basic_options())).unwrap());
+    forked.push(argument_filter(fork_deny_rules(&basic_options())).unwrap());
     let flags = [libc::CLONE_THREAD, libc::CLONE_PARENT, libc::SIGCHLD].map(i32::cast_unsigned);
     let architecture = own_architecture();
     for call in 0..=i64::from(syscalls::MAX_KNOWN_SYSCALL) {
