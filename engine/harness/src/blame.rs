@@ -10,8 +10,8 @@ use labkit::Context;
 use labrt::world::{End, VerdictKind};
 use protocol::{Failure, FailureKind};
 
-use crate::execute::WorkResult;
 use crate::outcome;
+use crate::work::WorkResult;
 
 /// Returns the failure of a run that finished with `end` at `time`, or `None` if the test passed.
 /// If the suite caused the failure, the result blames the suite.

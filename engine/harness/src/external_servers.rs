@@ -15,8 +15,9 @@ use protocol::{
     CONVERSATION, Cause, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
 };
 
-use crate::execute::{SetupError, run_in_world, with_failure, world_config};
-use crate::work::Work;
+use crate::execute::{run_in_world, world_config};
+use crate::run_record::with_failure;
+use crate::work::{SetupError, Work};
 use crate::{Harness, outcome};
 
 /// Returns the `Lives` that track the server processes of `request`, and a closure that creates the

@@ -5,7 +5,7 @@ use std::any::Any;
 use labrt::world::{End, RuntimeFailure, VerdictKind};
 use protocol::{Failure, FailureKind};
 
-use crate::execute::{WorkError, WorkResult};
+use crate::work::{WorkError, WorkResult};
 
 /// Converts `end` to a failure. Returns `None` if the test returned successfully.
 pub(crate) fn failure_from_end(end: End<WorkResult>) -> Option<Failure> {

@@ -199,10 +199,7 @@ fn run_trial(
     is_verbose: bool,
 ) -> Result<Completion, Failed> {
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
-    let first_seed = match settings.seed {
-        Some(seed) => seed,
-        None => runner::secret::default_seed().map_err(|error| Failed::from(error.to_string()))?,
-    };
+    let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
     let id = full_id(suite, test);
     if is_verbose {
         print_seeds(&id, first_seed, settings);
@@ -212,31 +209,18 @@ fn run_trial(
     let mut has_undetermined_run = false;
     for number in 0..settings.count {
         let seed = first_seed.wrapping_add(number);
-        let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
-        let isolation = settings.isolation.of_run(is_first, settings.clock);
-        let settings = Settings { isolation, ..settings };
-        let result = run_when_machine_has_room(suite, test, seed, settings)
-            .map_err(|error| Failed::from(error.to_string()))?;
-        if is_verbose {
-            // Write the log in a single call, because tests run in parallel. Errors are ignored, so
-            // that a closed pipe does not fail the test.
-            let _ = io::stdout().write_all(&result.log.to_bytes());
-        }
-        if let Some(text) = compare_with_original(&result, &trial_name(suite, test), settings) {
-            eprintln!("note: {text}");
-        }
+        let settings = settings_for_run(settings, number);
+        let result = run_when_machine_has_room(suite, test, seed, settings)?;
+        print_log_and_comparison(&result, &trial_name(suite, test), settings, is_verbose);
         let to_failed = |reason: &str| {
-            let run = RunId { number, seed };
-            let mut text = failure_report(reason, &result, &trial_name(suite, test), run, settings);
-            let Settings { clock, policy, .. } = settings;
-            if test.id == scenario::DRAWN_TEST && clock == Clock::Sim {
-                let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
-                let _ = write!(
-                    text,
-                    "\nto shrink the failing scenario: grader explore --test {id} {run_flags}"
-                );
-            }
-            Failed::from(text)
+            let report = failure_report(
+                reason,
+                &result,
+                &trial_name(suite, test),
+                RunId { number, seed },
+                settings,
+            );
+            Failed::from(report + &shrink_advice(suite, test, seed, settings))
         };
         match &result.ending {
             Ending::Passed => {
@@ -275,6 +259,37 @@ fn run_trial(
         eprintln!("{id}: passed{suffix}: {figures}");
     }
     Ok(Completion::Completed)
+}
+
+/// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
+fn settings_for_run(settings: Settings, number: u64) -> Settings {
+    let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
+    Settings { isolation: settings.isolation.of_run(is_first, settings.clock), ..settings }
+}
+
+/// Prints the log of a run of the test `name` if `is_verbose` is set. For a replay, also prints how
+/// the run compares with the original run.
+fn print_log_and_comparison(result: &RunResult, name: &str, settings: Settings, is_verbose: bool) {
+    if is_verbose {
+        // Write the log in a single call, because tests run in parallel. Errors are ignored, so
+        // that a closed pipe does not fail the test.
+        let _ = io::stdout().write_all(&result.log.to_bytes());
+    }
+    if let Some(text) = compare_with_original(result, name, settings) {
+        eprintln!("note: {text}");
+    }
+}
+
+/// Returns the line of a failure report that explains how to shrink the scenario of `seed`. Returns
+/// an empty string unless `test` generates a random scenario on the simulated clock.
+fn shrink_advice(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> String {
+    let Settings { clock, policy, isolation, .. } = settings;
+    if test.id != scenario::DRAWN_TEST || clock != Clock::Sim {
+        return String::new();
+    }
+    let id = full_id(suite, test);
+    let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
+    format!("\nto shrink the failing scenario: grader explore --test {id} {run_flags}")
 }
 
 /// Waits until the machine has capacity for `test`, and then runs the test with `seed`.

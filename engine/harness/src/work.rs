@@ -3,11 +3,26 @@
 use labapi::Submission;
 use labkit::{Context, Explorer, Suite, Test};
 use labrpc::{Knobs, Network};
-use protocol::{Limits, Request};
+use protocol::{Failure, Limits, Request};
 use scenario::Scenario;
 
-use crate::execute::SetupError;
 use crate::{Harness, declared_limits};
+
+/// The result of the function that runs a test or a scenario.
+pub(crate) type WorkResult = Result<(), WorkError>;
+
+/// The reason why a test or a scenario did not succeed.
+#[derive(Debug)]
+pub(crate) enum WorkError {
+    /// The test failed.
+    Failed(Failure),
+    /// The submission does not implement the required contract. Contains the submission's name.
+    NotImplemented(String),
+}
+
+/// The reason why a request cannot be run. This error is not the submission's fault.
+#[derive(Debug)]
+pub(crate) struct SetupError(pub(crate) String);
 
 /// The test or scenario that a run executes.
 pub enum Work {
