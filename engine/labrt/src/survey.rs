@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use crate::os::threads::{self, ThreadId};
-use crate::waits::Thread;
-use crate::waits::{ACCEPT_WAIT, LOCK_WAIT, READ_WAIT, Wait};
+use crate::waits::{ACCEPT_WAIT, LOCK_WAIT, READ_WAIT, Thread, Wait};
 
 /// Tracks how long each thread of this process has been idle. The precision depends on how often
 /// `look` is called.

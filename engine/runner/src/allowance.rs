@@ -74,6 +74,13 @@ impl Allowance {
         Self { nodes: self.nodes && isolation != Isolation::None, ..self.clone() }
     }
 
+    /// Returns whether all code of a run on `clock` executes in the simulation of `labrt`. That is
+    /// the case on the simulated clock, unless the test starts the submission as separate
+    /// processes.
+    pub(crate) fn is_fully_simulated(&self, clock: Clock) -> bool {
+        clock == Clock::Sim && !self.processes
+    }
+
     /// Returns whether the submission runs outside the main process of the run.
     pub(crate) fn is_multi_process(&self) -> bool {
         self.processes || self.nodes

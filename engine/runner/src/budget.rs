@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use protocol::Clock;
 use rustix::process::Pid;
 
-use crate::stall::{self, MOST_LOST};
+use crate::stall::{self, max_lost_time};
 use crate::usage::{Excess, UsageMeter, format_bytes};
 use crate::{Allowance, CancelToken};
 
@@ -71,7 +71,7 @@ impl<'a> Budget<'a> {
     /// The time that the group was delayed is added to `cancel`, so that the session's deadline is
     /// extended.
     pub fn check(&mut self, leader: Pid, cancel: &CancelToken) -> Option<Overrun> {
-        let meter = UsageMeter::new(leader, &self.allowance, self.folder, None);
+        let meter = UsageMeter::new(leader, &self.allowance, self.folder);
         let interval = stall::elapsed(std::mem::replace(&mut self.last_check, stall::now()));
         let cpu = meter.cpu_time();
         let cpu_delta = cpu.saturating_sub(std::mem::replace(&mut self.last_cpu_time, cpu));
@@ -79,26 +79,18 @@ impl<'a> Budget<'a> {
         let lost = interval.saturating_sub(used);
         self.used_time += used;
         self.lost_time += lost;
-        cancel.track_run(|add_lost_time| add_lost_time(lost));
+        cancel.track_run().add_lost_time(lost);
 
-        let Allowance { wall, memory_bytes, disk_bytes, .. } = self.allowance;
-        let too_much = |limit: Option<u64>, resource: &str| {
-            Some(Overrun::Space(format!(
-                "the program used more than {} of {resource}",
-                format_bytes(limit?)
-            )))
+        let too_much = |limit, resource: &str| {
+            let limit = format_bytes(limit);
+            Some(Overrun::Space(format!("the program used more than {limit} of {resource}")))
         };
+        let wall = self.allowance.wall;
         match meter.exceeded_limit() {
-            Some(Excess::Memory(_)) => too_much(memory_bytes, "memory"),
-            Some(Excess::Disk(_)) => too_much(disk_bytes, "disk space"),
+            Some(Excess::Memory { limit, .. }) => too_much(limit, "memory"),
+            Some(Excess::Disk { limit, .. }) => too_much(limit, "disk space"),
             None if self.used_time > wall => Some(Overrun::Time),
             None => (self.lost_time > max_lost_time(wall)).then_some(Overrun::Starved),
         }
     }
-}
-
-/// Returns the maximum time that a process group with the time limit `time` may be delayed. This
-/// needs a bound, because a submission can suspend itself.
-fn max_lost_time(time: Duration) -> Duration {
-    time.saturating_mul(MOST_LOST)
 }

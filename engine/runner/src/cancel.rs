@@ -89,21 +89,31 @@ impl CancelToken {
         self.0.lost_ns.fetch_max(lost.as_nanos() as u64, Ordering::Relaxed);
     }
 
-    /// Counts one run as active while `watch` executes. `watch` receives a callback that records
-    /// time in which the run was suspended or waiting for a CPU.
-    pub(crate) fn track_run<R>(&self, watch: impl FnOnce(&dyn Fn(Duration)) -> R) -> R {
-        let Inner { active_runs, lost_ns, .. } = &*self.0;
-        active_runs.fetch_add(1, Ordering::Relaxed);
-        let result = watch(&|lost| {
-            let part = lost / active_runs.load(Ordering::Relaxed);
-            lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
-        });
-        active_runs.fetch_sub(1, Ordering::Relaxed);
-        result
+    /// Counts one run as active until the returned guard is dropped.
+    pub(crate) fn track_run(&self) -> TrackedRun<'_> {
+        self.0.active_runs.fetch_add(1, Ordering::Relaxed);
+        TrackedRun(&self.0)
     }
 
     /// Returns a file descriptor that becomes readable when the token is cancelled.
     pub(crate) fn cancellation_fd(&self) -> BorrowedFd<'_> {
         self.0.pipe_reader.as_fd()
+    }
+}
+
+/// One of the active runs over which the [lost time](CancelToken::lost) is averaged.
+pub(crate) struct TrackedRun<'a>(&'a Inner);
+
+impl TrackedRun<'_> {
+    /// Records time in which the run was suspended or waiting for a CPU.
+    pub(crate) fn add_lost_time(&self, lost: Duration) {
+        let part = lost / self.0.active_runs.load(Ordering::Relaxed);
+        self.0.lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
+    }
+}
+
+impl Drop for TrackedRun<'_> {
+    fn drop(&mut self) {
+        self.0.active_runs.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -1,18 +1,15 @@
-//! Reads from the kernel whether CPU time was left over, and whether a CPU quota was used up.
+//! Reads from the kernel whether CPU time was left over, whether a CPU quota was used up, and how
+//! many threads compete for the CPUs.
 
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
-use std::time::Duration;
+use std::path::PathBuf;
+use std::sync::{LazyLock, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
-/// The `cpu.stat` files of this process's control groups and their ancestors.
-static QUOTA_FILES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
-    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    quota_files(&groups, Path::new("/sys/fs/cgroup"))
-});
+use crate::cgroups;
 
 /// Returns the total time for which the given CPU `cores` have been idle since the machine started.
-/// Returns `None` if the system does not report it.
+/// Returns `None` if the kernel does not report it.
 pub(crate) fn idle_time(cores: &[u32]) -> Option<Duration> {
     parse_idle_time(&fs::read_to_string("/proc/stat").ok()?, cores)
 }
@@ -32,30 +29,45 @@ fn parse_idle_time(stat: &str, cores: &[u32]) -> Option<Duration> {
 /// Returns how often the kernel has paused this process's control groups because their CPU quota
 /// was used up.
 pub(crate) fn throttle_count() -> u64 {
-    sum_throttle_counts(&QUOTA_FILES)
+    static GROUPS: LazyLock<Vec<PathBuf>> = LazyLock::new(|| cgroups::own_folders("cpu"));
+    sum_throttle_counts(&GROUPS)
 }
 
-fn sum_throttle_counts(files: &[PathBuf]) -> u64 {
-    let count = |file: &PathBuf| {
-        let stat = fs::read_to_string(file).ok()?;
+fn sum_throttle_counts(group_folders: &[PathBuf]) -> u64 {
+    let count = |folder: &PathBuf| {
+        let stat = fs::read_to_string(folder.join("cpu.stat")).ok()?;
         stat.lines().find_map(|line| line.strip_prefix("nr_throttled ")?.parse::<u64>().ok())
     };
-    files.iter().filter_map(count).sum()
+    group_folders.iter().filter_map(count).sum()
 }
 
-/// Returns the existing `cpu.stat` files of the listed control groups and their ancestors. `groups`
-/// is the content of `/proc/self/cgroup`. In a container, `mount` sometimes contains only the
-/// top-level group.
-fn quota_files(groups: &str, mount: &Path) -> Vec<PathBuf> {
-    let groups = groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(':'));
-    let files = groups.flat_map(|(controllers, group)| {
-        let has_cpu = controllers.split(',').any(|name| name == "cpu");
-        let folder = if has_cpu { mount.join("cpu") } else { mount.to_owned() };
-        let ancestors = Path::new(group.trim_start_matches('/')).ancestors();
-        let ancestors = ancestors.filter(move |_| has_cpu || controllers.is_empty());
-        ancestors.map(move |group| folder.join(group).join("cpu.stat"))
+/// Estimates the fraction of time, from 0 to 1, that a busy thread currently spends waiting for a
+/// CPU. Returns 0 if the kernel does not report its load.
+pub(crate) fn cpu_contention() -> f64 {
+    // Count all processors of the host, because `/proc/loadavg` describes the whole machine even in
+    // a container with fewer cores.
+    static PROCESSOR_COUNT: LazyLock<usize> = LazyLock::new(|| {
+        let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
+        stat.lines().filter(|line| line.starts_with("cpu")).skip(1).count()
     });
-    files.filter(|file| file.exists()).collect()
+    const MAX_ESTIMATE_AGE: Duration = Duration::from_millis(50);
+    /// The most recent estimate and the time when it was computed. It is cached because short runs
+    /// request it hundreds of times per second.
+    static CACHED_ESTIMATE: Mutex<Option<(Instant, f64)>> = Mutex::new(None);
+    let mut cached = CACHED_ESTIMATE.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some((_, estimate)) =
+        cached.filter(|(computed_at, _)| computed_at.elapsed() < MAX_ESTIMATE_AGE)
+    {
+        return estimate;
+    }
+    let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
+    let runnable = load.split([' ', '/']).nth(3).and_then(|field| field.parse::<f64>().ok());
+    // Subtract 1, because the number of runnable threads includes the calling thread.
+    let others =
+        runnable.filter(|_| *PROCESSOR_COUNT > 0).map(|runnable| (runnable - 1.0).max(1.0));
+    let estimate = others.map_or(0.0, |others| (1.0 - *PROCESSOR_COUNT as f64 / others).max(0.0));
+    *cached = Some((Instant::now(), estimate));
+    estimate
 }
 
 #[cfg(test)]
@@ -79,7 +91,7 @@ mod tests {
             let stat = format!("nr_periods 99\nnr_throttled {count}\n");
             fs::write(folder.join("cpu.stat"), stat).unwrap();
         }
-        let count = |groups| sum_throttle_counts(&quota_files(groups, mount.path()));
+        let count = |groups| sum_throttle_counts(&cgroups::folders("cpu", groups, mount.path()));
         assert_eq!(count("0::/jobs/ours\n"), 7);
         assert_eq!(count("4:memory:/jobs\n2:cpu,cpuacct:/docker/1234\n"), 20);
         assert_eq!(count("0::/\n"), 0);

@@ -2,15 +2,18 @@
 
 use std::time::{Duration, Instant};
 
+use crate::cancel::TrackedRun;
 use crate::load::LoadMeter;
-use crate::stall::{self, MOST_LOST};
+use crate::schedule_file::ScheduleFile;
+use crate::stall::{self, max_lost_time};
 use crate::usage::UsageMeter;
+use crate::{CancelToken, cpu_supply};
 
 /// The time for which one run was suspended or waited for a CPU.
 pub(crate) struct Delays<'a> {
     meter: &'a UsageMeter<'a>,
     pub(crate) load: LoadMeter<'a>,
-    add_lost_time: &'a dyn Fn(Duration),
+    tracked_run: TrackedRun<'a>,
     pub(crate) start: Instant,
     last_measurement: Instant,
     /// The time by which waiting for a CPU has delayed the run. It is capped at the run's duration
@@ -25,26 +28,28 @@ pub(crate) struct Delays<'a> {
 }
 
 impl<'a> Delays<'a> {
-    pub(crate) fn start(meter: &'a UsageMeter<'a>, add_lost_time: &'a dyn Fn(Duration)) -> Self {
-        let load = LoadMeter::start(meter);
+    pub(crate) fn start(
+        meter: &'a UsageMeter<'a>,
+        schedule_file: Option<&'a ScheduleFile>,
+        cancel: &'a CancelToken,
+    ) -> Self {
+        let load = LoadMeter::start(meter, schedule_file);
         let start = stall::now();
-        let cpu_wait = Duration::ZERO;
-        let suspended_time = Duration::ZERO;
         Self {
             meter,
             load,
-            add_lost_time,
+            tracked_run: cancel.track_run(),
             start,
             last_measurement: start,
-            cpu_wait,
-            suspended_time,
+            cpu_wait: Duration::ZERO,
+            suspended_time: Duration::ZERO,
             frozen_time: Duration::ZERO,
         }
     }
 
     /// Returns the time until the run exceeds `limit`, or `None` if it has exceeded the limit.
     pub(crate) fn time_left(&self, limit: Duration) -> Option<Duration> {
-        let extension = (self.cpu_wait + self.suspended_time).min(limit.saturating_mul(MOST_LOST));
+        let extension = (self.cpu_wait + self.suspended_time).min(max_lost_time(limit));
         limit.saturating_add(extension).checked_sub(stall::elapsed(self.start))
     }
 
@@ -65,16 +70,24 @@ impl<'a> Delays<'a> {
             self.frozen_time += stalled_time;
         }
         self.cpu_wait = (self.cpu_wait + lost).min(stall::elapsed(self.start));
-        (self.add_lost_time)(lost.min(interval));
+        self.tracked_run.add_lost_time(lost.min(interval));
     }
 
     /// Records the delays in the `interval` since the previous call.
     pub(crate) fn update(&mut self, interval: Duration) {
         if self.meter.is_stopped() {
             self.suspended_time += interval;
-            (self.add_lost_time)(interval);
+            self.tracked_run.add_lost_time(interval);
         } else if self.load.is_due() {
             self.measure_load();
+        }
+    }
+
+    /// Estimates the CPU waiting time of a run that ended before the first measurement. The run is
+    /// assumed to have been busy for the whole `interval`.
+    pub(crate) fn estimate_if_unmeasured(&self, interval: Duration) {
+        if !self.load.has_measured() {
+            self.tracked_run.add_lost_time(interval.mul_f64(cpu_supply::cpu_contention()));
         }
     }
 

@@ -1,5 +1,4 @@
-//! Measures the time that a run [loses](protocol::lost_time) to the machine's load, and reports a
-//! failure as undetermined if the load may have caused it.
+//! Measures the time that a run [loses](protocol::lost_time) to the machine's load.
 //!
 //! The kernel reports how long each thread has waited for a CPU, but not who used the CPU
 //! meanwhile. A run with many threads mostly waits for itself, and must not gain time from that.
@@ -9,13 +8,11 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use protocol::lost_time::{LostTime, MIN_DISTURBANCE};
-use protocol::{Cause, Failure, FailureKind};
+use protocol::lost_time::LostTime;
 
-use crate::stall::MOST_LOST;
+use crate::schedule_file::ScheduleFile;
 use crate::usage::UsageMeter;
-use crate::watch::{ProcessOutput, StopReason};
-use crate::{Allowance, Ending, RunResult, cores, cpu_supply, shares};
+use crate::{cores, cpu_supply, shares};
 
 /// Minimum time between two regular measurements. The kernel reports idle time in units of 10 ms,
 /// which is too coarse for a shorter interval.
@@ -81,6 +78,8 @@ impl MachineCounters {
 #[derive(Debug)]
 pub(crate) struct LoadMeter<'a> {
     meter: &'a UsageMeter<'a>,
+    /// The file through which the run's judge receives the lost time, if the judge needs it.
+    schedule_file: Option<&'a ScheduleFile>,
     interval_start: Instant,
     /// The nanoseconds that each thread had worked and waited at `interval_start`, by thread ID.
     thread_times: HashMap<u32, (u64, u64)>,
@@ -93,17 +92,23 @@ pub(crate) struct LoadMeter<'a> {
 
 impl<'a> LoadMeter<'a> {
     /// Starts measuring the run that `meter` observes.
-    pub(crate) fn start(meter: &'a UsageMeter<'a>) -> Self {
+    pub(crate) fn start(
+        meter: &'a UsageMeter<'a>,
+        schedule_file: Option<&'a ScheduleFile>,
+    ) -> Self {
         let lost = LostTime::default();
-        meter.publish_lost_time(lost);
+        if let Some(file) = schedule_file {
+            file.write_lost_time(lost);
+        }
         Self {
             meter,
+            schedule_file,
             interval_start: Instant::now(),
             thread_times: HashMap::new(),
             cpu_time: Duration::ZERO,
             // Do not read the kernel's CPU counters for a simulated run, which usually ends within
             // milliseconds.
-            machine: meter.has_schedule_file().then(|| MachineCounters::read(meter)),
+            machine: schedule_file.is_some().then(|| MachineCounters::read(meter)),
             lost,
         }
     }
@@ -141,7 +146,9 @@ impl<'a> LoadMeter<'a> {
             if times == self.thread_times { Duration::ZERO } else { self.end_interval(times) };
         self.lost.total += lost;
         self.lost.measurements += 1;
-        self.meter.publish_lost_time(self.lost);
+        if let Some(file) = self.schedule_file {
+            file.write_lost_time(self.lost);
+        }
         lost
     }
 
@@ -169,71 +176,17 @@ impl<'a> LoadMeter<'a> {
             waited: waited.as_secs_f64(),
             used_by_others: busy_time.map_or(f64::INFINITY, |busy_time| busy_time - worked),
         };
-        (self.interval_start, self.thread_times) = (now, thread_times);
-        (self.cpu_time, self.machine) = (cpu_time, Some(machine));
+        self.interval_start = now;
+        self.thread_times = thread_times;
+        self.cpu_time = cpu_time;
+        self.machine = Some(machine);
         usage.lost_time()
     }
 }
 
-/// Makes `result` undetermined if the machine's load may have caused its failure. `has_command`
-/// means that the servers are programs in another language.
-pub(crate) fn adjust_for_load(
-    result: &mut RunResult,
-    finished: &ProcessOutput,
-    allowance: &Allowance,
-    has_command: bool,
-) {
-    let lost = finished.lost_time;
-    let wall = Duration::from_secs_f64(result.wall_s);
-    let is_disturbed = match result.record.as_ref().map(|record| record.cause) {
-        Some(Some(Cause::Timing)) => lost >= MIN_DISTURBANCE,
-        // If a server is a program in another language, the judge has a fixed wall-clock timeout
-        // for each response. Heavy load can make that timeout expire.
-        Some(Some(Cause::Limit)) if has_command => lost > wall.saturating_sub(lost) * MOST_LOST,
-        Some(_) => false,
-        None => {
-            finished.stop_reason == StopReason::TimedOut
-                && lost > allowance.wall.saturating_mul(MOST_LOST)
-        }
-    };
-    if let Ending::Failed(failure) = &mut result.ending
-        && is_disturbed
-        && !failure.kind.says_nothing()
-    {
-        *failure = undetermined_failure(failure, lost, wall);
-        result.cause = Some(Cause::Machine);
-    }
-}
-
-fn undetermined_failure(failure: &Failure, lost: Duration, wall: Duration) -> Failure {
-    let message = "the machine was too busy to judge this run. Run the test again when the machine \
-                   has less load, or run fewer tests at once with `--jobs`";
-    let explanation = [
-        format!(
-            "the run waited {:.2} s of its {:.2} s for a CPU, because of other programs or a CPU \
-             quota",
-            lost.as_secs_f64(),
-            wall.as_secs_f64()
-        ),
-        format!("that delay may have caused this failure: {}", failure.message),
-    ];
-    Failure {
-        step: failure.step.clone(),
-        details: explanation.into_iter().chain(failure.details.iter().cloned()).collect(),
-        ..Failure::new(FailureKind::Undetermined, message)
-    }
-    .bounded()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::os::unix::process::ExitStatusExt;
-    use std::process::ExitStatus;
-
-    use protocol::{Clock, Record, Request};
-
     use super::*;
-    use crate::Log;
 
     /// Returns the milliseconds that a run loses in one second.
     fn lost_ms(cores: f64, worked: f64, waited: f64, used_by_others: f64) -> u128 {
@@ -255,46 +208,5 @@ mod tests {
         assert_eq!(lost_ms(2.0, 1.9, 98.0, 0.1), 0, "many threads that spin");
         assert_eq!(lost_ms(2.0, 0.05, 3.0, 0.02), 0, "many threads that wake up together");
         assert_eq!(lost_ms(2.0, 2.0, 98.0, f64::INFINITY), 0, "a run that uses its whole quota");
-    }
-
-    /// Returns whether a failed run of 100 s with a wall-clock limit of 20 s is undetermined after
-    /// it has lost `lost_ms`. A run without a record has timed out.
-    fn is_undetermined(record: Option<Record>, lost_ms: u64, has_command: bool) -> bool {
-        let finished = ProcessOutput {
-            cpu_time: Duration::ZERO,
-            stop_reason: if record.is_some() { StopReason::Exited } else { StopReason::TimedOut },
-            status: ExitStatus::from_raw(0),
-            output: Vec::new(),
-            log: Log::default(),
-            was_suspended: false,
-            lost_time: Duration::from_millis(lost_ms),
-            net_wall: Duration::ZERO,
-        };
-        let mut result = RunResult {
-            clock: Clock::Real,
-            ending: Ending::Failed(Failure::check("no leader")),
-            cause: None,
-            record,
-            exit: String::new(),
-            wall_s: 100.0,
-            log: Log::default(),
-            pages: Vec::new(),
-            evidence: None,
-        };
-        let allowance = Allowance::for_test(Clock::Real, 10.0);
-        adjust_for_load(&mut result, &finished, &allowance, has_command);
-        result.failure().unwrap().kind == FailureKind::Undetermined
-    }
-
-    #[test]
-    fn machine_load_makes_only_timing_related_failures_inconclusive() {
-        let record = |cause| Some(Record { cause, ..Record::passed(&Request::new("test", 1, "")) });
-        assert!(is_undetermined(record(Some(Cause::Timing)), 300, false));
-        assert!(!is_undetermined(record(Some(Cause::Timing)), 10, false));
-        assert!(!is_undetermined(record(None), 99_000, false));
-        assert!(is_undetermined(record(Some(Cause::Limit)), 90_000, true));
-        assert!(!is_undetermined(record(Some(Cause::Limit)), 50_000, true));
-        assert!(is_undetermined(None, 81_000, false));
-        assert!(!is_undetermined(None, 79_000, false));
     }
 }

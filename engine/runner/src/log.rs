@@ -1,7 +1,7 @@
 //! Stores the output of a process up to a size limit, and finds panics in it.
 
 use std::collections::VecDeque;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 use confine::Job;
@@ -60,18 +60,21 @@ impl Log {
         bytes
     }
 
+    fn text(&self) -> String {
+        String::from_utf8_lossy(&self.to_bytes()).into_owned()
+    }
+
     /// Writes the stored output to the file at `path`, and replaces any existing file.
     ///
     /// # Errors
     /// Fails if the file cannot be created or written.
     pub fn write_to(&self, path: &Path) -> io::Result<()> {
-        std::fs::File::create(path)?.write_all(&self.to_bytes())
+        std::fs::write(path, self.to_bytes())
     }
 
     /// Returns the last `lines` non-blank lines of the output, in their original order.
     pub fn last_lines(&self, lines: usize) -> Vec<String> {
-        let text = self.to_bytes();
-        let text = String::from_utf8_lossy(&text);
+        let text = self.text();
         let mut last: Vec<_> = (text.lines().rev())
             .filter(|line| !line.trim().is_empty())
             .take(lines)
@@ -84,14 +87,13 @@ impl Log {
     /// Returns the error message of the sandbox launcher, if the launcher failed to start the
     /// program.
     pub(crate) fn launcher_error(&self, job: &Job) -> Option<String> {
-        job.refusal(&String::from_utf8_lossy(&self.to_bytes())).map(str::to_owned)
+        job.refusal(&self.text()).map(str::to_owned)
     }
 
     /// Returns the last message about a failed memory allocation, which the standard library prints
     /// before it aborts.
     pub(crate) fn failed_allocation(&self) -> Option<String> {
-        let text = self.to_bytes();
-        let text = String::from_utf8_lossy(&text);
+        let text = self.text();
         let failed =
             |line: &&str| line.starts_with(ALLOCATION_ERROR_PREFIX) && line.ends_with(" failed");
         text.lines().rev().find(failed).map(str::to_owned)
@@ -99,14 +101,13 @@ impl Log {
 
     /// Returns whether the stored output contains `text`.
     pub fn contains(&self, text: &str) -> bool {
-        String::from_utf8_lossy(&self.to_bytes()).contains(text)
+        self.text().contains(text)
     }
 
     /// Returns the panics in the output, in order. Panics that are located in the standard library
     /// are skipped, such as those that precede an abort.
     pub fn panics(&self) -> Vec<Panic> {
-        let text = self.to_bytes();
-        let text = String::from_utf8_lossy(&text);
+        let text = self.text();
         let lines: Vec<_> = text.lines().collect();
         (0..lines.len())
             .filter_map(|i| Panic::read(&lines[i..]))
@@ -116,8 +117,7 @@ impl Log {
 
     /// Returns the last message about a stack overflow, if the output contains one.
     pub(crate) fn stack_overflow(&self) -> Option<String> {
-        let text = self.to_bytes();
-        let text = String::from_utf8_lossy(&text);
+        let text = self.text();
         text.lines().rev().find_map(|line| line.strip_prefix(OVERFLOW)).map(str::to_owned)
     }
 }

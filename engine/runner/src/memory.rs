@@ -4,8 +4,10 @@
 //! may be the grader. Runs must therefore stay below the container's limit.
 
 use std::fs;
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::LazyLock;
+
+use crate::cgroups;
 
 /// Default memory limit of a run. It is many times what the reference solution needs in any test,
 /// and still fits on a student's laptop.
@@ -18,8 +20,7 @@ const BYTES_PER_CORE: u64 = 512 << 20;
 /// Bytes of memory that all runs may use together. A third of the container's limit is reserved for
 /// the grader, and for the memory that a run allocates between two checks.
 static TOTAL_BYTES_FOR_RUNS: LazyLock<u64> = LazyLock::new(|| {
-    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    cgroup_limit(&groups, Path::new("/sys/fs/cgroup")).map_or(u64::MAX, |bytes| bytes / 3 * 2)
+    lowest_limit(&cgroups::own_folders("memory")).map_or(u64::MAX, |bytes| bytes / 3 * 2)
 });
 
 /// Returns the memory limit of one run, in bytes.
@@ -33,22 +34,12 @@ pub fn room_for_cores() -> usize {
     usize::try_from(*TOTAL_BYTES_FOR_RUNS / BYTES_PER_CORE).unwrap_or(usize::MAX).max(1)
 }
 
-/// Returns the lowest memory limit, in bytes, of the listed control groups and their ancestors.
-/// `groups` is the content of `/proc/self/cgroup`. In a container, `mount` sometimes contains only
-/// the top-level group.
-fn cgroup_limit(groups: &str, mount: &Path) -> Option<u64> {
-    let limit = |line: &str| {
-        let (controllers, group) = line.split_once(':')?.1.split_once(':')?;
-        let file = match controllers {
-            "" => "memory.max",
-            "memory" => "memory.limit_in_bytes",
-            _ => return None,
-        };
-        let read = |group| fs::read_to_string(mount.join(controllers).join(group).join(file)).ok();
-        let groups = Path::new(group.trim_start_matches('/')).ancestors();
-        groups.filter_map(|group| read(group)?.trim().parse().ok()).min()
-    };
-    groups.lines().filter_map(limit).min()
+/// Returns the lowest memory limit of the control groups in `group_folders`, in bytes.
+fn lowest_limit(group_folders: &[PathBuf]) -> Option<u64> {
+    /// The file that contains a group's limit, in cgroup v2 and in cgroup v1.
+    const LIMIT_FILES: [&str; 2] = ["memory.max", "memory.limit_in_bytes"];
+    let files = group_folders.iter().flat_map(|folder| LIMIT_FILES.map(|name| folder.join(name)));
+    files.filter_map(|file| fs::read_to_string(file).ok()?.trim().parse().ok()).min()
 }
 
 #[cfg(test)]
@@ -62,7 +53,7 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, text).unwrap();
         }
-        cgroup_limit(groups, mount.path())
+        lowest_limit(&cgroups::folders("memory", groups, mount.path()))
     }
 
     #[test]

@@ -1,11 +1,12 @@
 //! Provides a pool of worker threads that process uploads, submissions and runs in parallel.
 
-use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
+
+use crate::shares::cores;
 
 /// A progress message that the worker pool delivers to the calling thread. `J` is the job type, and
 /// `R` is the result type.
@@ -54,11 +55,10 @@ pub fn run<J: Send, R: Send>(
 
 /// Calls `work` on each item in parallel on all cores. Returns the results in the order of `items`.
 pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let threads = thread::available_parallelism().map_or(1, NonZero::get);
     let next = AtomicUsize::new(0);
     let mut results: Vec<Option<R>> = items.iter().map(|_| None).collect();
     run(
-        threads.min(items.len()),
+        cores().min(items.len()),
         items.len(),
         || Some(next.fetch_add(1, Ordering::Relaxed)).filter(|index| *index < items.len()),
         |index, send| send(Message::Finished(index, Box::new(work(&items[index])))),

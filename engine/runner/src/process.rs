@@ -4,17 +4,18 @@ use std::io::{self, PipeReader, PipeWriter, Write};
 use std::os::fd::OwnedFd;
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Command, ExitStatus};
+use std::time::Duration;
 
 use confine::children::{self, Registration};
 use rustix::io::retry_on_intr;
-use rustix::process::{Pid, WaitOptions, waitpid};
+use rustix::process::{Pid, Resource, Rlimit, WaitOptions, prlimit, waitpid};
 
 /// A child process that leads a process group, together with the pipes to its standard streams.
 pub(crate) struct Process {
     registration: Registration,
     stdin: Option<PipeWriter>,
-    pub(crate) stdout: Option<PipeReader>,
-    pub(crate) stderr: Option<PipeReader>,
+    pub(crate) stdout: PipeReader,
+    pub(crate) stderr: PipeReader,
 }
 
 impl Process {
@@ -23,10 +24,11 @@ impl Process {
     pub(crate) fn new(
         start: impl FnOnce([OwnedFd; 3]) -> io::Result<Registration>,
     ) -> io::Result<Self> {
-        let ((input, stdin), (stdout, output), (stderr, log)) =
-            (io::pipe()?, io::pipe()?, io::pipe()?);
+        let (input, stdin) = io::pipe()?;
+        let (stdout, output) = io::pipe()?;
+        let (stderr, log) = io::pipe()?;
         let registration = start([input.into(), output.into(), log.into()])?;
-        Ok(Self { registration, stdin: Some(stdin), stdout: Some(stdout), stderr: Some(stderr) })
+        Ok(Self { registration, stdin: Some(stdin), stdout, stderr })
     }
 
     /// Spawns `command` with pipes for its standard streams.
@@ -39,6 +41,24 @@ impl Process {
 
     pub(crate) fn pid(&self) -> Pid {
         self.registration.pid()
+    }
+
+    /// Limits the CPU time of the process to `cpu`, and disables its core dumps. The limits are set
+    /// from outside with `prlimit`, so the process cannot skip them. They also apply to a run that
+    /// has no sandbox.
+    pub(crate) fn apply_limits(&self, cpu: Option<Duration>) {
+        let set_limit = |resource, soft, hard| {
+            let limit = Rlimit { current: Some(soft), maximum: Some(hard) };
+            // Ignore errors, because the process may already have exited.
+            let _ = prlimit(Some(self.pid()), resource, limit);
+        };
+        set_limit(Resource::Core, 0, 0);
+        if let Some(cpu) = cpu {
+            // The soft limit sends SIGXCPU, which shows why the process died. The hard limit kills
+            // a process that survives SIGXCPU.
+            let cpu_s = cpu.as_secs().max(1);
+            set_limit(Resource::Cpu, cpu_s, cpu_s + 2);
+        }
     }
 
     /// Writes `request` to the child's stdin and closes the pipe. The request fits in the pipe's

@@ -86,10 +86,13 @@ impl Program {
     /// records their events in a trace. Labs in Go are recorded in a different way.
     #[doc(hidden)]
     pub fn traces_processes(&self, clock: Clock, allowance: &Allowance) -> bool {
-        clock == Clock::Real
-            && allowance.processes
-            && self.observer.is_none()
-            && self.starts.is_none()
+        clock == Clock::Real && allowance.processes && !self.has_go_judge()
+    }
+
+    /// Returns whether the judge is written in Go. Only such a judge has an observer, or starts
+    /// other programs.
+    pub(crate) fn has_go_judge(&self) -> bool {
+        self.observer.is_some() || self.starts.is_some()
     }
 
     /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
@@ -127,33 +130,35 @@ impl Program {
     /// Returns the variant of this program for single-process runs, or `None` if there is no
     /// separate binary for such runs.
     pub(crate) fn single_process_variant(&self) -> Option<Self> {
-        let (path, judge) = (self.joined.clone()?, self.judge.clone()?);
+        let path = self.joined.clone()?;
+        let judge = self.judge.clone()?;
         // If the submission may have code that runs before `main`, let the launcher confine the
         // judge. That code would run before the judge could confine itself.
         let judge = Judge { path: path.clone(), obeys: judge.obeys && !judge.anew, ..judge };
         Some(Self { path, judge: Some(judge), ..self.clone() })
     }
 
-    /// Creates a sandbox job for one run. Returns `None` if the program has no sandbox.
-    pub(crate) fn create_job(&self) -> io::Result<Option<Arc<Job>>> {
-        self.sandbox.as_ref().map(|sandbox| sandbox.job().map(Arc::new)).transpose()
+    /// Returns the mechanisms with which the processes of a run isolate themselves.
+    pub(crate) fn seal(&self) -> Seal {
+        self.sandbox.as_ref().map(Seal::of).unwrap_or_default()
     }
 
     /// Returns the settings with which the judge starts this program as a node, which hosts the
     /// submission's code.
     pub(crate) fn node_program(&self) -> io::Result<NodeProgram> {
-        let seal = self.sandbox.as_ref().map(Seal::of).unwrap_or_default();
-        let (path, seal) = (self.path.clone(), serde_json::to_string(&seal)?);
-        let locks = self.judge.as_ref().map(|judge| judge.locks.clone());
-        let anew = self.judge.as_ref().is_some_and(|judge| judge.anew);
-        Ok(NodeProgram { path, seal, locks, anew })
+        Ok(NodeProgram {
+            path: self.path.clone(),
+            seal: serde_json::to_string(&self.seal())?,
+            locks: self.judge.as_ref().map(|judge| judge.locks.clone()),
+            anew: self.judge.as_ref().is_some_and(|judge| judge.anew),
+        })
     }
 
     /// Returns the command that starts the submission's servers, including the settings that
     /// isolate each server. Returns `None` if the program has no such command.
     pub(crate) fn server_command(&self) -> io::Result<Option<NodeCommand>> {
         let Some(command) = &self.command else { return Ok(None) };
-        let seal = self.sandbox.as_ref().map(Seal::of).filter(|seal| *seal != Seal::default());
+        let seal = Some(self.seal()).filter(|seal| *seal != Seal::default());
         let seal = seal.map(|seal| serde_json::to_string(&(seal, &self.sources)));
         Ok(Some(NodeCommand { seal: seal.transpose()?.unwrap_or_default(), ..command.clone() }))
     }

@@ -76,7 +76,8 @@ pub trait Observer: Debug + Send + Sync {
 pub(crate) fn run_with_observer<T>(
     observer: &dyn Observer,
     request: &Request,
-    (scratch, job): (&Path, Option<&Job>),
+    scratch: &Path,
+    job: Option<&Job>,
     run: impl FnOnce() -> io::Result<T>,
 ) -> io::Result<(T, Option<Amendment>)> {
     let path = scratch.join(PIPE_NAME);
@@ -162,24 +163,11 @@ impl Read for RecordingPipe {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Log;
 
     #[test]
     fn observer_panic_turns_only_a_passed_run_into_an_internal_error() {
         let amended = |ending| {
-            let (clock, exit, log) = (protocol::Clock::Sim, String::new(), Log::new(0));
-            let (cause, record, pages) = (None, None, Vec::new());
-            let mut result = RunResult {
-                clock,
-                ending,
-                cause,
-                record,
-                exit,
-                wall_s: 0.0,
-                log,
-                pages,
-                evidence: None,
-            };
+            let mut result = RunResult::without_process(protocol::Clock::Sim, ending);
             report_observer_panic(&"an overflow", true)(&mut result);
             result.failure().cloned().expect("no pass")
         };

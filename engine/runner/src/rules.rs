@@ -127,7 +127,7 @@ pub(crate) fn for_run(
     }
     let temp = if rules.temp.is_some() { Some(Path::new(TEMP)) } else { paths.scratch };
     rules.environment = environment(program, temp);
-    if clock == Clock::Sim && !allowance.processes {
+    if allowance.is_fully_simulated(clock) {
         rules.environment.push(("GLIBC_TUNABLES".into(), protocol::GLIBC_TUNABLES.into()));
     }
     rules

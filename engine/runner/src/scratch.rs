@@ -12,9 +12,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use confine::Job;
-use protocol::Clock;
 
-use crate::Allowance;
 use crate::remove::remove_folder;
 
 /// Maximum number of attempts to remove a run's folder. Retries are needed because a killed process
@@ -22,39 +20,28 @@ use crate::remove::remove_folder;
 const MAX_REMOVE_ATTEMPTS: u32 = 20;
 const RETRY_DELAY: Duration = Duration::from_millis(5);
 
-/// The temporary folder of a run, which is removed on drop. A run on the simulated clock has no
-/// folder, unless its test starts the submission as separate processes.
-pub(crate) struct ScratchFolder(Option<PathBuf>);
+/// The temporary folder of a run, which is removed on drop.
+pub(crate) struct ScratchFolder(PathBuf);
 
 impl ScratchFolder {
-    /// Creates a folder inside `temp` if the run needs one. The folder is owned by the user of
-    /// `job`.
-    pub(crate) fn new(
-        clock: Clock,
-        allowance: &Allowance,
-        temp: &Path,
-        job: Option<&Job>,
-    ) -> io::Result<Self> {
-        if clock == Clock::Sim && !allowance.processes {
-            return Ok(Self(None));
-        }
+    /// Creates a folder inside `temp`. The folder is owned by the user of `job`.
+    pub(crate) fn new(temp: &Path, job: Option<&Job>) -> io::Result<Self> {
         let private = Permissions::from_mode(0o700);
         let folder =
             tempfile::Builder::new().prefix("run-").permissions(private).tempdir_in(temp)?;
         job.map_or(Ok(()), |job| job.give(folder.path()))?;
-        Ok(Self(Some(folder.keep())))
+        Ok(Self(folder.keep()))
     }
 
-    pub(crate) fn path(&self) -> Option<&Path> {
-        self.0.as_deref()
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
     }
 }
 
 impl Drop for ScratchFolder {
     fn drop(&mut self) {
-        let Some(folder) = &self.0 else { return };
         for _ in 0..MAX_REMOVE_ATTEMPTS {
-            match remove_folder(folder) {
+            match remove_folder(&self.0) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => sleep(RETRY_DELAY),
                 _ => return,
             }

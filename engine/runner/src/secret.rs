@@ -1,6 +1,5 @@
 //! Generates nonces and seeds from the operating system's random source.
 
-use std::fmt::Write;
 use std::fs::File;
 use std::io::{self, Read};
 
@@ -9,11 +8,7 @@ use std::io::{self, Read};
 /// # Errors
 /// Fails if the system's random device cannot be read.
 pub fn nonce() -> io::Result<String> {
-    let mut text = String::new();
-    for byte in random_bytes::<16>()? {
-        let _ = write!(text, "{byte:02x}");
-    }
-    Ok(text)
+    Ok(format!("{:032x}", u128::from_be_bytes(random_bytes()?)))
 }
 
 /// Returns a new random seed.

@@ -64,23 +64,10 @@ mod tests {
     use protocol::{Failure, FailureKind};
 
     use super::*;
-    use crate::{Ending, Log};
+    use crate::Ending;
 
     fn run_result(ending: Ending, cause: Option<Cause>) -> RunResult {
-        let clock = Clock::Real;
-        let exit = String::new();
-        let log = Log::default();
-        RunResult {
-            clock,
-            ending,
-            cause,
-            record: None,
-            exit,
-            wall_s: 0.0,
-            log,
-            pages: Vec::new(),
-            evidence: None,
-        }
+        RunResult { cause, ..RunResult::without_process(Clock::Real, ending) }
     }
 
     fn disturbed() -> RunResult {

@@ -1,7 +1,6 @@
-//! Measures the time during which this process or a run was suspended or had no CPU. That time does
+//! Measures the time during which this process was suspended or had no CPU. That time does
 //! not count toward time limits.
 
-use std::fs;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,6 +20,11 @@ pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
 /// constant is the maximum extension, as a multiple of the limit. The maximum is needed because a
 /// submission can suspend or starve itself.
 pub const MOST_LOST: u32 = 4;
+
+/// Returns the maximum time by which the time limit `limit` is extended. See [`MOST_LOST`].
+pub(crate) fn max_lost_time(limit: Duration) -> Duration {
+    limit.saturating_mul(MOST_LOST)
+}
 
 struct Heartbeat {
     /// Time of the latest heartbeat. `None` if the heartbeat thread could not be spawned.
@@ -62,32 +66,4 @@ pub fn elapsed(start: Instant) -> Duration {
     let stalled_time = gaps.map(|(begin, end)| *end - start.max(*begin)).sum();
     let now = heartbeat.last_beat.unwrap_or_else(Instant::now);
     now.saturating_duration_since(start).saturating_sub(stalled_time)
-}
-
-/// Estimates the fraction of time, from 0 to 1, that a busy thread currently spends waiting for a
-/// CPU. Returns 0 if the system does not report its load.
-pub(crate) fn cpu_contention() -> f64 {
-    // Count all processors of the host, because `/proc/loadavg` describes the whole machine even in
-    // a container with fewer cores.
-    static PROCESSOR_COUNT: LazyLock<usize> = LazyLock::new(|| {
-        let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
-        stat.lines().filter(|line| line.starts_with("cpu")).skip(1).count()
-    });
-    /// The most recent estimate and the time when it was computed. It is cached because short runs
-    /// request it hundreds of times per second.
-    static CACHED_ESTIMATE: Mutex<Option<(Instant, f64)>> = Mutex::new(None);
-    let mut cached = CACHED_ESTIMATE.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some((_, estimate)) =
-        cached.filter(|(computed_at, _)| computed_at.elapsed() < HEARTBEAT_INTERVAL)
-    {
-        return estimate;
-    }
-    let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    let runnable = load.split([' ', '/']).nth(3).and_then(|field| field.parse::<f64>().ok());
-    // Subtract 1, because the number of runnable threads includes the calling thread.
-    let others =
-        runnable.filter(|_| *PROCESSOR_COUNT > 0).map(|runnable| (runnable - 1.0).max(1.0));
-    let estimate = others.map_or(0.0, |others| (1.0 - *PROCESSOR_COUNT as f64 / others).max(0.0));
-    *cached = Some((Instant::now(), estimate));
-    estimate
 }

@@ -6,6 +6,7 @@
 use std::collections::HashMap;
 use std::fs;
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -14,22 +15,19 @@ use bytesize::ByteSize;
 use confine::children::adopts_orphans;
 use confine::process_stat::ProcessStat;
 use confine::process_tree::{all_processes, own_tree};
-use protocol::Schedule;
-use protocol::lost_time::LostTime;
 use protocol::schedule::Thread;
 use rustix::process::Pid;
 
 use crate::Allowance;
-use crate::schedule_file::ScheduleFile;
 
-/// A resource limit that a run has exceeded, with the measured usage.
+/// A resource limit that a run has exceeded, with the measured usage. All values are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Excess {
-    /// The run exceeded its memory limit. The value is the memory in use, in bytes.
-    Memory(u64),
-    /// The run exceeded its disk limit. The value is a lower bound on the bytes in use, or `None`
-    /// if the files could not be measured.
-    Disk(Option<u64>),
+    /// The run exceeded its memory limit.
+    Memory { used: u64, limit: u64 },
+    /// The run exceeded its disk limit. `used` is a lower bound on the bytes in use, or `None` if
+    /// the files could not be measured.
+    Disk { used: Option<u64>, limit: u64 },
 }
 
 /// Interval between two checks of the memory usage of a single-process run. This is short enough
@@ -44,28 +42,17 @@ pub(crate) struct UsageMeter<'a> {
     leader: Pid,
     allowance: &'a Allowance,
     scratch: Option<&'a Path>,
-    schedule_file: Option<&'a ScheduleFile>,
 }
 
 impl<'a> UsageMeter<'a> {
     /// Creates a meter for the process group of `leader`. `scratch` is the run's temporary folder.
-    pub(crate) fn new(
-        leader: Pid,
-        allowance: &'a Allowance,
-        scratch: Option<&'a Path>,
-        schedule_file: Option<&'a ScheduleFile>,
-    ) -> Self {
-        Self { leader, allowance, scratch, schedule_file }
+    pub(crate) fn new(leader: Pid, allowance: &'a Allowance, scratch: Option<&'a Path>) -> Self {
+        Self { leader, allowance, scratch }
     }
 
     /// Returns the interval at which the run's resource usage should be checked.
     pub(crate) fn poll_interval(&self) -> Duration {
-        if self.is_multi_process() { GROUP_POLL_INTERVAL } else { POLL_INTERVAL }
-    }
-
-    /// Returns whether the run may have more than one process.
-    fn is_multi_process(&self) -> bool {
-        self.allowance.is_multi_process()
+        if self.allowance.is_multi_process() { GROUP_POLL_INTERVAL } else { POLL_INTERVAL }
     }
 
     /// Returns the memory or disk limit that the run currently exceeds, if any.
@@ -74,14 +61,13 @@ impl<'a> UsageMeter<'a> {
         if let Some(limit) = memory_bytes {
             let used = self.memory_bytes();
             if used > limit {
-                return Some(Excess::Memory(used));
+                return Some(Excess::Memory { used, limit });
             }
         }
         if let (Some(limit), Some(folder)) = (disk_bytes, self.scratch) {
             match disk_usage(folder, limit) {
                 Ok(used) if used <= limit => {}
-                Ok(used) => return Some(Excess::Disk(Some(used))),
-                Err(_) => return Some(Excess::Disk(None)),
+                used => return Some(Excess::Disk { used: used.ok(), limit }),
             }
         }
         None
@@ -120,34 +106,13 @@ impl<'a> UsageMeter<'a> {
         self.process_stats().map(|process| process.total_cpu_time()).sum()
     }
 
-    /// Returns whether the run has a schedule file, through which the run's judge receives CPU
-    /// statistics.
-    pub(crate) fn has_schedule_file(&self) -> bool {
-        self.schedule_file.is_some()
-    }
-
-    /// Writes the current CPU statistics of the run's threads to the schedule file, if the run has
-    /// such a file and its test starts processes. `elapsed` is the time since the run started.
-    pub(crate) fn publish_schedule(&self, elapsed: Duration) {
-        let Some(file) = self.schedule_file.filter(|_| self.allowance.processes) else { return };
-        file.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads: self.threads() });
-    }
-
-    /// Tells the run's judge how long the machine's load has delayed the run, by writing
-    /// `lost_time` to a file. Does nothing if the run has no schedule file.
-    pub(crate) fn publish_lost_time(&self, lost_time: LostTime) {
-        if let Some(file) = self.schedule_file {
-            file.write_lost_time(lost_time);
-        }
-    }
-
     fn process_stats(&self) -> impl Iterator<Item = ProcessStat> {
         self.process_ids().into_iter().filter_map(ProcessStat::for_process)
     }
 
     /// Returns the IDs of the run's processes.
     fn process_ids(&self) -> Vec<Pid> {
-        if !self.is_multi_process() {
+        if !self.allowance.is_multi_process() {
             return vec![self.leader];
         }
         let mut cache = GROUP_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
@@ -217,6 +182,9 @@ fn process_memory_bytes(pid: Pid) -> u64 {
 /// name and metadata.
 const MIN_BYTES_PER_FILE: u64 = 4096;
 
+/// The unit in which the kernel reports the space that a file occupies, in bytes.
+const BLOCK_BYTES: u64 = 512;
+
 /// Returns the disk usage of `folder` in bytes. Stops counting as soon as the total exceeds
 /// `limit`.
 fn disk_usage(folder: &Path, limit: u64) -> io::Result<u64> {
@@ -228,7 +196,7 @@ fn disk_usage(folder: &Path, limit: u64) -> io::Result<u64> {
         for entry in entries {
             let Some(entry) = ignore_not_found(entry)? else { continue };
             let Some(metadata) = ignore_not_found(entry.metadata())? else { continue };
-            bytes += allocated_bytes(&metadata).max(MIN_BYTES_PER_FILE);
+            bytes += (metadata.blocks() * BLOCK_BYTES).max(MIN_BYTES_PER_FILE);
             if bytes > limit {
                 return Ok(bytes);
             }
@@ -238,12 +206,6 @@ fn disk_usage(folder: &Path, limit: u64) -> io::Result<u64> {
         }
     }
     Ok(bytes)
-}
-
-fn allocated_bytes(metadata: &fs::Metadata) -> u64 {
-    use std::os::unix::fs::MetadataExt;
-
-    metadata.blocks() * 512
 }
 
 fn ignore_not_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -268,7 +230,7 @@ mod tests {
         // The kernel kills the child process after one second of CPU time.
         let script = "(ulimit -c 0; ulimit -t 1; while :; do :; done) 2>/dev/null & wait";
         let allowance = Allowance::for_test(protocol::Clock::Sim, 0.0);
-        let meter = UsageMeter::new(rustix::process::getpid(), &allowance, None, None);
+        let meter = UsageMeter::new(rustix::process::getpid(), &allowance, None);
         let before = meter.cpu_time();
         std::process::Command::new("sh").args(["-c", script]).output().unwrap();
         assert!(meter.cpu_time() >= before + Duration::from_millis(500));

@@ -1,0 +1,99 @@
+//! Defines the result of a run.
+
+use protocol::mark::Mark;
+use protocol::{Cause, Clock, Failure, Record};
+
+use crate::{Evidence, Log};
+
+/// The outcome of a run.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Ending {
+    /// The run passed, and wrote a valid record of the pass.
+    Passed,
+    /// The run failed for the given reason.
+    Failed(Failure),
+    /// The run was cancelled before it finished. This outcome does not count for or against the
+    /// submission.
+    Cancelled,
+}
+
+/// The result of one run of a test.
+#[derive(Clone, Debug)]
+pub struct RunResult {
+    /// The clock that the run used, either simulated or real.
+    pub clock: Clock,
+    /// Whether the run passed, failed or was cancelled.
+    pub ending: Ending,
+    /// The cause that ended a failed run, such as a limit or a crash. `None` if there is no such
+    /// cause, for example if the run passed, or if the test or the submission chose to end the run.
+    pub cause: Option<Cause>,
+    /// The result record that the run's process wrote, if that record can be trusted. Without a
+    /// record, the run has no statistics.
+    pub record: Option<Record>,
+    /// A description of the process's exit status, such as `status 0` or `signal 11 (SIGSEGV)`.
+    pub exit: String,
+    /// Wall-clock duration of the run in seconds, including its setup and cleanup.
+    pub wall_s: f64,
+    /// The log output of the run, which is read from the standard error of the run's process.
+    pub log: Log,
+    /// The HTML pages that the course's own tester wrote about a failure.
+    pub pages: Vec<Vec<u8>>,
+    /// The trace and the files of a failed run that started processes on the real clock.
+    #[doc(hidden)]
+    pub evidence: Option<Box<Evidence>>,
+}
+
+impl RunResult {
+    /// Creates the result of a run whose process was never started.
+    pub(crate) fn without_process(clock: Clock, ending: Ending) -> Self {
+        Self {
+            clock,
+            ending,
+            cause: None,
+            record: None,
+            exit: "never started".into(),
+            wall_s: 0.0,
+            log: Log::default(),
+            pages: Vec::new(),
+            evidence: None,
+        }
+    }
+
+    /// Returns whether the run passed.
+    pub fn passed(&self) -> bool {
+        self.ending == Ending::Passed
+    }
+
+    /// Returns a fingerprint of the run's trace and failure. A replay uses it to check that it has
+    /// reproduced this run.
+    #[doc(hidden)]
+    pub fn mark(&self) -> Mark {
+        Mark::of(self.record.as_ref().map(|record| &*record.trace_hash), self.failure())
+    }
+
+    /// Returns the failure that ended the run, if the test continued after a safety violation and
+    /// then failed. In that case, the run's reported failure is the violation.
+    #[doc(hidden)]
+    pub fn final_failure(&self) -> Option<&Failure> {
+        self.record.as_ref()?.final_failure.as_deref()
+    }
+
+    /// Makes the [final failure](Self::final_failure) the reported failure, if the run has one.
+    #[doc(hidden)]
+    pub fn report_final_failure(&mut self) {
+        if let Some(record) = &mut self.record
+            && let Some(failure) = record.final_failure.take()
+        {
+            record.failure = Some((*failure).clone());
+            self.ending = Ending::Failed(*failure);
+        }
+    }
+
+    /// Returns the run's failure, or `None` if the run passed or was cancelled.
+    pub fn failure(&self) -> Option<&Failure> {
+        match &self.ending {
+            Ending::Failed(failure) => Some(failure),
+            Ending::Passed | Ending::Cancelled => None,
+        }
+    }
+}
