@@ -201,6 +201,7 @@ fn run_trial(
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
     let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
     let id = full_id(suite, test);
+    let name = trial_name(suite, test);
     if is_verbose {
         print_seeds(&id, first_seed, settings);
     }
@@ -211,15 +212,9 @@ fn run_trial(
         let seed = first_seed.wrapping_add(number);
         let settings = settings_for_run(settings, number);
         let result = run_when_machine_has_room(suite, test, seed, settings)?;
-        print_log_and_comparison(&result, &trial_name(suite, test), settings, is_verbose);
+        print_log_and_comparison(&result, &name, settings, is_verbose);
         let to_failed = |reason: &str| {
-            let report = failure_report(
-                reason,
-                &result,
-                &trial_name(suite, test),
-                RunId { number, seed },
-                settings,
-            );
+            let report = failure_report(reason, &result, &name, RunId { number, seed }, settings);
             Failed::from(report + &shrink_advice(suite, test, seed, settings))
         };
         match &result.ending {

@@ -92,7 +92,38 @@ pub(crate) fn for_run(
     if rules.network {
         rules.read.extend(NAME_RESOLUTION_FILES.map(PathBuf::from));
     }
-    rules.limits = Limits {
+    rules.limits = limits_with_paths(program, clock, allowance, paths);
+    if let (Some(scratch), Some(_)) = (paths.scratch, &program.starts) {
+        // Allow execution in the temporary folder, because tests may write a script there and run
+        // it.
+        rules.execute.push(scratch.to_owned());
+        rules.own_modes = true;
+        rules.execute.extend(program.judge.iter().map(|judge| judge.path.clone()));
+        let can_mount =
+            program.sandbox.as_ref().is_some_and(|sandbox| sandbox.can_mount_temp(&rules));
+        rules.temp = can_mount.then(|| scratch.to_owned());
+    }
+    let temp = if rules.temp.is_some() { Some(Path::new(TEMP)) } else { paths.scratch };
+    rules.environment = environment(program, temp);
+    if allowance.is_fully_simulated(clock) {
+        rules.environment.push(("GLIBC_TUNABLES".into(), protocol::GLIBC_TUNABLES.into()));
+    }
+    rules
+}
+
+/// Returns the kernel's resource limits for a run of `program` that writes no files.
+pub fn limits(program: &Program, clock: Clock, allowance: &Allowance) -> Limits {
+    limits_with_paths(program, clock, allowance, RunPaths::default())
+}
+
+/// Returns the kernel's resource limits for a run of `program` that may write to `paths`.
+fn limits_with_paths(
+    program: &Program,
+    clock: Clock,
+    allowance: &Allowance,
+    paths: RunPaths<'_>,
+) -> Limits {
+    Limits {
         address_bytes: allowance
             .memory_bytes
             .map(|bytes| bytes.saturating_add(EXTRA_ADDRESS_BYTES)),
@@ -114,28 +145,7 @@ pub(crate) fn for_run(
             MAX_OPEN_FILES
         }),
         cpu_s: allowance.cpu.map(|cpu| cpu.as_secs().max(1)),
-    };
-    if let (Some(scratch), Some(_)) = (paths.scratch, &program.starts) {
-        // Allow execution in the temporary folder, because tests may write a script there and run
-        // it.
-        rules.execute.push(scratch.to_owned());
-        rules.own_modes = true;
-        rules.execute.extend(program.judge.iter().map(|judge| judge.path.clone()));
-        let can_mount =
-            program.sandbox.as_ref().is_some_and(|sandbox| sandbox.can_mount_temp(&rules));
-        rules.temp = can_mount.then(|| scratch.to_owned());
     }
-    let temp = if rules.temp.is_some() { Some(Path::new(TEMP)) } else { paths.scratch };
-    rules.environment = environment(program, temp);
-    if allowance.is_fully_simulated(clock) {
-        rules.environment.push(("GLIBC_TUNABLES".into(), protocol::GLIBC_TUNABLES.into()));
-    }
-    rules
-}
-
-/// Returns the kernel's resource limits for a run of `program` that writes no files.
-pub fn limits(program: &Program, clock: Clock, allowance: &Allowance) -> Limits {
-    for_run(program, clock, allowance, RunPaths::default()).limits
 }
 
 /// Returns the environment variables of a run. For a run without a sandbox, they are added to the
