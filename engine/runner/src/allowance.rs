@@ -15,10 +15,8 @@ pub struct Allowance {
     /// processes use is not counted.
     pub wall: Duration,
     /// Maximum CPU time of each process of the run, in whole seconds, or `None` for no limit.
-    /// Enforced on Linux only.
     pub cpu: Option<Duration>,
-    /// Maximum total memory of the run's processes in bytes, or `None` for no limit. Enforced on
-    /// Linux only.
+    /// Maximum total memory of the run's processes in bytes, or `None` for no limit.
     pub memory_bytes: Option<u64>,
     /// Maximum size of the run's temporary folder in bytes, or `None` for no limit.
     pub disk_bytes: Option<u64>,
@@ -74,6 +72,13 @@ impl Allowance {
     #[must_use]
     pub fn with(&self, isolation: Isolation) -> Self {
         Self { nodes: self.nodes && isolation != Isolation::None, ..self.clone() }
+    }
+
+    /// Returns whether all code of a run on `clock` executes in the simulation of `labrt`. That is
+    /// the case on the simulated clock, unless the test starts the submission as separate
+    /// processes.
+    pub(crate) fn is_fully_simulated(&self, clock: Clock) -> bool {
+        clock == Clock::Sim && !self.processes
     }
 
     /// Returns whether the submission runs outside the main process of the run.

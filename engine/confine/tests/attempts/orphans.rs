@@ -7,6 +7,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use confine::children;
+use confine::process_stat::ProcessStat;
 use libtest_mimic::Trial;
 use rustix::process::{Pid, test_kill_process};
 
@@ -48,7 +49,7 @@ pub(crate) fn run_case(case_name: &str) -> ExitCode {
 /// and session, so killing the group would miss them.
 fn cleanup_kills_orphaned_daemons() {
     let mut earlier_child = Command::new("/bin/sleep").arg("1000").spawn().expect("a child");
-    children::adopt_orphans().expect("it is Linux");
+    children::adopt_orphans().expect("the kernel allows a subreaper");
     let daemon = "setsid sh -c 'echo $$; sleep 1000 & echo $!; wait' &";
     let mut job = children::spawn(shell_command(daemon).process_group(0)).expect("a job");
     let mut lines = BufReader::new(job.stdout.take().expect("piped")).lines();
@@ -71,7 +72,7 @@ fn cleanup_kills_orphaned_daemons() {
 /// Checks that `end_orphans` kills neither a running child nor an orphan in the process group of
 /// that child.
 fn cleanup_skips_process_groups_of_running_children() {
-    children::adopt_orphans().expect("it is Linux");
+    children::adopt_orphans().expect("the kernel allows a subreaper");
     let inner = "sh -c 'sleep 1000 & echo $!'; read line";
     let mut job = children::spawn(shell_command(inner).process_group(0)).expect("a job");
     let mut lines = BufReader::new(job.stdout.take().expect("piped")).lines();
@@ -118,8 +119,7 @@ fn wait_for_a_confined_child() -> ExitCode {
 
 /// Returns whether the process `pid` is running. A zombie process does not count as running.
 fn is_alive(pid: Pid) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero()));
-    stat.is_ok_and(|stat| !stat.rsplit(") ").next().is_some_and(|rest| rest.starts_with('Z')))
+    ProcessStat::for_process(pid).is_some_and(|stat| stat.state != 'Z')
 }
 
 /// Maximum time to wait for a process to exit. The exit is normally immediate, but can take longer
